@@ -107,6 +107,7 @@ from cartnet.shop.restores.routes import ReviewRoutes
 from cartnet.shop.sales import calls as sales_calls
 from cartnet.shop.sales import machine as sales_machine
 from cartnet.shop.sales.job import SalesJob
+from cartnet.shop.sales.preview import SalePreviewHandler
 from cartnet.shop.search import calls as search_calls
 from cartnet.shop.search.handlers import SearchHandlers
 from cartnet.shop.search.routes import SearchRoutes
@@ -191,6 +192,7 @@ FEATURES: Final = (
         "catalogue",
         sales_calls.CALLS,
         inventory=sales_machine.INVENTORY,
+        in_inventory=lambda i: SalePreviewHandler(i.dispatcher),
         jobs=[SalesJob],
     ),
     Feature(

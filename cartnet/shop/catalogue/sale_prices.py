@@ -95,6 +95,16 @@ class Schedule(NamedTuple):
     offers_since: int | None = None
     dropped_until: int = 0
 
+    def with_sales(self, sales: Iterable[DatedSale], at: int) -> Schedule:
+        """Return a schedule with other sales, as of the time ``at``."""
+        ordered = sorted(sales, key=_precedence)
+        running = tuple(each for each in ordered if each.state_at(at) == "running")
+        return self._replace(at=at, sales=tuple(ordered), running=running)
+
+
+def _precedence(sale: DatedSale) -> tuple[int, int]:
+    return -parse_percent(sale.percent), sale.starts_at
+
 
 _NO_SALES: Final = Schedule()
 
@@ -125,7 +135,7 @@ def to_schedule(row: SalesRow, at: int | None = None) -> Schedule:
 @lru_cache(maxsize=4)
 def _decode_sales(text: str) -> tuple[DatedSale, ...]:
     sales = msgspec.json.decode(text, type=list[DatedSale])
-    sales.sort(key=lambda each: (-parse_percent(each.percent), each.starts_at))
+    sales.sort(key=_precedence)
     return tuple(sales)
 
 

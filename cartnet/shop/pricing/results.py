@@ -151,6 +151,8 @@ class Quote(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar needs: The argument that is still missing: ``address``, ``address.region``,
         ``address.postcode`` or null. Until it is given, the total is only an estimate.
     :ivar tax_place: The name of the place whose rates the tax table supplied, if any.
+    :ivar reduced_items: The items that the discount code leaves out only because they
+        are already reduced.
     """
 
     version: int
@@ -169,3 +171,4 @@ class Quote(msgspec.Struct, frozen=True, omit_defaults=True):
     payment_methods: tuple[PaymentMethod, ...]
     needs: str | None
     tax_place: str | None = None
+    reduced_items: tuple[str, ...] = ()

@@ -9,6 +9,7 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base import versions
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import INTEGER_MAX
 from cartnet.config.shop import format_tax_rate
 from cartnet.replication.objects import group
@@ -153,6 +154,7 @@ def quote_cart(
     Items that are not for sale are left out.
 
     :param postcode: None if it is not known yet, and empty if the address has none.
+    :raises ApiError: if the code applies to no item because some are reduced.
     """
     lines = [
         (item, quantity)
@@ -163,6 +165,8 @@ def quote_cart(
     place = tax_table.look_up(tables, choice.country, choice.region, postcode)
     prices = _price(tables, now, lines, settings, choice, place)
     if isinstance(prices, Declined):
+        if prices.reason == "code_not_applicable":
+            _explain_reduced(prices, _skipped_as_reduced(tables, now, lines, choice))
         return prices
     quoted = [
         QuotedLine(
@@ -194,7 +198,33 @@ def quote_cart(
         payment_methods=tuple(_payment_methods_for(prices, settings)),
         needs=_needed_field(tables, prices, postcode),
         tax_place=prices.rates.tax_place,
+        reduced_items=(
+            _skipped_as_reduced(tables, now, lines, choice)
+            if any(line.discount for line in quoted)
+            else ()
+        ),
     )
+
+
+def _skipped_as_reduced(
+    tables: Tables, now: int, lines: Iterable[tuple[ItemRow, int]], choice: Choice
+) -> tuple[str, ...]:
+    """Return the items that a valid code would apply to if they were not reduced."""
+    discount = discounts.find_valid(tables, now, choice.discount_code or "")
+    if isinstance(discount, str) or not discount.selection.exclude_reduced:
+        return ()
+    wider = replace(discount.selection, exclude_reduced=False)
+    reduced = [item for item, _ in lines if sale_prices.is_reduced(item)]
+    return tuple([row.item for row in reduced if sale_prices.is_selected(row, wider)])
+
+
+def _explain_reduced(declined: Declined, items: tuple[str, ...]) -> None:
+    """Raise a quote's refusal with the items whose reductions caused it, if any."""
+    if items:
+        rejection = declined.to_rejection()
+        message = f"{rejection.message} It leaves out items that are already reduced."
+        details = {**rejection.details, "reduced_items": list(items)}
+        raise ApiError(rejection.code, message, details)
 
 
 def _needed_field(tables: Tables, prices: Prices, postcode: str | None) -> str | None:

@@ -18,7 +18,7 @@ from cartnet.shop.api.marks import Logged, Needs, Trusted
 from cartnet.shop.discounts.selection import Categories, Groups, ItemIds, SelectionArgs
 from cartnet.shop.sales import rules
 from cartnet.shop.sales.commands import PutSale, RemoveSale
-from cartnet.shop.sales.results import ListedSale, ListedSales
+from cartnet.shop.sales.results import ListedSale, ListedSales, SalePreview
 
 SaleName = ItemId
 SalePercent = Annotated[
@@ -59,6 +59,10 @@ class PutSaleArgs(SelectionArgs, frozen=True):
         return versions.V9 if all(each is None for each in given) else versions.V10
 
 
+class PreviewSaleArgs(PutSaleArgs, frozen=True):
+    after: ItemId | None = None
+
+
 class RemoveSaleArgs(Arguments, frozen=True):
     sale: Logged[SaleName]
     by: Trusted[SingleLine] | None = None
@@ -77,6 +81,20 @@ PUT_SALE: Final = Call(
     group="inventory",
     command=PutSale,
     shuts_out_older=PutSaleArgs.required_version,
+)
+
+PREVIEW_SALE: Final = Call(
+    "preview_sale",
+    PreviewSaleArgs,
+    "staff",
+    "List the items that would show no reduction after `put_sale`, and save nothing",
+    SalePreview,
+    http="POST /sale-preview",
+    errors=("conflict", "too_large"),
+    right="catalogue",
+    is_large=True,
+    group="inventory",
+    since=versions.V10,
 )
 
 LIST_SALES: Final = Call(
@@ -105,4 +123,4 @@ REMOVE_SALE: Final = Call(
     command=RemoveSale,
 )
 
-CALLS: Final = (PUT_SALE, LIST_SALES, REMOVE_SALE)
+CALLS: Final = (PUT_SALE, PREVIEW_SALE, LIST_SALES, REMOVE_SALE)

@@ -41,3 +41,22 @@ class ListedSales(msgspec.Struct, frozen=True, omit_defaults=True):
     sales: tuple[ListedSale, ...]
     recorded_since: int | None = None
     large_during_sales: bool = False
+
+
+class UnreducedItem(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An item in a sale, with the prices that it has at the sale's start."""
+
+    id: str
+    name: str
+    price: int
+    prior_price: int | None = None
+
+
+class SalePreview(msgspec.Struct, frozen=True):
+    """A page of the items in a sale that show no reduction. Any page may be empty.
+
+    :ivar next: The value of ``after`` for the next page, or null on the last page.
+    """
+
+    items: tuple[UnreducedItem, ...]
+    next: str | None

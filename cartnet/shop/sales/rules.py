@@ -109,7 +109,7 @@ def put(
     """Create or change a sale, or return the reason for rejecting the command."""
     at, sales = _sale_time(tables, now), _by_name(schedule(tables))
     old = sales.get(command.sale)
-    new = _updated(old, command, at)
+    new = updated(old, command, at)
     if isinstance(new, CommandRejected):
         return new
     if old and old.state_at(at) == "ended":
@@ -123,7 +123,7 @@ def put(
     return None
 
 
-def _updated(
+def updated(
     old: DatedSale | None, command: PutSale, at: int
 ) -> DatedSale | CommandRejected:
     """Return a sale as a command would leave it at the time ``at``."""

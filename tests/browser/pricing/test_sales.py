@@ -202,3 +202,58 @@ def test_warnings(browsers, shop):
     expect(modal).to_contain_text("overlaps with Clearance")
     click(modal, "Create sale")
     expect_error(field(modal, "Name"), "Another sale has this name")
+
+
+def test_repairing_a_running_sale(browsers, shop):
+    shop.put_item("POT", "<b>Pot</b>", 700)
+    shop.put_item("GIFT", "Voucher", 5000, category="Vouchers > Paper")
+    change = {"expected_version": saved(shop)["version"], "prior_prices": True}
+    shop.operator.call("change_settings", change)
+    shop.operator.call("change_item", {"item": "POT", "price": 1000})
+    sale = {"sale": "Fall", "percent": "20", "excluded_items": ["C"]}
+    shop.operator.call("put_sale", sale)
+    page = open_page(browsers, shop, "items/POT")
+    hint = "Customers see no reduction, because the 30-day price is $7.00."
+    expect(page.get_by_text(hint)).to_be_visible()
+
+    open_view(page, "Discounts")
+    page.get_by_role("link", name="Sales").click()
+    click(page, "Edit Fall")
+    modal = dialog(page, "Edit")
+    expect(modal).to_contain_text("Already left out: C.")
+    expect(modal).to_contain_text("Preview: 4 items")
+    expect(modal).to_contain_text("1 item will show no reduction")
+    unreduced = modal.get_by_role("group", name="Items without a reduction")
+    expect(unreduced.locator("tbody tr")).to_have_text(["<b>Pot</b>$8.00$7.00"])
+    add_chip(modal, "Except these categories", "Vouchers")
+    expect(unreduced).to_be_visible()
+    assert violations(page) == []
+    add_chip(modal, "Except these products", "POT")
+    expect(modal).to_contain_text("Preview: 2 items")
+    expect(modal.get_by_text("Checking which")).to_be_hidden()
+    expect(unreduced).to_be_hidden()
+    confirm(modal, "Save")
+    expect(page.get_by_text(re.compile("Except Vouchers, C,? and POT"))).to_be_visible()
+    assert [shop.price(item) for item in ("GIFT", "POT", "C")] == [5000, 1000, 999]
+
+    page = open_page(browsers, shop, "items/A")
+    expect(page.get_by_text("the 30-day price of $1.00 struck through")).to_be_visible()
+
+
+def test_shop_in_the_eu_is_warned_and_a_scheduled_sale_loses_exclusions(browsers, shop):
+    sale = {"sale": "Fall", "percent": "20", "starts_at": 4_000_000_000}
+    shop.operator.call("put_sale", {**sale, "excluded_items": ["C"]})
+    page = open_page(browsers, shop, "items")
+    page.get_by_role("link", name="Sales").click()
+    click(page, "Edit Fall")
+    modal = dialog(page, "Edit")
+    click(modal, "Remove C")
+    expect(modal).not_to_contain_text("In the EU")
+    confirm(modal, "Save")
+    assert "excluded_items" not in sales(shop)[0]
+
+    change = {"expected_version": saved(shop)["version"], "country": "DE", "region": ""}
+    shop.operator.call("change_settings", change)
+    page.reload()
+    click(page, "Create sale …")
+    expect(dialog(page, "Create sale")).to_contain_text("In the EU, a reduction must")

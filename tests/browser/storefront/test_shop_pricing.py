@@ -206,6 +206,45 @@ def test_code_for_other_items(browsers: Browsers, germany: ShopHelper) -> None:
     )
 
 
+def test_code_says_that_it_skips_reduced_items(
+    browsers: Browsers, germany: ShopHelper
+) -> None:
+    browsers.allow_error("status of 409")
+    germany.put_item("JUG", "<b>Jug</b>", 900, 5, compare_at_price=1200)
+    for code, items in (("JUGS", ["JUG"]), ("FULL", [])):
+        terms = {"percent": "5", "items": items, "exclude_reduced": True}
+        germany.operator.call("put_discount", {"code": code, **terms})
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1, "JUG": 1})
+
+    apply_code(page, "jugs")
+    expect(page.get_by_label("Discount code")).to_have_accessible_description(
+        "This code does not apply to reduced items."
+    )
+    apply_code(page, "full")
+    text = "This code does not apply to reduced items: <b>Jug</b>"
+    note = page.get_by_text(text, exact=True)
+    expect(note).to_be_visible()
+    page.get_by_role("button", name="Remove code").click()
+    expect(note).to_be_hidden()
+
+
+def test_variants_of_different_prices_look_reduced(
+    browsers: Browsers, germany: ShopHelper
+) -> None:
+    for size, amount in (("S", 2000), ("L", 3000)):
+        germany.put_item(f"RUG-{size}", "Rug", amount, 5, group="Rug", option=size)
+    page = browsers.page(width=375)
+    page.goto("/")
+    price = page.locator("[data-group=Rug] .item-price")
+    expect(price).to_have_text("from €20.00")
+
+    sale = {"sale": "rugs", "percent": "25", "groups": ["Rug"]}
+    germany.operator.call("put_sale", sale)
+
+    expect(price).to_have_text(re.compile(r"^Sale price from €15.00 .*€20.00$"))
+    expect(price).to_have_class(re.compile("on-sale"))
+
+
 def test_open_pages_follow_a_sale(browsers: Browsers, germany: ShopHelper) -> None:
     change_settings(germany, {"prior_prices": True})
     germany.put_item("VASE", "Vase", 4000, 5)

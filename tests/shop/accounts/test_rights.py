@@ -39,6 +39,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
         "items": ["A"],
     },
     "put_sale": {"sale": "x", "percent": "10"},
+    "preview_sale": {"sale": "x", "percent": "10"},
     "remove_sale": {"sale": "x"},
     "put_item": {**ITEM, "name": "A", "price": 1, "stock": 1},
     "preview_description": {"text": ""},

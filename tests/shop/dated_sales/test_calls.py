@@ -9,6 +9,7 @@ import pytest
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import minimum_version
+from cartnet.shop.sales import preview
 from cartnet.shop.sales.job import SalesJob
 from tests.shop.market import Market
 
@@ -92,6 +93,37 @@ def test_exclusion_shuts_out_the_processes_that_would_ignore_it(market):
     market.ask("add_to_cart", ada, item="B", quantity=1)
     assert market.ask("checkout", ada)["total"] == 250
     assert market.ask("find_items", sort="-price")["items"][0]["id"] == "B"
+
+
+def test_preview_lists_what_the_sale_will_show_no_reduction_on(market, monkeypatch):
+    def unreduced(**terms):
+        found, page = {}, {"next": None}
+        for _ in range(3):
+            page = staff("preview_sale", **sale, **terms, after=page["next"])
+            found |= {each["id"]: each.get("prior_price") for each in page["items"]}
+        assert page["next"] is None
+        return found
+
+    monkeypatch.setattr(preview, "PREVIEW_ITEMS_MAX", 2)
+    staff = partial(market.ask, session=market.operator)
+    sale = {"sale": "s", "percent": "20"}
+    staff("put_item", item="cent", name="Cent", price=1, stock=1)
+    staff("put_item", item="draft", name="Draft", price=500, stock=1, hidden=True)
+    staff("change_item", item="B", price=400)
+    assert unreduced() == {"cent": None}
+    staff("change_settings", expected_version=0, currency="EUR", prior_prices=True)
+    expected = {"B": 250, "cent": None, "draft": 400}
+    assert unreduced() == expected
+    later = market.job_context().store.now() + 31 * 24 * 3600
+    assert unreduced(starts_at=later, excluded_items=["cent"]) == {"draft": 400}
+    assert staff("list_sales")["sales"] == []
+
+    staff("put_sale", **sale)
+    market.run(2)
+    assert unreduced() == expected
+    assert market.ask("get_item", item="B")["prior_price"] == 250
+    with pytest.raises(ApiError, match="its end and its exclusions"):
+        staff("preview_sale", sale="s", percent="30")
 
 
 def test_invalid_arguments(market):

@@ -79,7 +79,10 @@ def test_cart_without_a_selected_line_is_declined(market, call):
     error = error_of(market, call, market.session, discount_code="X")
 
     assert error.code == "conflict"
-    assert error.details == {"field": "discount_code", "reason": "code_not_applicable"}
+    details = {"field": "discount_code", "reason": "code_not_applicable"}
+    assert error.details == details | (
+        {"reduced_items": ["sock"]} if call == "quote" else {}
+    )
 
 
 def offer_methods(market, *ids):
@@ -236,3 +239,24 @@ def test_only_rules_shut_out_release_0_7():
 
     assert market.groups["s1"].query(minimum_version) == versions.V9
     market.stop()
+
+
+def test_quote_names_the_items_that_a_code_skips_for_their_reduction(market):
+    def quoted():
+        return market.ask("quote", market.session, discount_code="X")
+
+    market.ask("put_sale", market.operator, sale="s", percent="5", items=["cap"])
+    put(market, percent="10")
+    assert "reduced_items" not in quoted()
+    put(market, percent="10", exclude_reduced=True)
+    assert quoted()["reduced_items"] == ["cap", "sock"]
+    put(market, percent="10", categories=["Men"])
+    assert quoted()["reduced_items"] == ["sock"]
+    put(market, free_shipping=True)
+    assert "reduced_items" not in quoted()
+    for category, skipped in (("Women", ["cap"]), ("Garden", None)):
+        put(market, percent="10", categories=[category])
+        with pytest.raises(ApiError) as refused:
+            quoted()
+        assert refused.value.details["reason"] == "code_not_applicable"
+        assert refused.value.details.get("reduced_items") == skipped

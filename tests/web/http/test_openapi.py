@@ -58,6 +58,7 @@ BODIES: dict[str, Any] = {
     "resolve_unmatched_payment": {"order": "s1-1", "reference": "r"},
     "put_discount": {"percent": "10"},
     "put_sale": {"percent": "10"},
+    "preview_sale": {"sale": "x", "percent": "10"},
     "put_webhook": {"url": "http://localhost:1/", "paused": True},
     "remove_webhook": {"webhook": 1},
     "put_page": {"title": "Terms", "text": "None."},

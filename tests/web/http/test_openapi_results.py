@@ -127,6 +127,7 @@ def edit_catalogue(call: Client, shop: Bookshop) -> None:
     shop.run(1)
 
     call("list_sales")
+    call("preview_sale", sale="tiny", percent="0.1")
     call("get_inventory")
     call("list_items")
     call("get_item", item="pen")

@@ -39,10 +39,11 @@ class ListingTests(PagesTestCase):
                 "Sale price €12.50 Regular price €20.00",
                 "€12.50",
                 "€12.50",
-                "from €49.00",
+                "Sale price from €49.00 Regular price €99.00",
             ],
         )
-        self.assertEqual(page.texts("s"), ["Regular price €20.00"])
+        struck = ["Regular price €20.00", "Regular price €99.00"]
+        self.assertEqual(page.texts("s"), struck)
         self.assertEqual(
             page.texts("span[@data-stock]"),
             ["In stock", "Only 2 left", "In stock", "Sold out", "In stock"],

@@ -48,6 +48,19 @@ class SaleTests(PagesTestCase):
         self.show_prior_prices()
         self.assertEqual(self.shown(), ("€8.00", None))
 
+    def test_variants_of_different_prices_show_the_cheapest_reduction(self) -> None:
+        self.put_variant("S", "Red", price=1000)
+        self.put_variant("L", "Red", price=1500)
+        self.call("put_sale", sale="half", percent="50")
+        self.show_prior_prices()
+        self.console.clock.pump([0.5] * 4)
+
+        text = f"Sale price from €5.00 {LABEL} €10.00"
+        home = self.page("/")
+        self.assertEqual(home.texts("li[@data-item]/p"), [text])
+        page = self.page(f"/items/{home.cards[0]}?choose")
+        self.assertEqual(page.texts("p[@id='item-price']"), [text])
+
     def test_variants_show_the_sale_before_the_index_has_it(self) -> None:
         async def lag(*_: object, **__: object) -> bool:
             return False

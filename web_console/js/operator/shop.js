@@ -47,6 +47,7 @@ export class Shop extends Store {
     this.#update({
       ...this.info,
       ...{ name, address, currency, decimals, timezone, language, low_stock, tax_rates },
+      country: settings.country ?? this.info?.country,
       prior_prices: settings.prior_prices,
       shipping_methods: settings.shipping_methods,
       withdrawal: settings.withdrawal,

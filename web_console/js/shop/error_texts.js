@@ -55,6 +55,7 @@ export function fieldOf(error) {
 /** Return the message for an error's reason, or undefined if it has no message of its own. */
 export function declineText({ code, details }) {
   if (code === "rate_limited") return gettext("Too many attempts. Try again in a minute.");
+  if (details.reduced_items) return gettext("This code does not apply to reduced items.");
   const text = BY_REASON[details.reason];
   return text && interpolate(text, { minimum: formatMoney(details.minimum) });
 }

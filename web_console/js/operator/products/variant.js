@@ -124,12 +124,7 @@ export class Variant {
     this.sku.element.hidden = !this.isNew;
     this.group.element.hidden = this.isNew;
     this.stock.element.hidden = !values.track_stock;
-    setText(
-      this.price.hint,
-      "regular_price" in this.item
-        ? `A sale reduces ${formatMoney(values.price)} to ${formatMoney(this.item.price)}.`
-        : "",
-    );
+    setText(this.price.hint, describeReduction(this.item));
     const [typed, sold] = [parseInteger(this.stock.text), this.#stockAtEdit - values.stock];
     setText(
       this.stock.hint,
@@ -191,6 +186,20 @@ export class Variant {
     for (const field of [this.sku, ...this.#fields, ...this.#optionFields.values()])
       field.touched = false;
   }
+}
+
+/** Say what customers see of a stored item's reduction. */
+function describeReduction({ price, regular_price: regular, prior_price: prior, hidden }) {
+  const hasPrior = prior !== undefined && !hidden;
+  return [
+    regular !== undefined && `A sale reduces ${formatMoney(regular)} to ${formatMoney(price)}.`,
+    hasPrior &&
+      (prior > price
+        ? `Customers see the 30-day price of ${formatMoney(prior)} struck through.`
+        : `Customers see no reduction, because the 30-day price is ${formatMoney(prior)}.`),
+  ]
+    .filter(Boolean)
+    .join(" ");
 }
 
 /** Drop the values that only repeat others in the API's form. */

@@ -4,6 +4,7 @@
 import { h, setChildren } from "../../lib/dom.js";
 import { warningNotice } from "../error_notice.js";
 import { CheckboxField } from "../form_dialog.js";
+import { isMember } from "../settings/european_union.js";
 import { listSales } from "./sale_api.js";
 
 /** @typedef {import("../shop.js").Shop} Shop */
@@ -24,6 +25,18 @@ export function historyWarning(shop, { recorded_since: recordedSince }) {
       `Prices before ${shop.formatDate(since)} are unknown`,
       `For a reduction that starts before ${shop.formatDate(since + PERIOD_SECONDS)}, check ` +
         "yourself that the products were no cheaper in the 30 days before it.",
+    )
+  );
+}
+
+/** Create a warning for a shop in the EU that shows no prior prices. */
+export function settingWarning(/** @type {Shop} */ { info }) {
+  return (
+    isMember(info?.country) &&
+    warningNotice(
+      "In the EU, a reduction must state the 30-day price",
+      "Your shop strikes through the regular price instead. If you sell to consumers, tick " +
+        "“Show the lowest price of the previous 30 days” under Settings → Reductions.",
     )
   );
 }

@@ -7,19 +7,24 @@ import { h, setText } from "../../lib/dom.js";
 import { fieldRow, percentField } from "../fields.js";
 import { openFormDialog, TextField } from "../form_dialog.js";
 import { formatList } from "../words.js";
-import { historyWarning, sizeWarning } from "./prior_prices.js";
+import { ExclusionFields } from "./exclusion_fields.js";
+import { historyWarning, settingWarning, sizeWarning } from "./prior_prices.js";
 import { SalePreview } from "./sale_preview.js";
 import { SelectionFields } from "./selection_fields.js";
+import { UnreducedItems } from "./unreduced_items.js";
 
 /**
  * @typedef {import("../shop.js").Shop} Shop
  * @typedef {import("./sale_api.js").Sale} Sale
  */
 
+/** No sale has this name, because `nameField` refuses it. */
+const PREVIEW_NAME = "...";
+
 const path = (/** @type {string} */ name) => `/sales/${encodeURIComponent(name)}`;
 
 /**
- * Open the dialog for a sale's terms. Of a running sale, only the end can be changed.
+ * Open the dialog for a sale's terms. A running sale takes only another end, and exclusions.
  * @param {Shop} shop
  * @param {Sale | null} sale null to create one
  * @param {import("./sale_api.js").SaleList} list
@@ -45,16 +50,27 @@ export function editSale(shop, sale, list, done) {
     all: true,
     reducedHint: "These have a compare-at price.",
   });
-  const fields = [name, percent, start, end, ...selection.fields];
+  const exclusions = new ExclusionFields(sale);
+  const fields = [name, percent, start, end, ...selection.fields, ...exclusions.fields];
   name.element.hidden = sale !== null;
-  if (sale?.state === "running") for (const field of fields) field.element.hidden = field !== end;
+  if (sale?.state === "running")
+    for (const { element } of [percent, start, ...selection.fields]) element.hidden = true;
+  const terms = () => ({
+    ...{ percent: percent.value, starts_at: start.value, ends_at: end.value },
+    ...selection.value,
+    ...exclusions.value,
+  });
   const period = h("p", { class: "hint" });
   const overlap = h("p", { class: "hint warning", role: "status" });
   const preview = new SalePreview();
+  const unreduced = new UnreducedItems();
   const draw = () => {
     setText(period, describePeriod(shop, start.value, end.value));
     setText(overlap, describeOverlap(others, start.value, end.value));
-    preview.show(selection.isEmpty ? null : selection.value, percent.value);
+    preview.show(selection.isEmpty ? null : selection.value, exclusions.names, percent.value);
+    // The end affects nothing at the start, and a new sale's name may not have been typed yet.
+    const planned = { ...terms(), ends_at: undefined, sale: sale?.sale ?? PREVIEW_NAME };
+    unreduced.show(selection.isEmpty || !percent.value ? null : planned);
   };
   draw();
   openFormDialog({
@@ -65,18 +81,13 @@ export function editSale(shop, sale, list, done) {
       { class: "stack sale-form", oninput: draw, onkeydown: ignoreEnter },
       [fieldRow(name, percent), fieldRow(start, end), period, overlap],
       selection.fields.map(({ element }) => element),
-      preview.element,
-      shop.info?.prior_prices && historyWarning(shop, list),
+      [fieldRow(...exclusions.fields), exclusions.note],
+      [preview.element, unreduced.element],
+      shop.info?.prior_prices ? historyWarning(shop, list) : settingWarning(shop),
       sizeWarning(list),
     ),
     confirmLabel: sale ? "Save" : "Create sale",
-    send: (_, { key }) => {
-      const body = { percent: percent.value, starts_at: start.value, ends_at: end.value };
-      return api("PUT", path(sale?.sale ?? name.value), {
-        body: { ...body, ...selection.value },
-        key,
-      });
-    },
+    send: (_, { key }) => api("PUT", path(sale?.sale ?? name.value), { body: terms(), key }),
     done,
   });
 }

@@ -6,6 +6,7 @@ import { h, setText } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
 import { findItems, getItems } from "../products/item_api.js";
 import { AffectedItems } from "../products/selection_dialogs.js";
+import { isNamed } from "./exclusion_fields.js";
 import { salePrice, withoutSale } from "./sale_api.js";
 
 /**
@@ -32,9 +33,10 @@ export class SalePreview {
 
   /**
    * @param {Selection | null} selection null if nothing has been chosen yet
+   * @param {import("./selection_fields.js").Names} excluded
    * @param {string} percent
    */
-  async show(selection, percent) {
+  async show(selection, excluded, percent) {
     this.#percent = percent;
     this.#showCount += 1;
     const count = this.#showCount;
@@ -44,7 +46,7 @@ export class SalePreview {
     try {
       const pages = selection ? await this.#load(selection) : [];
       const found = new Map(pages.flatMap((page) => page.items).map((item) => [item.id, item]));
-      items = [...found.values()].map(withoutSale);
+      items = [...found.values()].filter((item) => !isNamed(item, excluded)).map(withoutSale);
       if (selection?.exclude_reduced)
         items = items.filter(({ price, compare_at_price: usual = 0 }) => usual <= price);
       const isSample = pages.some(({ next }) => next);

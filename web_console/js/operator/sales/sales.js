@@ -7,6 +7,7 @@ import { errorNotice } from "../error_notice.js";
 import { icon } from "../icons.js";
 import { Poller } from "../poller.js";
 import { backLink, table } from "../sections.js";
+import { describeExclusions } from "./exclusion_fields.js";
 import { listSales } from "./sale_api.js";
 import { editSale, removeSale } from "./sale_dialogs.js";
 import { describeSelection } from "./selection_fields.js";
@@ -111,6 +112,7 @@ export class Sales {
       [
         `${Number(sale.percent)} % off`,
         h("div", { class: "hint wrap-anywhere" }, describeSelection(sale)),
+        h("div", { class: "hint wrap-anywhere" }, describeExclusions(sale)),
       ],
       h("span", { class: `badge ${tone}` }, state),
       this.shop.formatDateTime(sale.starts_at),

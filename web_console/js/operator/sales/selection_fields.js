@@ -13,10 +13,12 @@ import { formatList } from "../words.js";
 /**
  * @typedef {{ categories?: string[], groups?: string[], items?: string[],
  *   exclude_reduced?: boolean }} Selection
+ * @typedef {{ categories: string[], groups: string[], items: string[] }} Names
  * @typedef {import("../chips_field.js").Choice} Choice
  */
 
 const NAMES_SHOWN = 3;
+const NO_NAMES = { categories: [], groups: [], items: [] };
 
 export class SelectionFields {
   /**
@@ -27,37 +29,24 @@ export class SelectionFields {
     // To the server, an empty selection is everything. Nobody should choose that by accident.
     const check = () =>
       this.isEmpty &&
-      !this.categories.input.value &&
-      !this.products.input.value &&
+      this.names.fields.every(({ input }) => !input.value) &&
       "Add a category or a product.";
     const scopes = [
       [false, "All products"],
       [true, "Some categories or products"],
     ];
     this.isLimited = new SelectField("scope", "Applies to", scopes, { check });
-    this.categories = new ChipsField("categories", "Categories", {
-      noun: "category",
-      hint: "Each includes its subcategories.",
-      search: (text) => findCategories(text, all),
-    });
-    this.products = new ChipsField("products", "Products", {
-      noun: "product",
-      placeholder: "Name or SKU",
-      search: (text) => findProducts(text, all),
-    });
+    this.names = new NameFields(["categories", "Categories"], ["products", "Products"], all);
+    const { fields } = this.names;
     this.excludesReduced = new CheckboxField("exclude_reduced", "Leave out reduced products", {
       hint: reducedHint,
       checked: exclude_reduced,
     });
-    this.fields = [this.isLimited, this.categories, this.products, this.excludesReduced];
-    for (const group of groups)
-      this.products.names.set(`groups ${group}`, `${group} (all variants)`);
-    for (const id of items) this.products.names.set(`items ${id}`, id);
-    this.products.showValue([...this.products.names.keys()]);
-    this.categories.showValue(categories);
+    this.fields = [this.isLimited, ...fields, this.excludesReduced];
+    this.names.show({ categories, groups, items });
     this.isLimited.showValue(categories.length + groups.length + items.length > 0);
     const update = () => {
-      this.categories.element.hidden = this.products.element.hidden = !this.isLimited.value;
+      for (const { element } of fields) element.hidden = !this.isLimited.value;
       this.isLimited.showError(null);
     };
     for (const { element } of this.fields) element.addEventListener("input", update);
@@ -66,23 +55,56 @@ export class SelectionFields {
 
   /** @returns {boolean} whether the user has yet to say which products are meant */
   get isEmpty() {
-    return (
-      this.isLimited.value && this.categories.chosen.length + this.products.chosen.length === 0
-    );
+    return this.isLimited.value && this.names.fields.every(({ chosen }) => chosen.length === 0);
   }
 
   /** @returns {Required<Selection>} */
   get value() {
-    /** @type {(field: ChipsField, prefix: string) => string[]} */
-    const chosenIn = ({ chosen }, prefix) =>
-      chosen
-        .filter((value) => this.isLimited.value && value.startsWith(prefix))
+    const names = this.isLimited.value ? this.names.value : NO_NAMES;
+    return { ...names, exclude_reduced: this.excludesReduced.value };
+  }
+}
+
+/** A field for categories, and one for products, each of which is a group or an item. */
+export class NameFields {
+  /**
+   * @param {[name: string, label: string]} categories
+   * @param {[name: string, label: string]} products
+   * @param {boolean} all whether hidden items are offered too
+   */
+  constructor(categories, products, all) {
+    this.categories = new ChipsField(...categories, {
+      noun: "category",
+      hint: "Each includes its subcategories.",
+      search: (text) => findCategories(text, all),
+    });
+    this.products = new ChipsField(...products, {
+      noun: "product",
+      placeholder: "Name or SKU",
+      search: (text) => findProducts(text, all),
+    });
+    this.fields = [this.categories, this.products];
+  }
+
+  /** @param {Names} names */
+  show({ categories, groups, items }) {
+    for (const group of groups)
+      this.products.names.set(`groups ${group}`, `${group} (all variants)`);
+    for (const id of items) this.products.names.set(`items ${id}`, id);
+    this.products.showValue([...this.products.names.keys()]);
+    this.categories.showValue(categories);
+  }
+
+  /** @returns {Names} */
+  get value() {
+    const chosen = (/** @type {string} */ prefix) =>
+      this.products.chosen
+        .filter((value) => value.startsWith(prefix))
         .map((value) => value.slice(prefix.length));
     return {
-      categories: chosenIn(this.categories, ""),
-      groups: chosenIn(this.products, "groups "),
-      items: chosenIn(this.products, "items "),
-      exclude_reduced: this.excludesReduced.value,
+      categories: this.categories.chosen,
+      groups: chosen("groups "),
+      items: chosen("items "),
     };
   }
 }

@@ -78,7 +78,7 @@ function showPrice(
   { price, compare_at_price: regular, prior_price: prior = null },
   varies,
 ) {
-  const isOnSale = !varies && (prior ?? regular) > price;
+  const isOnSale = (prior ?? regular) > price;
   const hidden = (text) => h("span", { class: "visually-hidden" }, text, " ");
   const next = h(
     "p",

@@ -39,7 +39,8 @@ export function discountField(draft, onchoice) {
     gettext("Remove code"),
   );
   const applied = h("p", { class: "applied-code" }, icon("check"), appliedText, removeButton);
-  const element = h("form", { class: "discount", onsubmit: apply }, entry, applied);
+  const skipped = h("p", { class: "hint wrap-anywhere" });
+  const element = h("form", { class: "discount", onsubmit: apply }, entry, applied, skipped);
   box.append(applyButton);
   draft.bind(input);
   draft.subscribe(() => setError(""));
@@ -74,11 +75,13 @@ export function discountField(draft, onchoice) {
       entry.hidden = acceptedCode !== undefined;
       applied.hidden = acceptedCode === undefined;
       setAttribute(applyButton, "aria-busy", isWanted && "true");
+      setText(skipped, acceptedCode === undefined ? "" : skippedText(quote));
+      skipped.hidden = skipped.textContent === "";
       if (acceptedCode === undefined) return;
       setText(appliedText, interpolate(gettext("%(code)s applied"), { code: acceptedCode }));
       if (!hadFocus) return;
       removeButton.focus();
-      announce(appliedText.textContent);
+      announce([appliedText.textContent, skipped.textContent].filter(Boolean).join(". "));
     },
     /** The `discount_code` argument for the quote, or undefined. */
     get choice() {
@@ -104,4 +107,11 @@ export function discountField(draft, onchoice) {
       return input;
     },
   };
+}
+
+/** Return the sentence that names the reduced items which a quote's code leaves out, or "". */
+function skippedText({ lines, reduced_items: ids = [] }) {
+  const items = lines.filter(({ item }) => ids.includes(item)).map(({ name }) => name);
+  const text = gettext("This code does not apply to reduced items: %(items)s");
+  return items.length > 0 ? interpolate(text, { items: items.join(", ") }) : "";
 }
