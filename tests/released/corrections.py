@@ -114,6 +114,13 @@ def add_ignored_weight(export: dict[str, Any]) -> dict[str, Any]:
     return {**export, "out": export["out"].replace(row.format(""), row.format(300))}
 
 
+def add_identifier_exists(feed: dict[str, Any]) -> dict[str, Any]:
+    """Return a release's feed, in which a brand no longer passes for an identifier."""
+    brand = "<g:brand>Acme</g:brand>"
+    added = f"{brand}<g:identifier_exists>no</g:identifier_exists>"
+    return {**feed, "body": feed["body"].replace(brand, added)}
+
+
 def hide_staff(released: Any, today: Any, *, for_customer: bool = False) -> Any:
     """Return a release's response with "staff" for the names that customers lose.
 

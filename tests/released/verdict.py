@@ -4,7 +4,12 @@ from __future__ import annotations
 
 from tests.released.comparison import Difference, differences
 from tests.released.conversation import Request, has_outcome
-from tests.released.corrections import CORRECTED, add_ignored_weight, hide_staff
+from tests.released.corrections import (
+    CORRECTED,
+    add_identifier_exists,
+    add_ignored_weight,
+    hide_staff,
+)
 from tests.released.player import Player, play_both
 
 
@@ -17,6 +22,8 @@ def compare(release: Player, today: Player, requests: list[Request]) -> None:
         corrected = hide_staff(released[1], current[1], for_customer=is_export)
         if request.text == "$ cartnet export-catalog":
             corrected = add_ignored_weight(corrected)
+        if request.text == "curl /feeds/google.xml":
+            corrected = add_identifier_exists(corrected)
         found += differences(request.text, corrected, current[1])
     texts = {request.text for request in requests}
     expected = {each for each in CORRECTED[release.version] if each.request in texts}
