@@ -78,12 +78,15 @@ def prior_price(row: ItemRow, schedule: Schedule) -> int:
     If it was not offered in those days, return its current price.
     """
     history, price = _history_of(row), sale_prices.reduced(row, schedule).price
-    periods = [*history.periods, *_replay(row, schedule, history.until, schedule.at)]
-    if schedule.offers_since is None:
-        sale = sale_prices.first_match(row, schedule.running)
-        began = max(history.changed_at, 0 if sale is None else sale.starts_at)
-    else:
-        began = _offered_since(price, periods, _earliest_start(history, schedule))
+    sale = sale_prices.first_match(row, schedule.running)
+    began = max(history.changed_at, 0 if sale is None else sale.starts_at)
+    # A reduction usually begins with its sale, and then older sales need no replay.
+    for start in (max(began - PRIOR_PRICE_SECONDS, history.until), history.until):
+        periods = [*history.periods, *_replay(row, schedule, start, schedule.at)]
+        if schedule.offers_since is not None:
+            began = _offered_since(price, periods, _earliest_start(history, schedule))
+        if start <= max(began - PRIOR_PRICE_SECONDS, history.until):
+            break
     lowest = _lowest(
         period
         for start, period in _with_starts(periods)
