@@ -50,6 +50,7 @@ VERSION = FORMATS[BEFORE_V7]
 NEWER_CALLS = {
     "books/series.py": 2,
     "catalogue/bulk_changes.py": 4,
+    "catalogue/fields.py": 1,
     "catalogue/import_jobs.py": 1,
     "catalogue/size.py": 1,
     "discounts/rules.py": 3,

@@ -13,7 +13,6 @@ Read in this order::
     sale_prices.py      computes the prices of items during dated sales
     price_history.py    records earlier prices, and finds an item's prior price
     sale_periods.py     finds the period of an item's running or next sale
-    expected_prices.py  refuses a change whose item has another price than expected
     view.py             reads items and revisions, also in the middle of an import
     size.py             the size of the catalogue, and its limits
     rules.py            changes items and stock in the state machine

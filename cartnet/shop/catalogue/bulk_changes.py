@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base.limits import ITEM_IDS_MAX, STOCK_MAX
-from cartnet.shop.catalogue import expected_prices, fields, sale_prices, size, view
+from cartnet.shop.catalogue import fields, sale_prices, size, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem, given_fields
 from cartnet.shop.machines.stored_rejections import stored_rejection
@@ -42,7 +42,7 @@ def apply(tables: Tables, index: int, command: ChangeItems) -> CommandRejected |
         if rejection := _check(old, change, is_new=change.item in command.add):
             return rejection
         after = after.with_change(old, fields.updated(old, change, index))
-    if rejection := expected_prices.check(rows, changes):
+    if rejection := fields.check_expected_prices(rows, changes):
         return rejection
     grows = after.items > before.items or after.length > before.length
     if grows and (rejection := size.check(tables, after)):

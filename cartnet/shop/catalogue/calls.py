@@ -37,7 +37,6 @@ from cartnet.shop.api.field_types import (
 )
 from cartnet.shop.api.marks import Logged, Omittable, Trusted
 from cartnet.shop.carts.calls import FIND_ITEM
-from cartnet.shop.catalogue import expected_prices
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
     BeginImport,
@@ -52,7 +51,12 @@ from cartnet.shop.catalogue.commands import (
     ResetInventory,
     StageItems,
 )
-from cartnet.shop.catalogue.details import ItemChange, ItemDetails, required_version
+from cartnet.shop.catalogue.details import (
+    ItemChange,
+    ItemDetails,
+    expected_price_version,
+    required_version,
+)
 from cartnet.shop.catalogue.page_revision import PageRevision
 from cartnet.shop.catalogue.results import (
     DescribedItems,
@@ -239,7 +243,7 @@ def _version_for(*changes: ItemChange) -> int:
 def _version_for_staging(changes: Sequence[ItemChange], above: int) -> int:
     """Return the same for an import, whose stored changes include expected prices."""
     for_fields = required_version(changes, above=above)
-    return max(for_fields, expected_prices.required_version(changes))
+    return max(for_fields, expected_price_version(changes))
 
 
 GET_INVENTORY: Final = Call(

@@ -188,6 +188,12 @@ def required_version(changes: Sequence[ItemChange], *, above: int) -> int:
     return max(needed, default=0)
 
 
+def expected_price_version(changes: Sequence[ItemChange]) -> int:
+    """Return the format version that these changes' expected prices need, or 0."""
+    is_used = any(each.expected_price is not None for each in changes)
+    return versions.EXPECTED_PRICES.since if is_used else 0
+
+
 def exceeds_v6_limits(change: ItemChange) -> bool:
     """Return whether a change has a text or a price too large for release 0.5.0."""
     return (

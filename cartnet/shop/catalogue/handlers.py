@@ -21,7 +21,6 @@ from cartnet.shop.carts.calls import FIND_ITEM, FindItemArgs
 from cartnet.shop.carts.results import ItemForSale
 from cartnet.shop.catalogue import (
     calls,
-    expected_prices,
     import_jobs,
     page_revision,
     size,
@@ -37,7 +36,12 @@ from cartnet.shop.catalogue.commands import (
     SetStock,
     StageItems,
 )
-from cartnet.shop.catalogue.details import DETAILS, ItemChange, required_version
+from cartnet.shop.catalogue.details import (
+    DETAILS,
+    ItemChange,
+    expected_price_version,
+    required_version,
+)
 from cartnet.shop.catalogue.feed import CatalogueFeed, too_large_to_watch
 from cartnet.shop.catalogue.machine import ITEM_UNKNOWN
 from cartnet.shop.catalogue.merger import ImportMerger
@@ -308,7 +312,7 @@ def _reject_newer_fields(command: Command, version: int) -> None:
         return
     # The version of the command itself is checked when it is proposed.
     has_newer = required_version(changes, above=max(version, command.since))
-    if has_newer or expected_prices.required_version(changes) > version:
+    if has_newer or expected_price_version(changes) > version:
         release = versions.RELEASES.get(version, "0.5.0")
         raise still_upgrading(
             "the inventory",

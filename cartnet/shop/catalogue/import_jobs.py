@@ -18,7 +18,6 @@ from cartnet.base import versions
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import (
-    expected_prices,
     fields,
     price_history,
     sale_prices,
@@ -229,7 +228,7 @@ def _add(
         sale_prices.report_write_back(tables, old, change.price)
         unchanged += catalogue.is_unchanged(tables, old, change)
         job = size.counted(job, old, change)
-    if rejection := expected_prices.check(existing, changes):
+    if rejection := fields.check_expected_prices(existing, changes):
         return rejection
     job = replace(
         job, staged=job.staged + len(rows), unchanged=job.unchanged + unchanged

@@ -21,7 +21,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.catalogue import (
     bulk_changes,
-    expected_prices,
+    fields,
     import_jobs,
     imports,
     sale_prices,
@@ -149,7 +149,9 @@ def _change_catalogue(
             if isinstance(command, ChangeItem) and find(tables, command.item) is None:
                 return ITEM_UNKNOWN
             old = view.get(tables, command.item)
-            if rejection := expected_prices.check({command.item: old}, [command]):
+            if rejection := fields.check_expected_prices(
+                {command.item: old}, [command]
+            ):
                 return rejection
             change = sale_prices.resolve(tables, old, command)
             return catalogue.put(tables, index, change)
