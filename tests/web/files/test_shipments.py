@@ -16,7 +16,7 @@ from cartnet.web.files.house_numbers import split_street
 from cartnet.web.files.shipment_export import format_row
 from cartnet.web.files.shipment_orders import reason_not_to_ship
 from tests.shop.books.bookshop import GERMANY
-from tests.web.http_harness import HOST, ConsoleHarness, asset_folder
+from tests.web.http_harness import ConsoleHarness, asset_folder
 
 TITLES = "Order ID,Tracking Number\n"
 ADDRESS = {
@@ -132,17 +132,11 @@ class ShippingDesk(ConsoleHarness):
         return path
 
     def download(self, query=""):
-        """Return the rows, or an error's status. HTTP 1.0 avoids a chunked body."""
-        wire = self.connect()
-        headers = f"Host: {HOST}\r\nAuthorization: {self.packer}\r\n\r\n"
-        wire.send_raw(
-            f"GET /api/v1/shipments.csv?{query} HTTP/1.0\r\n{headers}".encode()
-        )
-        if (status := wire.read_response().status) != 200:
-            return status
-        return list(
-            csv.DictReader(io.StringIO(wire.transport.value().decode("utf-8-sig")))
-        )
+        """Return the rows, or an error's status."""
+        response = self.api("GET", f"/shipments.csv?{query}", Authorization=self.packer)
+        if response.status != 200:
+            return response.status
+        return list(csv.DictReader(io.StringIO(response.body.decode("utf-8-sig"))))
 
     def upload(self, rows, query="", titles=TITLES):
         return self.api(
