@@ -76,7 +76,8 @@ class Clerk(WorkloadClient):
                 await self._send("correct_order", order, **correction)
             case 3:
                 own = {"order": order["id"]}
-                await self.call(NAME, "hold_order", own, key=self.new_key())
+                held = await self.call(NAME, "hold_order", own, key=self.new_key())
+                self.tally.reached["an order was put on hold"] += held.outcome == "ok"
                 await self._send("mark_order", order, delivery="packed")
                 await self.call(NAME, "release_order", own, key=self.new_key())
             case _:

@@ -11,6 +11,7 @@ def test_leaders_crash() -> None:
     assert_reached(
         "crash leader",
         "an order was corrected twice at once",
+        "an order was put on hold",
         "an order had several parcels",
         sizes={"lb": 1, "s1": 3, "it": 1},
         faults=("crash leader",),
