@@ -159,6 +159,8 @@ def test_replica_files_keep_their_rows(
                     del row[column]
                 if place[1] == "recent_mails":
                     del row["sent_at"]  # A slow run lasts until a mail's next attempt.
+                if place[1] == "catalogue_reload" and release == LATEST:
+                    del row["revision"]  # New rules for prior prices cause a reload.
                 assert any(row.items() <= each for each in today), (place, row)
 
 
