@@ -266,7 +266,11 @@ RULES: Final = {
         [
             (500, 500, None, ["item-price num", "$5.00"]),
             (500, 500, 500, ["item-price num", "$5.00"]),
-            (500, 700, 900, ["item-price num", "from $5.00"]),
+            (500, 700, None, ["item-price num", "from $5.00"]),
+            (
+                *(500, 700, 900),
+                ["item-price num on-sale", "Sale price from $5.00 Regular price $9.00"],
+            ),
             (
                 *(500, 500, 900),
                 ["item-price num on-sale", "Sale price $5.00 Regular price $9.00"],
