@@ -84,7 +84,7 @@ class SalePeriod(msgspec.Struct, frozen=True, omit_defaults=True):
     """A time during which dated sales keep an item's price at ``price`` or below.
 
     :ivar ends_at: The time at which the price rises again, if that is known.
-    :ivar prior_price: The item's prior price at ``price``, if the shop shows those.
+    :ivar prior_price: The prior price that a future period will have, if it is shown.
     """
 
     price: int

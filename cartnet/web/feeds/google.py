@@ -99,8 +99,7 @@ def format_entry(item: DisplayItem, shop: Settings, url: str) -> bytes:
         ("g:product_type", " > ".join(category_levels(item.category or ""))),
         ("g:brand", item.brand),
         ("g:gtin", gtin),
-        # A brand counts only with a manufacturer's part number, which items lack.
-        ("g:identifier_exists", None if gtin else "no"),
+        ("g:identifier_exists", None if _has_identifier(item) else "no"),
         ("g:item_group_id", item.group and to_id(item.group)),
         ("g:item_group_title", item.group and item.heading),
         *((f"g:{name}", value) for name, value in properties.items()),
@@ -123,6 +122,14 @@ def find_problems(item: DisplayItem) -> Iterator[Reason]:
         yield "no_gtin"
 
 
+def _has_identifier(item: DisplayItem) -> bool:
+    """Return whether an item has a manufacturer's barcode, even a mistyped one.
+
+    A brand alone would count only with a manufacturer's part number, which items lack.
+    """
+    return bool(public_gtin(item) or (item.brand and item.gtin and not item.valid_gtin))
+
+
 def _sale(item: DisplayItem) -> tuple[int | None, str | None]:
     """Return the sale price and its dates: the present or else the next ones."""
     period = item.sale_period
@@ -130,7 +137,7 @@ def _sale(item: DisplayItem) -> tuple[int | None, str | None]:
         if period is None or period.price != item.price or period.ends_at is None:
             return item.price, None
         return item.price, _format_dates(period.starts_at, period.ends_at)
-    if period is None or period.price >= item.price:
+    if period is None or not 0 < period.price < item.price:
         return None, None
     # Google will strike through today's price, so the page must not state a lower one.
     if period.prior_price is not None and period.prior_price < item.price:

@@ -116,6 +116,12 @@ class FeedTests(PagesTestCase):
         self.assertEqual(self.feed()["soap"]["g:identifier_exists"], "no")
         self.assertEqual(list(self.report().json["problems"]), ["no_gtin"])
 
+    def test_mistyped_barcode_does_not_deny_that_a_brand_has_one(self):
+        self.put("mistyped", brand="Mill", gtin="4006381333932")
+        self.put("in-store", brand="Mill", gtin="2000000000008")
+        found = {k: v.get("g:identifier_exists") for k, v in self.feed().items()}
+        self.assertEqual(found, {"mistyped": None, "in-store": "no"})
+
     def test_every_option_tells_variants_apart(self):
         for item, scent in (("a", "Fig & <Oak>"), ("b", "Rose")):
             self.put(item, group="Candle", options={"Scent": scent, "Size": "S"})

@@ -52,6 +52,19 @@ class SaleDateTests(PagesTestCase):
         }
         self.assertEqual(self.offers(), expected)
 
+    def test_chain_of_sales_has_its_end(self):
+        self.put("lamp", price=1000)
+        for day in range(1, 26):
+            self.sale("20", may(day), may(day + 1))
+
+        period = "2099-05-01T00:00Z/2099-05-26T00:00Z"
+        self.assertEqual(self.offers()["lamp"], ("10.00 EUR", "8.00 EUR", period))
+
+    def test_next_sale_is_not_announced_if_it_makes_an_item_free(self):
+        self.put("bead", price=1)
+        self.sale("50", may(1), may(3))
+        self.assertEqual(self.offers()["bead"], ("0.01 EUR",))
+
     def test_each_item_announces_its_next_sale(self):
         for item in ("first", "excluded", "open"):
             self.put(item, price=1000)
