@@ -41,6 +41,9 @@ TAX_ERRORS_SHOWN_MAX: Final = 100
 _PART_RATES_MAX: Final = 36
 """This many rates fit in one request, whatever their names are."""
 
+_STATE_PERCENT_MIN: Final = Decimal("2.9")
+"""The lowest sales tax of a US state that has one, which is Colorado's."""
+
 
 class TaxTableReport(msgspec.Struct, frozen=True):
     """The report on an uploaded file of tax rates.
@@ -121,14 +124,16 @@ class _RateTable:
         """Refuse the rows in which Magento keeps only the local part of a US rate.
 
         Magento adds up the rates of different tax rules, and its file lacks the rules.
-        No combined rate is less than half of the rate for the whole state.
+        But a state's row may also be a high rate for the unlisted postcodes, so refuse
+        only a rate that is far lower, and too low to include any state's tax.
         """
         for sheet, row in self.rows:
-            if row.is_magento and row.rate.country == "US" and row.postcodes != ["*"]:
-                double = 2 * Decimal(row.rate.rate)
+            rate = Decimal(row.rate.rate)
+            is_local = row.rate.country == "US" and row.postcodes != ["*"]
+            if row.is_magento and is_local and 0 < rate < _STATE_PERCENT_MIN:
                 wider = (r for r in self._overlapping(row) if r.postcodes == ["*"])
                 if state := next(
-                    (r for r in wider if 0 < double < Decimal(r.rate.rate)), None
+                    (r for r in wider if 2 * rate < Decimal(r.rate.rate)), None
                 ):
                     self.errors[sheet, row.row] = (
                         f"Magento probably adds this rate to that of row {state.row}."

@@ -296,6 +296,11 @@ def test_combined_rates_in_magento_layout_are_read():
     assert "Magento may add up" in notices(file)
 
 
+def test_high_rate_for_the_rest_of_a_state_is_accepted_in_magento_layout():
+    file = f"{MAGENTO}Rest,US,CO,*,7.5,,,,\nRural,US,CO,80101,2.9,,,,"
+    assert [each.rate for each in rates(file)] == ["7.5", "2.9"]
+
+
 def test_local_rate_below_that_of_the_state_gets_a_notice():
     file, saved = f"{WOO}US,NE,68102,,RATE,,1,0,1,", "US/NE/standard/5.5"
     assert "US-NE are lower" in notices(file.replace("RATE", "1.5"), saved)
