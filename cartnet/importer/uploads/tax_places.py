@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from string import digits
+from string import ascii_uppercase, digits
 from typing import Final
 
 from cartnet.base.errors import ApiError
@@ -26,6 +26,8 @@ _RANGE: Final = re.compile(r"([0-9]{1,12})\.\.\.([0-9]{1,12})")
 _BRITISH_COUNTRIES: Final = ("GB", "GG", "IM", "JE")
 _BRITISH_PART: Final = re.compile(r"[A-Z]{1,2}(?:(\d[\dA-Z]?)( +\d)?)?")
 _BRITISH_UNIT_LETTERS: Final = "ABDEFGHJLNOPQRSTUWXYZ"
+_LETTERED_DISTRICTS: Final = ("EC1", "EC2", "EC3", "EC4", "SW1", "W1", "WC1", "WC2")
+"""The London districts whose postcodes all go on with a letter, as in SW1A 1AA."""
 
 _STATE_CODES: Final = {
     "CN": "CN1:53 CN2:11 CN3:12 CN4:13 CN5:14 CN6:15 CN7:21 CN8:22 CN9:23 CN10:31"
@@ -144,6 +146,8 @@ def _british_prefixes(country: str, text: str) -> list[str]:
         country, code + ("AA" if sector else "1AA" if district else "11AA")
     ):
         return []
+    if code in _LETTERED_DISTRICTS:
+        return [f"{code}{letter}*" for letter in ascii_uppercase]
     starts = [code] if sector else [code + digit for digit in digits]
     if district and len(district) == 1:
         starts = [start + each for start in starts for each in _BRITISH_UNIT_LETTERS]

@@ -218,6 +218,7 @@ def test_reduced_rate_is_known_under_either_name():
         ("bt10", "BT100AA", "BT10AA"),
         ("E1", "E16AN", "E1W1AA E161AA"),
         ("E1W", "E1W1AA", "E16AN"),
+        ("SW1", "SW1A1AA SW1Y4UH", "SW100AA SW111AA"),
         ("BT1 5", "BT15GS", "BT151AA BT14GS"),
         ("B", "B11AA B991AA", "BT11AA"),
     ],
