@@ -40,6 +40,7 @@ from cartnet.shop.checkout.commands import (
 from cartnet.shop.machines.stored_rejections import _REWORDINGS, reword
 from cartnet.shop.orders.commands import ConfirmRefund, ExpireOrder, MarkOrder
 from cartnet.shop.pricing.declines import Declined
+from cartnet.shop.sales.rules import _RUNNING
 from cartnet.verification.simulator.release import load
 from tests.released import BEFORE_V7, FORMATS, source
 from tests.shop.log_fixture import LogFixture
@@ -64,7 +65,7 @@ NEWER_CALLS = {
     "redirects/rules.py": 2,
     "refunds/rules.py": 10,
     "refunds/shipping_hold.py": 1,
-    "sales/rules.py": 5,
+    "sales/rules.py": 6,
     "settings/rules.py": 1,
     "tax_table/rules.py": 3,
     "webhooks/machine.py": 2,
@@ -201,5 +202,6 @@ def test_logs_provoke_every_stored_rejection():
 def test_every_rewording_applies_to_a_stored_message():
     reasons = ("region_missing", "payment_method_unavailable")
     newer = [Declined(reason).to_rejection().message for reason in reasons]
+    newer.append(_RUNNING.message)
     reworded = {each for each in {*stored_messages(), *newer} if reword(each) != each}
     assert len(reworded) == len(_REWORDINGS)
