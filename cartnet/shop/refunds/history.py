@@ -124,6 +124,8 @@ def after_changes(
         ]
         for change, _ in past:
             named[change - 1] = replace(named[change - 1], refund=id_of(row))
+        # On PostgreSQL, release 0.8.0 can end a refund without clearing the reason.
+        may_wait = past == history and row.status == "pending" and not row.failure
         if past:
             refunds.append(
                 Refund(
@@ -136,7 +138,7 @@ def after_changes(
                     failure=row.failure if past == history else None,
                     disputed=past == history and is_dispute(row.failure),
                     not_owed=past == history and row.failure == NOT_OWED,
-                    waiting_reason=row.waiting_reason if past == history else None,
+                    waiting_reason=row.waiting_reason if may_wait else None,
                 )
             )
     return refunds, named

@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
+
+from cartnet.shop.refunds import history
 
 pytestmark = pytest.mark.standard
 
@@ -59,6 +62,24 @@ def test_a_refund_that_fails_after_waiting_is_due(shop, paid):
     (refund,) = shop.staff("get_order", order=order)["refunds"]
     assert (refund["status"], refund.get("waiting_reason")) == ("due", None)
     assert stuck(shop) == []
+
+
+def test_a_reason_that_an_older_release_left_is_not_shown(shop, paid, monkeypatch):
+    order, _ = paid
+    shop.account.refund_status = "requires_action"
+    shop.refund(order, 300)
+    shop.run(5)
+    write = history.write
+
+    def write_like_0_8(tables, row):
+        write(tables, replace(row, waiting_reason="requires_action"))
+
+    monkeypatch.setattr(history, "write", write_like_0_8)
+    shop.account.fail_refund(*shop.account.refunds, "expired_or_canceled_card")
+    shop.deliver()
+
+    (refund,) = shop.staff("get_order", order=order)["refunds"]
+    assert (refund["status"], refund.get("waiting_reason")) == ("due", None)
 
 
 def test_a_refund_behind_one_from_the_dashboard_is_stuck_too(shop, paid):
