@@ -11,7 +11,8 @@ from typing import Final, NamedTuple
 from cartnet.importer.uploads.tracking_numbers import find_fault
 
 _NUMBER_LENGTHS: Final = range(8, 36)
-_GROUPED_LENGTH_MIN: Final = 10
+_DOUBTFUL_LENGTH_MIN: Final = 10
+"""The shortest number that counts if it is in groups, or could be an order's."""
 
 _KEYWORDS: Final = re.compile(r"(?i)tracking number")
 _URL_OR_DATE: Final = re.compile(r"https?://\S+|(?<![\w-])\d{4}-\d\d-\d\d(?![\d-])")
@@ -37,6 +38,11 @@ _OTHER_NUMBER: Final = re.compile(
     r"( (number|no|nr|id|us|at|on|is))*[ .:#]*|\+)$"
 )
 """The words before a number that identifies something else."""
+
+_INDIRECT_OBJECT: Final = re.compile(
+    r"(?i)\b(for|of|to) ([a-z]+ )?(order|customer)( is:?|:) $"
+)
+"""Words such as "for your order is", after which a long number is the parcel's."""
 
 _SEPARATOR: Final = re.compile(r" ?[,;/&] ?|,? and ")
 _CLAUSE_END: Final = re.compile(r"[,;.!?|](?= |$)|$")
@@ -99,15 +105,24 @@ def _first_numbers(text: str) -> tuple[list[str], int]:
     stop = _SENTENCE_END.search(text)
     for found in _CANDIDATE.finditer(text, 0, stop.end() if stop else len(text)):
         start, number = found.start(), found[0].replace(" ", "")
-        is_short = found["grouped"] and len(number) < _GROUPED_LENGTH_MIN
+        is_short = found["grouped"] and len(number) < _DOUBTFUL_LENGTH_MIN
         if len(number) not in _NUMBER_LENGTHS or is_short or find_fault(number):
             continue
         if numbers:
             is_listed = _SEPARATOR.fullmatch(text, end, start)
             if not is_listed or len(number) != len(numbers[0]):
                 break
-        elif _OTHER_NUMBER.search(text[max(0, start - 40) : start]):
+        elif _is_other_number(text, found):
             continue
         numbers.append(number)
         end = found.end()
     return numbers, end
+
+
+def _is_other_number(text: str, found: re.Match[str]) -> bool:
+    """Return whether the words around a number assign it to a ticket or an order."""
+    words = text[max(0, found.start() - 40) : found.start()]
+    is_subject = text.startswith(" is ", found.end())
+    if _INDIRECT_OBJECT.search(words) and not is_subject:
+        return len(found[0]) < _DOUBTFUL_LENGTH_MIN
+    return _OTHER_NUMBER.search(words) is not None

@@ -25,6 +25,10 @@ PARCELS = (
     f"The first label was voided. New tracking number: {OWN}",
     f"One mug is refunded. The rest was shipped with tracking number {OWN}",
     f"The tracking number for order 20260105 is {OWN}",
+    f"The tracking number for your order is {OWN}",
+    f"Tracking number added to order: {OWN}",
+    f"Tracking number sent to the customer: {OWN}",
+    f"The tracking number for order: 111-2026010-5000001 is {OWN}",
     f"Ticket 12345678: the tracking number is {OWN} 1 kg",
 )
 NO_PARCELS = (
@@ -40,6 +44,7 @@ NO_PARCELS = (
     f"Tracking number: {OWN}, VOID",
     "She asks for the tracking number, see ticket #48211937",
     "Tracking number requested (case no. 2026-48211937)",
+    "Tracking number requested for order: 20260105",
     "Your ticket tracking number is 48211937",
     "No tracking number yet. Reference 48211937",
     "For the tracking number, call us on 030 1234 5678",
