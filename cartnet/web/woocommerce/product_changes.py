@@ -68,7 +68,13 @@ async def to_change(
         ("regular_price", "sale_price")
     ):
         request.ignore("The field price was ignored. Send regular_price or sale_price.")
-    change |= await details_change(request, current)
+    details = await details_change(request, current)
+    if details and _is_old_copy(new, current):
+        raise _outdated(
+            "This product has changed since the app read it, so its tax_class,"
+            " categories or images may be outdated."
+        )
+    change |= details
     if current["type"] == "variable" and change.keys() - _SHARED:
         raise invalid(
             "A variable product has only a name, status, description, tax class,"
@@ -120,6 +126,11 @@ def _is_old_copy(new: Mapping[str, Any], current: Mapping[str, Any]) -> bool:
     return created_at <= read_at < modified_at
 
 
+def _outdated(problem: str) -> WooError:
+    message = f"{problem} Read it again, or send only what you change."
+    return WooError(409, "woocommerce_rest_conflict", message)
+
+
 def _stock(
     request: AppRequest, new: Mapping[str, Any], current: Mapping[str, Any]
 ) -> dict[str, Any]:
@@ -138,11 +149,10 @@ def _stock(
         change["track_stock"] = is_tracked
     if is_tracked and stock is not None:
         if stock > (current.get("stock_quantity") or 0) and _is_old_copy(new, current):
-            message = (
+            raise _outdated(
                 "This product has changed since the app read it, so its stock_quantity"
-                " may include sold units. Read it again, or send only what you change."
+                " may include sold units."
             )
-            raise WooError(409, "woocommerce_rest_conflict", message)
         change["stock"] = min(max(stock, 0), STOCK_MAX)
     elif new.get("stock_status") == "outofstock":
         raise invalid("To mark this as sold out, set manage_stock and stock_quantity.")
@@ -175,11 +185,7 @@ def _reject_restored_prices(
             _number(e, name, decimals) or 0 for e in (request.body, current)
         )
         if written == price != now:
-            message = (
-                f"This product's {name} has changed since the app read it. Read it"
-                " again, or send only what you change."
-            )
-            raise WooError(409, "woocommerce_rest_conflict", message)
+            raise _outdated(f"This product's {name} has changed since the app read it.")
 
 
 def _prices(request: AppRequest, fields: Mapping[str, Any]) -> dict[str, int]:

@@ -15,6 +15,7 @@ from cartnet.shop.pictures.names import NAME
 from cartnet.shop.product_ids.calls import GET_CATEGORY_PATHS
 from cartnet.shop.settings.model import STANDARD_CLASS
 from cartnet.shop.settings.tax_classes import shop_class
+from cartnet.web.pages.urls import picture_url
 from cartnet.web.woocommerce.wire import AppRequest, invalid, is_changed, to_integer
 
 DETAILS: Final = ("tax_class", "categories", "images", "image")
@@ -39,10 +40,15 @@ async def details_change(
         change |= _tax_class(request, new["tax_class"], current)
     if "categories" in new:
         change |= await _categories(request, new["categories"], current)
-    if "images" in new:
-        change["pictures"] = await _pictures(request, new["images"])
-    elif "image" in new:
-        (change["picture"],) = await _pictures(request, [new["image"]])
+    if "images" in new or "image" in new:
+        pictures = await _pictures(request, new.get("images") or [new["image"]])
+        # A link differs from the shop's copy of it, and yet changes nothing.
+        urls = [picture_url(each, request.site.url) for each in pictures]
+        shown = [each["src"] for each in current.get("images", ())]
+        if "images" in new and urls != shown:
+            change["pictures"] = pictures
+        elif urls[:1] != shown[:1]:
+            change["picture"] = pictures[0]
     return change
 
 

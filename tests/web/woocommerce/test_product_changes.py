@@ -217,6 +217,40 @@ class DetailTests(ProductTestCase):
         assert "http://" in self.ignored()
         assert "alt" in self.ignored()
 
+    def test_an_old_copy_does_not_restore_them(self):
+        self.write("Mug", tax_class="reduced", images=images(A))
+        for name, edit in [
+            ("tax_class", {"tax_class": "standard"}),
+            ("categories", {"category": "Home"}),
+            ("images", {"pictures": [UPLOADED]}),
+        ]:
+            copy = self.find("Mug")
+            self.console.clock.advance(2)
+            self.call("change_item", item="Mug", **edit)
+            edited = self.stored("Mug")
+            assert self.write("Mug", **copy | {"stock_quantity": 1}).status == 409
+            assert self.stored("Mug") == edited
+            assert (
+                self.write("Mug", **self.find("Mug") | {name: copy[name]}).status == 200
+            )
+            assert self.find("Mug")[name] == copy[name]
+
+    def test_an_old_copy_does_not_spread_one_variations_tax_class(self):
+        self.write("SH-M", tax_class="reduced")
+        path = f"products/{self.find('SH-S')['parent_id']}"
+        copy = self.wc("GET", path).json
+        self.console.clock.advance(2)
+        self.call("change_item", item="SH-M", stock=0)
+        assert self.wc("PUT", path, copy | {"name": "Top"}).status == 409
+        assert "tax_class" not in self.stored("SH-S")
+
+    def test_an_old_copy_may_link_to_a_picture_that_was_copied_since(self):
+        copy = self.write("Mug", images=images(A)).json
+        self.console.clock.advance(2)
+        self.call("use_picture_copy", url=A, picture=UPLOADED, items=["Mug"])
+        assert self.write("Mug", **copy | {"stock_quantity": 1}).status == 200
+        assert self.stored("Mug")["picture"] == UPLOADED
+
     def test_new_and_variable_products_take_all_three(self):
         fields = {
             "tax_class": "reduced",
