@@ -17,18 +17,21 @@ _VOID_TITLE: Final = (
     "(shipment(information)?|label|is|ist)*"
     "(void(ed)?|refund(ed|requested)?|cancell?(ed|ation)|storn(o|iert))"
 )
+_EMPTY_DATE: Final = r"[^:]*\b(000[01]|1753|1899|1900|1970)\b"
 _YES: Final = "(yes|y|true|1|x|ja|j|wahr|oui)$"
 
 _RULES: Final = [
     (re.compile(title), re.compile(value))
     for title, value in (
         (".*(status|type).*|state|sendungsart", _MARK),
-        ("(carrier|shipping)?service(code|name)?|shippingoptioncode|produkt", _MARK),
+        ("(carrier|shipping)?service(code|name)?|shippingoptioncode", _MARK),
+        # This is DHL's word for a service, but other files name the goods there.
+        ("produkt", f"(?=.*(dhl|retoure|rücksendung)){_MARK}"),
         ("direction", "incoming|inbound|return"),
         (f"{_VOID_TITLE}(flag|indicator)?", f"{_YES}|{_VOID}"),
         (f"{_VOID_TITLE}status", "submitted|requested|pending|approved"),
-        # Some databases write the year 0 or 1 for an empty date.
-        (f"{_VOID_TITLE}(date|at|on|datum|am)", r"(?!.*\b000[01]\b).*[1-9]"),
+        # Some databases write a year such as 0001, 1900 or 1970 for an empty date.
+        (f"{_VOID_TITLE}(date|at|on|datum|am)", f"(?!{_EMPTY_DATE}).*[1-9]"),
         (f"(shipment|is|ist)*({_RETURN})(label)?(flag)?", _YES),
     )
 ]

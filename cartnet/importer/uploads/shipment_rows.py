@@ -38,13 +38,13 @@ _TITLES: Final = (
 )
 
 _TO: Final = (
-    "recipient|receiver|consignee|shipto|destination|empf(ä|ae)nger(in)?"
-    "|(ship|shipping|to|delivery)(address)?(?=.)"
+    "recipient|receiver|consignee|shipto|empf(ä|ae)nger(in)?"
+    "|(ship|shipping|to|delivery|destination)(address)?(?=.)"
 )
 _POSTCODE: Final = "(zip(code)?|post(al)?code|plz|postleitzahl)"
 _NAME_TITLES: Final = (
     f"({_TO})((full|last)?name1?)?|name1?empf(ä|ae)nger",
-    "(customer|buyer)(name)?",
+    "(customer|buyer)name",
 )
 _POSTCODE_TITLES: Final = (f"({_TO}){_POSTCODE}|plzempf(ä|ae)nger", _POSTCODE)
 
@@ -146,8 +146,8 @@ def _read_rows(
         at: found for at, title in enumerate(titles) if (found := find_marks(title))
     }
     postcode_at = _find_title(titles, _POSTCODE_TITLES)
-    # Outside an address, "Name" could be that of a product or a carrier.
-    bare = () if postcode_at is None else ("(full|last)?name1?",)
+    # Outside an address, these could name a product, a carrier or a user's account.
+    bare = () if postcode_at is None else ("(full|last)?name1?", "customer|buyer")
     name_at = _find_title(titles, (*_NAME_TITLES, *bare))
     parcels, voided = [], set()
     for number, row in rows:

@@ -79,6 +79,7 @@ def test_damaged_number_is_skipped(cell):
         ("Void Flag", "True", "False"),
         ("Void Indicator", "Y", "N"),
         ("Void Date", "1/5/2027", "1/1/0001 12:00"),
+        ("Cancelled at", "2027-01-05 10:15:00 +0000", "0000-00-00 00:00:00"),
         ("refund_status", "submitted", "rejected"),
         ("direction", "incoming", "outgoing"),
         ("Return Label", "Yes", "No"),
@@ -99,6 +100,11 @@ def test_voided_or_return_label_is_skipped_in_every_row(title, void, valid):
         ("Include return label", "true"),
         ("Refundable", "Yes"),
         ("Product", "Return of the King"),
+        ("Produkt", "Noise Cancelling Kopfhörer"),
+        ("Produkt", "Return of the King"),
+        ("Void Date", "1900-01-01 00:00:00"),
+        ("Refund Date", "12/30/1899"),
+        ("Cancelled at", "1970-01-01T00:00:00Z"),
     ],
 )
 def test_other_columns_do_not_void_a_label(title, cell):
@@ -125,6 +131,9 @@ def test_number_without_its_leading_zeros_and_last_digits():
         ("from_address_postal_code,to_address_postal_code", (None, "b")),
         ("Shipping,Name,Postcode", ("b", "c")),
         ("Name,Carrier name", (None, None)),
+        ("Destination,Customer,Buyer", (None, None)),
+        ("Destination,Customer,Destination Zip", ("b", "c")),
+        ("Destination,Destination Name", ("b", None)),
     ],
 )
 def test_recipient_is_read(titles, expected):
