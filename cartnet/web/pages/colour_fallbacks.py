@@ -45,7 +45,8 @@ def _rewrite_declaration(found: re.Match[str]) -> str:
         return found[0]
     on, priority = found["scheme"].lower(), found["priority"] or ""
     off = "dark" if on == "light" else "light"
-    return f"{found[0]}; --if-{on}: initial{priority}; --if-{off}: var(--off){priority}"
+    toggles = f"--if-{on}: initial{priority}; --if-{off}: var(--if-never){priority}"
+    return f"{found[0]}; {toggles}"
 
 
 def _rewrite_pair(found: re.Match[str]) -> str:

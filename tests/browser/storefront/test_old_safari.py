@@ -114,7 +114,7 @@ def test_operator_views(page: Page, shop: ShopHelper) -> None:
         expect(node(page, "s1r0")).to_have_attribute("aria-expanded", "false")
 
 
-def colours(page: Page, selector: str) -> list[object]:
+def colours(page: Page, selector: str) -> list[list[list[str]]]:
     """Return colours for each pair of the system's scheme and the visitor's choice."""
     found = []
     for system in ("light", "dark"):
@@ -128,11 +128,11 @@ def colours(page: Page, selector: str) -> list[object]:
 
 @pytest.mark.parametrize(
     ("theme", "schemes"),
-    [("", 2), (EXAMPLE, 2), (LIGHT_ONLY, 1)],
-    ids=["no theme", "example", "light only"],
+    [("", 2), (EXAMPLE, 2), (LIGHT_ONLY, 1), (":root { --off: #eee; --on: #111 }", 2)],
+    ids=["no theme", "example", "light only", "own variables"],
 )
 def test_colours_are_the_same(browsers: Browsers, theme: str, schemes: int) -> None:
-    def look(*, is_old: bool) -> list[object]:
+    def look(*, is_old: bool) -> list[list[list[str]]]:
         route_styles(page := browsers.page(), is_old=is_old, theme=theme)
         page.goto("/items/LAMP")
         expect(page.locator("#connection")).to_have_text("Live")
@@ -141,6 +141,7 @@ def test_colours_are_the_same(browsers: Browsers, theme: str, schemes: int) -> N
     old = look(is_old=True)
     assert old == look(is_old=False)
     assert len({*map(str, old)}) == schemes
+    assert all(html[1] != "rgba(0, 0, 0, 0)" for html, *_ in old)
 
 
 def test_brand_previews_keep_their_schemes(page: Page, shop: ShopHelper) -> None:

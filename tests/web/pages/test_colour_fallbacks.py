@@ -39,7 +39,7 @@ def test_pair_in_a_variable(light: str, dark: str) -> None:
 def test_single_scheme_sets_the_toggles_with_its_priority() -> None:
     assert rewrite("a{color-scheme: only dark!important}") == (
         "a{color-scheme: only dark!important;"
-        " --if-dark: initial!important; --if-light: var(--off)!important}"
+        " --if-dark: initial!important; --if-light: var(--if-never)!important}"
     )
 
 
