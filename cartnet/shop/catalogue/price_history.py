@@ -80,7 +80,10 @@ def prior_price(row: ItemRow, schedule: Schedule) -> int:
     history, price = _history_of(row), sale_prices.reduced(row, schedule).price
     sale = sale_prices.first_match(row, schedule.running)
     began = max(history.changed_at, 0 if sale is None else sale.starts_at)
-    # A reduction usually begins with its sale, and then older sales need no replay.
+    if sale is None and schedule.offers_since is not None:
+        ended = (s for s in schedule.sales if s.state_at(schedule.at) == "ended")
+        began = max([began, *(each.ends_at or 0 for each in ended)])
+    # If the reduction did begin at that time, older sales need no replay.
     for start in (max(began - PRIOR_PRICE_SECONDS, history.until), history.until):
         periods = [*history.periods, *_replay(row, schedule, start, schedule.at)]
         if schedule.offers_since is not None:
