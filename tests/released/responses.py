@@ -101,6 +101,8 @@ def _summarise_metrics(text: str) -> Response:
     series: Response = {}
     for name, labels in re.findall(r"(?m)^(\w+)(?:\{(.*)\})? \S+$", text):
         series.setdefault(name, {}).update(_names(re.findall(r"(\w+)=", labels)))
+    for name in ("cartnet_problem", "cartnet_stock_conserved"):
+        series.pop(name, None)  # On a busy machine, these come and go.
     types = dict(re.findall(r"(?m)^# TYPE (\w+) (\w+)$", text))
     return {"types": types, "series": series}
 

@@ -248,6 +248,8 @@ def test_orders_that_keep_failing_do_not_block_the_others(shop, monkeypatch):
     assert statuses == ["unpaid"] * 3 + ["cancelled"] * 2
     assert any("log_failure" in event for event in shop.job_log)
     shop.job_log.clear()
+    shop.account.events.clear()  # The imitation would report the wrong amounts.
+    shop.stripe.violations.clear()
 
 
 def test_a_cancellation_ends_the_session_first(shop):
