@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any
+from zlib import crc32
 
 import msgspec
 
@@ -13,10 +14,6 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.results import Order
     from cartnet.web.woocommerce.wire import AppRequest
 
-_NULL: Final = "null"
-_GAP: Final = " null"
-"""JSON for null that does not remove its key, so that later entries keep their ids."""
-
 
 class _Entry(msgspec.Struct):
     id: Any = None
@@ -25,15 +22,21 @@ class _Entry(msgspec.Struct):
 
 
 def meta_data(order: Order) -> list[dict[str, Any]]:
-    """Describe an order's entries. An entry's id follows from its position."""
-    values = _own_values(order)
+    """Describe an order's entries."""
+    values, number = _own_values(order), order.number or 0
+    own_ids = {key: part_id(number, at) for at, key in enumerate(values)}
     for key, text in (order.meta or {}).items():
         values[key] = values.get(key) or msgspec.json.decode(text)
     return [
-        {"id": part_id(order.number or 0, at), "key": key, "value": value}
-        for at, (key, value) in enumerate(values.items())
+        {"id": own_ids.get(key) or _entry_id(number, key), "key": key, "value": value}
+        for key, value in values.items()
         if value is not None
     ]
+
+
+def _entry_id(number: int, key: str) -> int:
+    """Return an id that stays the same when other entries are added or deleted."""
+    return crc32(f"{number}/{key}".encode()) >> 1 or 1
 
 
 def _own_values(order: Order) -> dict[str, Any]:
@@ -54,13 +57,9 @@ def changed_meta(request: AppRequest, order: Order) -> tuple[tuple[str, str], ..
         if key in own:
             if value != own[key]:
                 request.ignore(f"The shop sets {key} in meta_data, so it was ignored.")
-        elif text != stored.get(key, _NULL).strip():
+        elif text != stored.get(key, "null"):
             changes[key] = text
-    followed = list(stored | changes)[:-1]
-    return tuple(
-        (key, _GAP if text == _NULL and key in followed else text)
-        for key, text in changes.items()
-    )
+    return tuple(changes.items())
 
 
 def _written_values(request: AppRequest, order: Order) -> dict[str, Any]:

@@ -144,6 +144,13 @@ class OrderTests(OrdersTestCase):
         self.assertEqual(put({"id": c, "key": "d", "value": 3}), renamed)
         self.assertEqual(self.write(1, meta_data=[{"id": a, "value": 1}]), 400)
 
+        # An outdated copy must not take a newer entry for the one that was deleted.
+        (_, d) = renamed
+        put({"id": d, "value": None})
+        put({"key": "e", "value": 4})
+        entries = put({"id": d, "key": "d", "value": 3})
+        self.assertEqual(sorted(entries.values()), [("c", 1), ("d", 3), ("e", 4)])
+
     def test_lines_name_their_tax_class_and_shipping_method(self):
         self.put("book", tax_class="reduced")
         self.put("voucher", tax_class="exempt")
