@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.field_types import NOTE_CHARACTERS_MAX
 from cartnet.shop.orders.calls import ANNOTATE_ORDER, SHIP_ORDER
+from cartnet.shop.orders.references import normalise_tracking
 from cartnet.web.woocommerce.amounts import part_id
 from cartnet.web.woocommerce.note_parcels import find_mentions
 from cartnet.web.woocommerce.orders import find_order
@@ -65,7 +66,11 @@ async def _get(request: AppRequest) -> dict[str, Any]:
     raise WooError(404, code, "This order has no note with this id.")
 
 
-async def _add_parcels(request: AppRequest, order: Order, text: str) -> None:
+async def _add_parcels(request: AppRequest, order: Order, text: str) -> ApiError | None:
+    """Add a note's numbers to the order. Return the error if another's hold bars one.
+
+    Other conflicts are only shown to the owner, because clients rely on their 201.
+    """
     parcels = []
     for numbers, is_parcel in find_mentions(text):
         if not numbers:
@@ -77,6 +82,7 @@ async def _add_parcels(request: AppRequest, order: Order, text: str) -> None:
                 "A note's tracking number belongs to a return or a voided label, so no"
                 " parcel was added. If the order has that number, remove it there."
             )
+    known = order.tracking_numbers or (order.tracking or "",)
     for number in parcels:
         try:
             await request.send(
@@ -85,7 +91,11 @@ async def _add_parcels(request: AppRequest, order: Order, text: str) -> None:
         except ApiError as error:
             if error.code != "conflict":
                 raise
-            request.refused.append(WooError.of(error))  # The note is still kept.
+            if error.details.get("reason") != "held":
+                request.refused.append(WooError.of(error))
+            elif normalise_tracking(number) not in map(normalise_tracking, known):
+                return error
+    return None
 
 
 async def _add(request: AppRequest) -> dict[str, Any]:
@@ -93,12 +103,18 @@ async def _add(request: AppRequest) -> dict[str, Any]:
     if not isinstance(sent, str) or not (text := plain_text(sent)):
         raise invalid("note must contain some text.")
     order = await find_order(request)
-    await _add_parcels(request, order, text)
+    hold = await _add_parcels(request, order, text)
     known = ("note", "added_by_user")  # The author is always the app.
     request.ignore_other_fields("notes", {"customer_note": False}, known)
     if (note := text[:NOTE_CHARACTERS_MAX]) != text:
         request.ignore(f"A note was cut to {NOTE_CHARACTERS_MAX} characters.")
     order = await request.send(ANNOTATE_ORDER(order=order.id, internal_note=note))
+    if hold is not None:
+        message = (
+            f"The note was saved, but its tracking number was not added. {hold.message}"
+            " Then send the note again."
+        )
+        raise WooError(409, "woocommerce_rest_conflict", message)
     bodies = _bodies(order, request.site)
     return next(each for each in bodies if html.unescape(each["note"]) == note)
 

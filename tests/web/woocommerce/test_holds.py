@@ -36,6 +36,21 @@ class HoldTests(OrdersTestCase):
         )
         self.assertEqual(self.write(2, self.fraud, status="processing"), "processing")
 
+    def test_tracking_note_is_refused_until_the_release(self):
+        path, note = "orders/2/notes", {"note": "Tracking number RR123456785DE"}
+        self.write(2, self.fraud, status="on-hold")
+        refused = self.wc("POST", path, note)
+        self.assertEqual(refused.status, 409)
+        self.assertIn("put on hold by fraud", refused.json["message"])
+        self.assertEqual(self.notes(2), [note["note"]])
+        self.assertNotIn("tracking", self.stored(2))
+
+        for status in "processing", "on-hold":  # A known number is not refused.
+            self.write(2, self.fraud, status=status)
+            self.assertEqual(self.wc("POST", path, note).status, 201)
+            self.assertEqual(self.stored(2)["tracking"], "RR123456785DE")
+        self.assertEqual(self.notes(2), [note["note"]])
+
     def test_app_needs_the_owners_permission(self):
         for number, status in (2, "processing"), (3, "completed"):
             self.assertEqual(self.write(number, status="on-hold"), status)
