@@ -52,7 +52,8 @@ def measure(cost_of, tables):
     cursor = SimpleNamespace(execute=execute, fetchall=tables.cursor.fetchall)
     for _, args in LISTS.values():
         page = list_keys(
-            SimpleNamespace(cursor=cursor), OrderKeysArgs(count=100, **args)
+            SimpleNamespace(cursor=cursor, get=tables.get),
+            OrderKeysArgs(count=100, **args),
         )
         assert len(page.keys) == 100
     return costs
