@@ -5,7 +5,8 @@ import { ApiError, api } from "../lib/api.js";
 import { h, setAttribute, setChildren, svg } from "../lib/dom.js";
 import { formatInteger, formatMoney, plural } from "../lib/format.js";
 import { needsSeries, noSeriesNotice } from "./books/books_notices.js";
-import { errorNotice } from "./error_notice.js";
+import { errorNotice, warningNotice } from "./error_notice.js";
+import { findOrders } from "./orders/order_api.js";
 import { listUnmatchedPayments } from "./orders/unmatched_payments.js";
 import { openWithdrawalsNotice } from "./orders/withdrawals.js";
 import { section } from "./sections.js";
@@ -14,6 +15,7 @@ import { warnOfUnusablePostcodes } from "./settings/tax_table.js";
 const REFRESH_MS = 30_000;
 const PERIODS = [7, 30, 90];
 const DEFAULT_PERIOD = 30;
+const HELD_ORDERS_COUNTED = 20;
 const LOW_STOCK_URL = "#items?show=low";
 
 // A date without a time is parsed as midnight UTC.
@@ -91,13 +93,14 @@ export class SalesOverview {
     const loadId = this.#loadId;
     this.#withdrawals.load();
     try {
-      const [overview, unmatched] = await Promise.all([
+      const [overview, unmatched, held] = await Promise.all([
         api("GET", `/overview?days=${this.#days}`),
         listUnmatchedPayments(this.account),
+        describeHeldOrders(),
       ]);
       if (loadId !== this.#loadId) return;
       this.problem.replaceChildren();
-      this.#show(overview, unmatched.length);
+      this.#show(overview, unmatched.length, held);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       setChildren(this.problem, errorNotice(error, { read: true }));
@@ -105,8 +108,8 @@ export class SalesOverview {
     }
   }
 
-  #show(overview, unmatchedCount) {
-    const signature = JSON.stringify([overview, unmatchedCount, this.#days]);
+  #show(overview, unmatchedCount, held) {
+    const signature = JSON.stringify([overview, unmatchedCount, held, this.#days]);
     if (signature === this.#shownSignature) return;
     this.#shownSignature = signature;
     const { sales, low_stock: lowStock, timezone } = overview;
@@ -114,6 +117,12 @@ export class SalesOverview {
     const refundCount = overview.refunds_due + unmatchedCount;
     setChildren(
       this.body,
+      held &&
+        warningNotice(
+          held,
+          "Orders on hold are not listed under To pack, and must not be shipped yet.",
+          h("a", { class: "button small", href: "#orders?show=on-hold" }, "View held orders"),
+        ),
       h(
         "ul",
         { class: "tiles", "aria-label": "Needs attention" },
@@ -140,6 +149,18 @@ export class SalesOverview {
         lowStockCard(lowStock, canEditItems),
       ),
     );
+  }
+}
+
+/** Resolve to a text such as "2 orders on hold", or to null if there are none. */
+async function describeHeldOrders() {
+  try {
+    const { orders, next } = await findOrders({ on_hold: true, limit: HELD_ORDERS_COUNTED });
+    if (orders.length === 0) return null;
+    return `${next ? "More than " : ""}${plural(orders.length, "order")} on hold`;
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    return null; // During an upgrade, the shop does not know this filter yet.
   }
 }
 
