@@ -6,7 +6,7 @@ import { plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { openFormDialog } from "../form_dialog.js";
 import { icon } from "../icons.js";
-import { handOverWarnings, orderName } from "./order_labels.js";
+import { handOverWarnings, isBlocked, orderName } from "./order_labels.js";
 import { setDelivery } from "./order_steps.js";
 
 /** The selection. `element` is the action bar above the list, and `errors` lists failed orders. */
@@ -187,7 +187,8 @@ export class OrderSelection {
   }
 }
 
-/** Return a predicate for placed orders with the given delivery status. */
+/** Return a predicate for placed orders that have the given delivery status and may move on. */
 function hasDelivery(expected) {
-  return ({ status, delivery = "open" }) => status === "placed" && delivery === expected;
+  return (order) =>
+    order.status === "placed" && (order.delivery ?? "open") === expected && !isBlocked(order);
 }

@@ -14,7 +14,14 @@ import { backLink, table } from "../sections.js";
 import { upload } from "../upload.js";
 import { UploadPreview } from "../upload_preview.js";
 import { csvFormatFields } from "./order_export.js";
-import { handOverWarnings, listOrders, orderName } from "./order_labels.js";
+import {
+  handOverWarnings,
+  isBlocked,
+  isDisputed,
+  isPickup,
+  listOrders,
+  orderName,
+} from "./order_labels.js";
 import { openWithdrawalsNotice } from "./withdrawals.js";
 
 const COLUMNS = { order_column: "Order column", tracking_column: "Tracking number column" };
@@ -28,16 +35,51 @@ const OUTCOMES = {
 };
 
 /**
+ * Return why the server leaves an order out of the address file, as far as the order shows it.
+ * @param {any} order
+ */
+function reasonLeftOut(order) {
+  /** @type {{ status: string, delivery: string, total: number, refunds?: { amount: number }[] }} */
+  const { status, delivery, total, refunds = [] } = order;
+  if (status === "cancelled" || delivery === "returned") return "Cancelled or returned";
+  if (status === "unpaid") return "Unpaid";
+  if (delivery !== "shipped") {
+    if (isBlocked(order) || isDisputed(order)) return "On hold";
+    if (order.payment?.test) return "Test payment";
+    const refunded = refunds.reduce((sum, { amount }) => sum + amount, 0);
+    if (total > 0 && refunded >= total) return "Refunded";
+  }
+  if (isPickup(order)) return "Pickup";
+  return order.address || order.contact?.address ? null : "No address";
+}
+
+/**
+ * Create the warning that names the orders which the address file leaves out.
+ * @param {any[]} orders
+ */
+function leftOutWarning(orders) {
+  const sentences = [...new Set(orders.map(reasonLeftOut))].map(
+    (reason) => `${reason}: ${listOrders(orders.filter((o) => reasonLeftOut(o) === reason))}.`,
+  );
+  return warningNotice("Left out of the file", sentences.join(" "));
+}
+
+/**
  * Open the dialog that downloads the selected orders or, without any, the orders to pack.
  * @param {any[]} selected
  * @param {string} method the id of the shipping method that the list is filtered by, if any
  * @param {Set<string>} withdrawn the ids of the orders that have an open withdrawal
  */
 export function downloadAddresses(selected, method, withdrawn) {
+  const leftOut = selected.filter(reasonLeftOut);
+  const count = selected.length - leftOut.length;
   const [scope, filter] = selected.length
-    ? [plural(selected.length, "selected order"), { orders: selected.map(orderName).join() }]
+    ? [
+        count ? plural(count, "selected order") : "no orders",
+        { orders: selected.map(orderName).join() },
+      ]
     : [
-        `unlabelled orders to pack${method && " with this method"}`,
+        `the unlabelled orders to pack${method && " with this method"}`,
         method && { shipping_method: method },
       ];
   const { separator, decimal } = csvFormatFields("labels");
@@ -45,6 +87,7 @@ export function downloadAddresses(selected, method, withdrawn) {
   openFormDialog({
     title: "Download addresses",
     notice: [
+      leftOut.length > 0 && leftOutWarning(leftOut),
       ...handOverWarnings(selected, withdrawn),
       labelled.length > 0 &&
         warningNotice(
@@ -53,7 +96,7 @@ export function downloadAddresses(selected, method, withdrawn) {
         ),
     ],
     description:
-      `The file lists the ${scope}, for your label tool. It leaves out orders that need no ` +
+      `The file lists ${scope} for your label tool. It leaves out orders that need no ` +
       "parcel, have no address or must not be shipped. It includes any amount to collect " +
       "on delivery.",
     fields: [separator, decimal],
