@@ -155,7 +155,7 @@ def _stock(
             )
         change["stock"] = min(max(stock, 0), STOCK_MAX)
     elif new.get("stock_status") == "outofstock":
-        raise invalid("To mark this as sold out, set manage_stock and stock_quantity.")
+        raise invalid("To mark this as sold out, set stock_quantity to 0.")
     elif stock is not None:
         request.ignore("The field stock_quantity was ignored. Also set manage_stock.")
     has_stock = not is_tracked or change.get("stock", current.get("stock_quantity"))
