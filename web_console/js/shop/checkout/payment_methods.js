@@ -51,7 +51,9 @@ export function paymentSection(draft, settings) {
       setText(
         noMethod,
         isLimited && quote.requires_shipping
-          ? gettext("No payment method is available with this delivery method. Choose another one.")
+          ? gettext(
+              "No payment method is available with this delivery method. Choose another delivery method.",
+            )
           : gettext(
               "The shop cannot take a payment for this order at the moment. Try again later.",
             ),
