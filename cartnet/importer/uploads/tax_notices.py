@@ -153,7 +153,10 @@ def _other_effects(rows: list[RateRow], settings: Settings) -> Iterator[str]:
             " by place. If you need that, enter each county or city in the file."
         )
     if not settings.postcode and any(m.pickup for m in settings.shipping_methods):
-        yield "Pickups do not use this table until you enter the shop's own postcode."
+        yield (
+            "Pickups do not use this table until you enter the shop's own postcode"
+            " under Settings → Invoices → E-invoices."
+        )
     yield (
         "Carts show the rates in the settings until the customer enters a postcode."
         " Another program that sells for this shop must send the postcode with its"

@@ -335,8 +335,8 @@ def _check_limit(
         raise ApiError(
             "bad_request",
             "A payment method is limited to the shipping method"
-            f" {quote_value(names.get(missing, missing))}, which these settings lack."
-            " Change that limit, or keep the shipping method.",
+            f" {quote_value(names.get(missing, missing))}, which would not"
+            " exist. Change that limit, or keep the shipping method.",
             {"field": field},
         )
 

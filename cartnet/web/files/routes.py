@@ -301,7 +301,7 @@ FILE_ROUTES: Final = (
         "post",
         uploads.TAX_TABLE,
         "import_tax_table",
-        "Replace the tax table with a WooCommerce or Avalara rate file, atomically",
+        "Replace the tax table with a WooCommerce, Avalara or Magento file, atomically",
         TaxTableReport,
         query={"check": {**_FLAG, "description": "check the file, without importing"}},
         content_types=("text/csv", _WORKBOOK, "application/octet-stream"),

@@ -34,7 +34,7 @@ async def details_change(
             new[name] = value
         elif current.get(name):
             # Many programs send an empty value for every field that they do not manage.
-            request.ignore(f"An empty {name} was ignored, and removed nothing.")
+            request.ignore(f"The field {name} was ignored, because it is empty.")
     change: dict[str, Any] = {}
     if "tax_class" in new:
         change |= _tax_class(request, new["tax_class"], current)

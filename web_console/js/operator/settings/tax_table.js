@@ -53,7 +53,7 @@ export class TaxTable {
     this.status = h("p", { role: "status" }, "Loading …");
     this.unusable = h("div", { hidden: true });
     this.file = new UploadPreview({
-      title: "Drop a rate file from Avalara or WooCommerce here",
+      title: "Drop a rate file from Avalara, WooCommerce or Magento here",
       hint:
         "You see a preview first. The rates apply only in the countries and states that have " +
         "a saved tax rate in the settings.",
