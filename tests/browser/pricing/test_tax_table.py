@@ -41,6 +41,7 @@ def test_rates_of_one_state(browsers, shop):
     expect(page.get_by_text("The shop has no rates")).to_be_visible()
     choose_files(page, {"ohio.csv": OHIO.replace(b"000\n", b"x\n")})
     expect(page.get_by_role("list", name="Errors")).to_contain_text("Row 3")
+    expect(page.get_by_text("Row 2:")).to_have_count(1)
     assert violations(page) == []
 
     choose_files(page, {"ohio.csv": OHIO + b"TX,73301,AUSTIN,0.062500,0.082500\n"})

@@ -85,7 +85,10 @@ export class UploadPreview {
       if (!(error instanceof ApiError)) throw error;
       /** @type {{ row: number, reason: string }[]} */
       const errors = error.details.errors ?? [];
-      const rows = errors.map(({ row, reason }) => h("li", {}, `Row ${row}: ${reason}`));
+      const texts = errors.map(({ row, reason }) => `Row ${row}: ${reason}`);
+      // The message ends with the first error. If there are more, the list has them all.
+      const rows = texts.length > 1 ? texts.map((text) => h("li", {}, text)) : [];
+      if (rows.length > 0) error.message = error.message.replace(` ${texts[0]}`, "");
       const list = {
         class: "card card-pad stack-s wrap-anywhere row-errors",
         "aria-label": "Errors",
@@ -93,7 +96,7 @@ export class UploadPreview {
       setChildren(
         this.problem,
         errorNotice(error, { read: this.preview.hidden }),
-        rows.length > 1 && h("ul", list, rows), // The message has the first error.
+        rows.length > 0 && h("ul", list, rows),
       );
     } finally {
       this.#isBusy = false;

@@ -195,11 +195,11 @@ function parcelTable({ rows, imported }) {
       .filter(({ outcome }) => outcome === name)
       .sort((one, other) => Number(!one.warning) - Number(!other.warning))
       .map((parcel) => [
-        `Row ${parcel.row}`,
+        h("span", { class: "nowrap" }, `Row ${parcel.row}`),
         lines(parcel.order),
         lines(parcel.order_recipient ?? parcel.customer, parcel.order_postcode),
         lines(parcel.recipient, parcel.postcode),
-        lines(parcel.tracking),
+        h("div", { class: "parcel-number" }, lines(parcel.tracking)),
         h(
           "span",
           {},
