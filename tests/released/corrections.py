@@ -72,8 +72,8 @@ def _ignored_weights() -> dict[Difference, str]:
     return dict.fromkeys(differences, "the release ignores weights=kg for a list")
 
 
-def _ids_in_app_orders() -> dict[Difference, str]:
-    """Return the differences from a release whose ids do not identify their parts."""
+def _empty_instance_ids() -> dict[Difference, str]:
+    """Return the differences from a release whose shipping lines name no method."""
     app = "-H 'Authorization: Basic {app}' -H 'X-Forwarded-Proto: https'"
     write = f"{app} -H 'Content-Type: application/json' -d"
     orders = "/wp-json/wc/v3/orders"
@@ -90,14 +90,7 @@ def _ids_in_app_orders() -> dict[Difference, str]:
         Difference(request, f"{at}.shipping_lines.0.instance_id", "", "1519021198")
         for request, at in places.items()
     )
-    entries = (
-        Difference(request, f"{at}.meta_data.{position}.id", "2004", "1316470153")
-        for position, (request, at) in enumerate(list(places.items())[2:], start=1)
-    )
-    return {
-        **dict.fromkeys(differences, "apps cannot tell the shipping methods apart"),
-        **dict.fromkeys(entries, "an entry's id changes when another one is deleted"),
-    }
+    return dict.fromkeys(differences, "apps cannot tell the shipping methods apart")
 
 
 CORRECTED: Final[Mapping[str, Mapping[Difference, str]]] = {
@@ -105,7 +98,7 @@ CORRECTED: Final[Mapping[str, Mapping[Difference, str]]] = {
     BEFORE_V7: _BUGS_OF_0_5_0,
     BEFORE_V8: _ignored_weights(),
     BEFORE_V9: _ignored_weights(),
-    LATEST: _ids_in_app_orders(),
+    LATEST: _empty_instance_ids(),
 }
 """Each release's allowed differences, as the failing test prints them, and why it was
 wrong. The test also fails if a listed difference no longer occurs.

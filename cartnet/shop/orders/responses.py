@@ -14,7 +14,7 @@ from cartnet.shop.documents import rules as documents
 from cartnet.shop.documents.tables import DocumentRow
 from cartnet.shop.orders import contacts, deadlines
 from cartnet.shop.orders import events as order_events
-from cartnet.shop.orders.results import Order, Paid, ShownLine
+from cartnet.shop.orders.results import DELETED_META, Order, Paid, ShownLine
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
 from cartnet.shop.payments.sessions import action_of, grace_seconds, is_clearing_after
 from cartnet.shop.payments.tables import PaymentSessionRow
@@ -64,6 +64,8 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
     contact = contacts.decode_stored(order.contact)
     events = order_events.history(tables, order, through)
     tracking_numbers = order_events.tracking_numbers(events)
+    stored_meta = msgspec.json.decode(order.meta) if order.meta else {}
+    meta = {key: text for key, text in stored_meta.items() if text != DELETED_META}
     response = Order(
         order.order_id,
         status,
@@ -92,7 +94,8 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
         billing_label=contact.billing_label,
         vat_id=contact.vat_id,
         tracking_numbers=tuple(tracking_numbers) if len(tracking_numbers) > 1 else (),
-        meta=None if order.meta is None else msgspec.json.decode(order.meta),
+        meta=meta or None,
+        meta_keys=() if meta == stored_meta else tuple(stored_meta),
         held_by=order.holders,
     )
     if (breakdown := decode_breakdown(order.breakdown)) is not None:

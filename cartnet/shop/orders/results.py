@@ -22,6 +22,11 @@ NOTED: Final = "noted"
 HELD: Final = "held"
 RELEASED: Final = "released"
 
+DELETED_META: Final = " null"
+"""The stored value of a deleted key of ``Order.meta`` that keeps its place in
+``Order.meta_keys``. It is JSON for null, but ``"null"`` would remove the key.
+"""
+
 
 class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
     """A line of an order. Name and price are null until stock has been allocated.
@@ -133,6 +138,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar tracking_numbers: The tracking numbers of all parcels, oldest first, if there
         are several. The field ``tracking`` holds the newest.
     :ivar meta: Other programs' metadata, each value as JSON text. Only staff see it.
+    :ivar meta_keys: If an app has deleted any metadata, all keys in the order of their
+        creation. WooCommerce's ids follow from that order.
     :ivar held_by: The apps, API tokens and staff that have put it on hold. It cannot be
         packed or shipped until all are released. Only staff see them.
     """
@@ -178,6 +185,7 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     refunding: bool = False
     tax_place: str | None = None
     meta: dict[str, str] | None = None
+    meta_keys: tuple[str, ...] = ()
     held_by: tuple[str, ...] = ()
 
     def currency_or(self, default: Currency) -> Currency:

@@ -37,7 +37,12 @@ def for_customer(order: Order) -> Order:
         for refund in order.refunds
     ]
     return replace(
-        order, changes=tuple(changes), refunds=tuple(refunds), meta=None, held_by=()
+        order,
+        changes=tuple(changes),
+        refunds=tuple(refunds),
+        meta=None,
+        meta_keys=(),
+        held_by=(),
     )
 
 
@@ -82,6 +87,7 @@ def for_payments(order: Order) -> Order:
         vat_id=None,
         payment_action=None,  # A voucher can show the customer's name and address.
         meta=None,
+        meta_keys=(),
         tracking=None,
         tracking_numbers=(),
         changes=tuple(changes),

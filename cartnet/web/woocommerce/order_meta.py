@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
-from zlib import crc32
 
 import msgspec
 
+from cartnet.shop.orders.results import DELETED_META
 from cartnet.web.woocommerce.amounts import part_id
 from cartnet.web.woocommerce.wire import invalid
 
@@ -22,21 +22,15 @@ class _Entry(msgspec.Struct):
 
 
 def meta_data(order: Order) -> list[dict[str, Any]]:
-    """Describe an order's entries."""
-    values, number = _own_values(order), order.number or 0
-    own_ids = {key: part_id(number, at) for at, key in enumerate(values)}
-    for key, text in (order.meta or {}).items():
-        values[key] = values.get(key) or msgspec.json.decode(text)
+    """Describe an order's entries. An entry's id follows from its position."""
+    values, stored = _own_values(order), order.meta or {}
+    for key in order.meta_keys or stored:
+        values[key] = values.get(key) or msgspec.json.decode(stored.get(key, "null"))
     return [
-        {"id": own_ids.get(key) or _entry_id(number, key), "key": key, "value": value}
-        for key, value in values.items()
+        {"id": part_id(order.number or 0, at), "key": key, "value": value}
+        for at, (key, value) in enumerate(values.items())
         if value is not None
     ]
-
-
-def _entry_id(number: int, key: str) -> int:
-    """Return an id that stays the same when other entries are added or deleted."""
-    return crc32(f"{number}/{key}".encode()) >> 1 or 1
 
 
 def _own_values(order: Order) -> dict[str, Any]:
@@ -58,7 +52,7 @@ def changed_meta(request: AppRequest, order: Order) -> tuple[tuple[str, str], ..
             if value != own[key]:
                 request.ignore(f"The shop sets {key} in meta_data, so it was ignored.")
         elif text != stored.get(key, "null"):
-            changes[key] = text
+            changes[key] = DELETED_META if value is None else text
     return tuple(changes.items())
 
 

@@ -150,6 +150,8 @@ class OrderTests(OrdersTestCase):
         put({"key": "e", "value": 4})
         entries = put({"id": d, "key": "d", "value": 3})
         self.assertEqual(sorted(entries.values()), [("c", 1), ("d", 3), ("e", 4)])
+        self.assertEqual(entries[d], ("d", 3))
+        self.assertEqual(self.stored(1)["meta"], {"c": "1", "d": "3", "e": "4"})
 
     def test_lines_name_their_tax_class_and_shipping_method(self):
         self.put("book", tax_class="reduced")
