@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from tests.released import source
+from tests.released import LATEST
 from tests.released.rolling_shop import (
     CHECKOUT,
     GROUND,
     OPERATOR,
-    SETTINGS,
     as_operator,
+    open_old_shop,
     replace,
 )
 from tests.system.clusters import temporary_cluster
@@ -19,18 +19,14 @@ from tests.system.line_clients import ErrorResponse, LineClient
 
 PICKUP = {"id": "pickup", "name": "Pickup", "price": 0, "pickup": True}
 CASH = {"id": "on_delivery", "shipping_methods": ["pickup"]}
-LIMIT = {"expected_version": 1, "payment_methods": [CASH]}
+LIMIT = {"expected_version": 2, "payment_methods": [CASH]}
 
 
 def open_half_upgraded_shop(cluster):
     """Open a shop with 0.8.0, replace its first host, and return a staff session."""
-    cluster.environment = {"PYTHONPATH": str(source("0.8.0"))}
-    for host in range(len(cluster.balancers)):
-        options = [f"--replica={cluster.members(g)[host]}" for g in cluster.groups]
-        cluster.start(f"host{host}", *options, "--admin", "none")
-    cluster.wait_until_serving()
-    settings = {**SETTINGS, "shipping_methods": [GROUND, PICKUP]}
-    as_operator(cluster, change_settings=settings)
+    open_old_shop(cluster, LATEST)
+    methods = {"expected_version": 1, "shipping_methods": [GROUND, PICKUP]}
+    as_operator(cluster, change_settings=methods)
     replace(cluster, 0)
     return as_operator(cluster)
 
