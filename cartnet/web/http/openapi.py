@@ -408,6 +408,7 @@ def _body(route: HttpRoute, fields: dict[str, Any]) -> dict[str, Any]:
         schema["anyOf"] = [
             {"required": [name], "properties": {name: {"not": {"type": "null"}}}}
             for name in route.body_fields
+            if name != "expected_price"  # It changes nothing.
         ]
     return {
         "required": bool(required) or "anyOf" in schema,

@@ -208,6 +208,14 @@ class DocumentTests(SynchronousTestCase):
             )
             self.assertEqual(named, arguments, route.call.name)
 
+    def test_an_expected_price_alone_is_no_change(self) -> None:
+        body = self.operations["PATCH", f"{PREFIX}/inventory/{{item}}"]["requestBody"]
+        schema = body["content"]["application/json"]["schema"]
+        self.assertFalse(jsonschema_rs.is_valid(schema, {"expected_price": 1}))
+        self.assertTrue(
+            jsonschema_rs.is_valid(schema, {"expected_price": 1, "price": 2})
+        )
+
     def test_sessions(self) -> None:
         """Only operations documented as needing a session return 401."""
         for (method, path), operation in self.operations.items():
