@@ -413,6 +413,11 @@ DATABASE_RETRY_SECONDS: Final = 0.05
 
 # --- Administration and shutdown ------------------------------------------------------
 
+SLOW_HOST_SECONDS_MAX: Final = 10
+"""The time for which a command waits for a process that accepts connections but does
+not answer. ``cartnet backup`` and ``cartnet recover`` wait for a minute instead.
+"""
+
 ADMIN_COMMAND_SECONDS_MAX: Final = 40.0
 """The timeout of an admin command. A command that times out may still have taken
 effect.

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Final
 import psycopg
 from psycopg.conninfo import conninfo_to_dict
 
-from cartnet.base.limits import DATABASE_CONNECT_SECONDS_MAX
+from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from cartnet.postgres import backlog, backlog_queries, schema
 from cartnet.postgres.older_releases import DECLARE_VERSION
 from cartnet.postgres.pictures import BulkPictures
@@ -54,7 +54,7 @@ def open_database(target: str, *, writes: bool) -> Iterator[BulkDatabase]:
             target_session_attrs="read-write",  # A standby may lag behind.
             autocommit=False,  # All statements are one transaction.
             prepare_threshold=None,  # Prepared statements break behind a pooler.
-            connect_timeout=DATABASE_CONNECT_SECONDS_MAX,
+            connect_timeout=SLOW_HOST_SECONDS_MAX,
             application_name="cartnet copy",
             client_encoding="UTF8",
         ) as connection:

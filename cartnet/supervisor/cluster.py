@@ -7,21 +7,25 @@ all replicas in the same process.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, cast
 
 import msgspec
-from twisted.internet.defer import Deferred, DeferredList, gatherResults
+from twisted.internet.defer import Deferred, DeferredList
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
-from twisted.internet.error import ConnectionRefusedError as NothingListensError
-from twisted.internet.protocol import Factory, Protocol
 from twisted.internet.task import deferLater
 from twisted.python.failure import Failure
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import SUPERVISE_REPLY_SECONDS
+from cartnet.base.limits import SLOW_HOST_SECONDS_MAX, SUPERVISE_REPLY_SECONDS
+from cartnet.replication.client.survey import (
+    NoAnswer,
+    has_answer_or_none_is_slow,
+    none_is_slow,
+    probe_port,
+    survey,
+)
 from cartnet.replication.replica.fault_gate import Fault, require_chaos
 from cartnet.replication.replica.status import Status, not_alive
 from cartnet.shop.api.calls import SUPERVISE
@@ -42,9 +46,7 @@ if TYPE_CHECKING:
     from cartnet.supervisor.shard_admin import ShardAdmin
 
 STATUS_SECONDS_MAX: Final = 0.5
-"""A replica in another process counts as unreachable if it does not report its status
-within this time.
-"""
+"""The timeout for one attempt to get the status of a replica in another process."""
 
 SUPERVISE_SECONDS_MAX: Final = 10.0
 """The timeout of a supervision request to another process."""
@@ -56,18 +58,11 @@ TRANSFER_SECONDS_MAX: Final = 3.0
 TRANSFER_POLL_SECONDS: Final = 0.05
 """The interval between checks of whether a leadership transfer has completed."""
 
+_Replies = Mapping[str, Status | NoAnswer]
+
 
 class _Lines(msgspec.Struct):
     lines: list[str]
-
-
-class PortProbe(Protocol):
-    """A connection that closes at once. It tests whether a port is listening."""
-
-    @override
-    def connectionMade(self) -> None:
-        assert self.transport is not None
-        self.transport.loseConnection()
 
 
 class Cluster:
@@ -151,9 +146,24 @@ class Cluster:
         one with the higher term is reported as leader.
         """
         selected = self.combined_topology.names if names is None else names
-        statuses = await gatherResults(
-            [Deferred.fromCoroutine(self._status(name)) for name in selected]
-        )
+        return await self._gather_statuses(selected, 0)
+
+    async def wait_for_statuses(self, group: str | None = None) -> list[Status]:
+        """Query a group's replicas, or all replicas, and wait for the slow ones."""
+        topology = self.combined_topology
+        names = topology.names if group is None else topology.group(group).names
+        return await self._gather_statuses(names, SLOW_HOST_SECONDS_MAX)
+
+    async def _gather_statuses(
+        self,
+        names: Iterable[str],
+        seconds: float,
+        is_settled: Callable[[_Replies], bool] = none_is_slow,
+    ) -> list[Status]:
+        # Keep the topology now, because a replica may be removed during the wait.
+        topology = self.combined_topology
+        replies = await self._survey(names, self._status, seconds, is_settled)
+        statuses = [_as_status(topology, *each) for each in replies.items()]
         return demote_stale_leaders(
             [
                 msgspec.structs.replace(status, removed=True)
@@ -161,6 +171,18 @@ class Cluster:
                 else status
                 for status in statuses
             ]
+        )
+
+    async def _survey(
+        self,
+        names: Iterable[str],
+        ask: Callable[[str], Awaitable[Status]],
+        seconds: float,
+        is_settled: Callable[[_Replies], bool] = none_is_slow,
+    ) -> _Replies:
+        addresses = [(name, self._membership.address_of(name)) for name in names]
+        return await survey(
+            self._network, self._clock, lambda: addresses, ask, seconds, is_settled
         )
 
     async def group_statuses(self, group: str) -> list[Status]:
@@ -177,45 +199,37 @@ class Cluster:
 
         :raises ApiError: ``not_found`` if there is no such group.
         """
-        return _leader_of(await self.group_statuses(group))
+        return _leader_of(await self._find_leader(group))
+
+    async def _find_leader(self, group: str, *awaited: str) -> list[Status]:
+        """Return a group's statuses, waiting only for a slow leader and ``awaited``."""
+
+        def is_settled(replies: _Replies) -> bool:
+            answers = [each for each in replies.values() if isinstance(each, Status)]
+            waited_for = awaited if _leader_of(answers) else replies
+            return none_is_slow({name: replies[name] for name in waited_for})
+
+        names = self.combined_topology.group(self._group(group).name).names
+        return await self._gather_statuses(names, SLOW_HOST_SECONDS_MAX, is_settled)
 
     async def _status(self, name: str) -> Status:
         if name in self.local_names:
             local_status = self._supervisor.status(name)
             if local_status is not None:
                 return local_status
-        return await self._probe_status(name)
+        return await self._status_via(name, name)
 
     async def _probe_status(self, name: str) -> Status:
         """Query a replica on its own port, or report it as dead or unreachable."""
-        # Keep the topology now, because the replica may be removed during the wait.
-        topology = self.combined_topology
-        response = await self._try_status(name)
-        if response is not None:
-            return response
-        # The request can fail in the same way whether the replica is dead or hung, so
-        # probe the port with a new connection.
-        is_dead = await self._is_port_closed(name)
-        return not_alive(topology, name, "dead" if is_dead else "unreachable")
+        topology, ask = self.combined_topology, partial(self._status_via, name)
+        replies = await self._survey([name], ask, 0)
+        return _as_status(topology, name, replies[name])
 
     async def _try_status(self, name: str) -> Status | None:
-        """Query a replica on its own port, and return None if that fails."""
-        try:
-            return await self._status_via(name, name)
-        except ApiError:
-            return None
-
-    async def _is_port_closed(self, name: str) -> bool:
-        """Return whether connections to a replica's port are refused."""
-        endpoint = self._network.client(self._membership.address_of(name))
-        connecting = endpoint.connect(Factory.forProtocol(PortProbe))
-        try:
-            await connecting.addTimeout(STATUS_SECONDS_MAX, self._clock)
-        except NothingListensError:
-            return True
-        except Exception:
-            return False
-        return False
+        """Query a replica on its own port, and return None if it never answers."""
+        ask = partial(self._status_via, name)
+        reply = (await self._survey([name], ask, SLOW_HOST_SECONDS_MAX))[name]
+        return reply if isinstance(reply, Status) else None
 
     async def _status_via(self, via: str, name: str) -> Status:
         """Request the status of replica ``name`` from another replica, ``via``."""
@@ -235,7 +249,9 @@ class Cluster:
         if name in self.local_names:
             return await self._supervisor.log_lines(name, lines)
         is_alive = await self._try_status(name) is not None
-        via = name if is_alive else await self._find_sibling(name)
+        via = (
+            name if is_alive else await self._find_sibling(name, SLOW_HOST_SECONDS_MAX)
+        )
         if via is None:
             raise ApiError(
                 "unavailable",
@@ -285,7 +301,7 @@ class Cluster:
         self._require_replica(name)
         if name in self.local_names and self._supervisor.status(name) is not None:
             await self._supervisor.start(name)
-        elif via := await self._find_sibling(name):
+        elif via := await self._find_sibling(name, SLOW_HOST_SECONDS_MAX):
             await self._supervise(via, "start", name, SUPERVISE_SECONDS_MAX)
         elif (response := await self._try_status(name)) is None:
             raise self._no_host_error(name)
@@ -395,7 +411,9 @@ class Cluster:
                 "bad_request",
                 f"{target} is not a member of {group_name}; its members are {members}",
             )
-        statuses = {each.name: each for each in await self.statuses(group.names)}
+        statuses = {
+            each.name: each for each in await self._find_leader(group_name, target)
+        }
         if statuses[target].state != "alive":
             raise ApiError("conflict", f"{target} is {statuses[target].state}")
         leader = _leader_of(statuses.values())
@@ -429,24 +447,20 @@ class Cluster:
             name, command, name, SUPERVISE_SECONDS_MAX, extra_arguments
         )
 
-    async def _find_sibling(self, name: str) -> str | None:
-        """Find another live replica in the same process as ``name``, or return None."""
+    async def _find_sibling(self, name: str, seconds: float = 0) -> str | None:
+        """Find another live replica in the same process as ``name``, or return None.
+
+        :param seconds: how long to wait for slow processes.
+        """
         others = [
             other
             for other in self.combined_topology.names
             if other != name and other not in self.local_names
         ]
-        if not others:
-            return None
         # The configuration does not say which process runs which replica, so try all.
-        requests = [
-            Deferred.fromCoroutine(self._status_via(other, name)) for other in others
-        ]
-        result: Any = await DeferredList(
-            requests, fireOnOneCallback=True, consumeErrors=True
-        )
-        # DeferredList gives a tuple for the first success, or a list if all failed.
-        return others[result[1]] if isinstance(result, tuple) else None
+        ask = partial(self._status_via, name=name)
+        replies = await self._survey(others, ask, seconds, has_answer_or_none_is_slow)
+        return next((via for via in others if isinstance(replies[via], Status)), None)
 
     async def _send_deferred_command(self, command: str, name: str) -> None:
         if await self._try_status(name) is None:
@@ -457,9 +471,9 @@ class Cluster:
 
     async def _no_response_error(self, name: str, dead: str) -> ApiError:
         """Return the error for a replica that does not respond: dead or unreachable."""
-        if await self._is_port_closed(name):
-            return ApiError("conflict", f"{name} is {dead}")
         address = self._membership.address_of(name)
+        if await probe_port(self._network, self._clock, address) is NoAnswer.ABSENT:
+            return ApiError("conflict", f"{name} is {dead}")
         return ApiError("unavailable", f"{name} at {address} does not answer")
 
     async def _wait_for_state(self, name: str, *, alive: bool) -> None:
@@ -512,6 +526,14 @@ class Cluster:
             f"the process that runs {name} does not respond; to start it, run "
             f"this on the host of {address}: " + self._run_command(name),
         )
+
+
+def _as_status(topology: Topology, name: str, reply: Status | NoAnswer) -> Status:
+    if isinstance(reply, Status):
+        return reply
+    return not_alive(
+        topology, name, "dead" if reply is NoAnswer.ABSENT else "unreachable"
+    )
 
 
 def _leader_of(statuses: Iterable[Status]) -> str | None:

@@ -55,6 +55,12 @@ KINDS: Final = {
     "replica": Kind(
         "a replica is not working", "Check the host, and read the replica's log."
     ),
+    "recovery_warning": Kind(
+        "a recovery has discarded writes",
+        "They may include orders. See `Writes that were set aside` in docs/members.md."
+        " This problem ends when you move the file out of the data folder.",
+        is_notice=True,
+    ),
     "disk": Kind(
         "a disk is filling up",
         "Delete files or enlarge the disk. A replica stops when its disk is full.",
@@ -157,6 +163,7 @@ def find_problems(
     findings = Findings()
     _check_groups(findings, members)
     _check_replicas(findings, members)
+    _check_set_aside(findings, members)
     _check_backups(findings, statuses, now)
     _check_offsite(findings, statuses, now)
     for status in statuses:
@@ -195,6 +202,26 @@ def _check_replicas(findings: Findings, members: Iterable[Status]) -> None:
         elif status.not_ready:
             text = f"{replica} is not ready: {status.not_ready}."
             findings.add("replica", status.name, text)
+
+
+def _check_set_aside(findings: Findings, members: Sequence[Status]) -> None:
+    recoveries = {
+        (s.group, s.recovery.epoch): s.recovery for s in members if s.recovery
+    }
+    for status in members:
+        if (log := status.set_aside) is None:
+            continue
+        recovery = recoveries.get((status.group, log.epoch))
+        if recovery is None:  # The recovered replica may be down.
+            findings.undecided.add(("recovery_warning", log.file))
+        elif lost := log.count_lost(recovery):
+            text = (
+                f"The recovery of the group {status.group} made {status.name} at"
+                f" {status.address} set aside {lost} committed log"
+                f" {'entry' if lost == 1 else 'entries'} that the group now lacks, in"
+                f" the file {log.file}."
+            )
+            findings.add("recovery_warning", log.file, text, status.name)
 
 
 def _check_backups(findings: Findings, statuses: Sequence[Status], now: float) -> None:

@@ -11,6 +11,8 @@ from typing import Any, NoReturn
 import msgspec
 
 from cartnet.base.errors import ApiError
+from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
+from cartnet.base.timeouts import pause
 from cartnet.ops.admin.commands import AdminCommandRunner
 from cartnet.ops.admin.replies import reply_text
 from cartnet.ops.errors import ToolError
@@ -22,6 +24,7 @@ from cartnet.shop.accounts.totp.calls import CREATE_LOGIN_CODE, REMOVE_TOTP
 from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.catalogue.calls import CHANGE_ITEM, GET_INVENTORY, PUT_ITEM, SET_STOCK
+from cartnet.supervisor.cluster import STATUS_SECONDS_MAX, demote_stale_leaders
 from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary, ShardVerb
 from cartnet.tools.http_client import ConsoleSession
 from cartnet.web.definitions import (
@@ -116,7 +119,8 @@ class HttpShards:
 class HttpCluster:
     """Implements :class:`cartnet.ops.admin.commands.ClusterControl` over HTTP."""
 
-    def __init__(self, console: ConsoleSession, topology: Topology) -> None:
+    def __init__(self, console: ConsoleSession, topology: Topology, clock: Any) -> None:
+        self._clock = clock
         self.topology = self.combined_topology = topology
         self.inventory = HttpInventory(console)
         self.shards = HttpShards(console)
@@ -125,8 +129,19 @@ class HttpCluster:
     async def statuses(self) -> list[Status]:
         return list((await _fetch_report(self._console)).replicas)
 
-    async def group_statuses(self, group: str) -> list[Status]:
-        return [each for each in await self.statuses() if each.group == group]
+    async def wait_for_statuses(self, group: str | None = None) -> list[Status]:
+        """Ask again while a replica is unreachable, because it may only be slow."""
+        deadline = self._clock.seconds() + SLOW_HOST_SECONDS_MAX
+        found: dict[str, Status] = {}
+        while True:
+            for each in await self.statuses():
+                is_news = each.state != "unreachable" or each.name not in found
+                if is_news and group in (None, each.group):
+                    found[each.name] = each
+            states = {each.state for each in found.values()}
+            if "unreachable" not in states or self._clock.seconds() >= deadline:
+                return demote_stale_leaders([*found.values()])
+            await pause(self._clock, STATUS_SECONDS_MAX)
 
     async def leader(self, group: str) -> str | None:
         for each in (await _fetch_report(self._console)).groups:
@@ -192,7 +207,7 @@ async def run_command(
             report = await _fetch_report(console)
         except ApiError as error:
             raise ToolError(f"{console.url}: {error.message}") from None
-        cluster = HttpCluster(console, _topology(report))
+        cluster = HttpCluster(console, _topology(report), reactor)
         return await _reply(AdminCommandRunner(cluster), list(words))
     except OSError as error:
         raise ToolError(

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from cartnet.base.limits import LINE_BYTES_MAX
+from cartnet.base.limits import LINE_BYTES_MAX, SLOW_HOST_SECONDS_MAX
 from cartnet.replication.cluster.address import is_loopback, split
 from cartnet.replication.rpc.replies import BadReply, Reply, decode_reply
 from cartnet.replication.rpc.tls.pem import for_replica
@@ -36,6 +36,7 @@ def connect(address: str, configuration: Configuration | None) -> socket.socket:
         return connection
     with connection:
         local_host, peer = connection.getsockname()[0], connection.getpeername()[:2]
+        connection.settimeout(SLOW_HOST_SECONDS_MAX)
         try:
             return start_tls(connection, address, tls, configuration.topology)
         except OSError as error:

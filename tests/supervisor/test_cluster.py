@@ -10,7 +10,7 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import SUPERVISE_REPLY_SECONDS
+from cartnet.base.limits import SLOW_HOST_SECONDS_MAX, SUPERVISE_REPLY_SECONDS
 from cartnet.supervisor.cluster import STATUS_SECONDS_MAX
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
@@ -77,6 +77,24 @@ class ClusterTests(SynchronousTestCase):
 
         states = [status.state for status in self.successResultOf(request)]
         self.assertEqual(states, ["alive"] * 2 + ["unreachable"] * 3 + ["alive"])
+
+    def test_slow_process(self) -> None:
+        """Admin commands wait for a process that accepts connections."""
+        self.done(self.there.supervisor.kill("s1r1"))
+        self.there.hangs = True
+        listing = self.begin(self.cluster.wait_for_statuses("s1"))
+        leader = self.begin(self.cluster.leader("s1"))
+        starting = self.begin(self.cluster.start("s1r1"))
+        self.assertEqual(self.done(self.cluster.leader("lb")), "lb0")
+        self.clock.pump([STATUS_SECONDS_MAX] * 8)
+
+        self.there.hangs = False
+        self.clock.pump([STATUS_SECONDS_MAX] * 2)
+
+        self.assertEqual(self.successResultOf(listing)[0].state, "alive")
+        self.assertEqual(self.successResultOf(leader), "s1r0")
+        self.successResultOf(starting)
+        self.assertEqual(self.states()["s1r1"], "alive")
 
     def test_leader_of_the_higher_term(self) -> None:
         """If two replicas claim to lead, the one with the higher term is reported."""
@@ -199,7 +217,9 @@ class ClusterTests(SynchronousTestCase):
         """A request to a hung process fails with an error instead of hanging."""
         self.alone.hangs = True
         killing = self.begin(self.cluster.kill("it0"))
-        self.clock.advance(STATUS_SECONDS_MAX)
+        self.clock.pump([STATUS_SECONDS_MAX] * 2 * (SLOW_HOST_SECONDS_MAX - 1))
+        self.assertNoResult(killing)
+        self.clock.pump([STATUS_SECONDS_MAX] * 4)
 
         error = self.failureResultOf(killing, ApiError).value
         self.assertEqual(error.message, "it0 at 127.0.0.1:7105 does not answer")

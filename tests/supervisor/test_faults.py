@@ -10,6 +10,7 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
+from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from cartnet.replication.replica.fault_gate import FAULTS, Fault
 from cartnet.supervisor.cluster import STATUS_SECONDS_MAX, TRANSFER_SECONDS_MAX
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
@@ -72,7 +73,9 @@ class FaultTests(SynchronousTestCase):
                 )
         self.alone.hangs = True
         pausing = Deferred.fromCoroutine(self.cluster.inject("pause", "it0"))
-        self.clock.advance(STATUS_SECONDS_MAX)
+        self.clock.pump([STATUS_SECONDS_MAX] * 2 * (SLOW_HOST_SECONDS_MAX - 1))
+        self.assertNoResult(pausing)
+        self.clock.pump([STATUS_SECONDS_MAX] * 4)
         error = self.failureResultOf(pausing, ApiError).value
         self.assertEqual(error.message, "it0 at 127.0.0.1:7105 does not answer")
 

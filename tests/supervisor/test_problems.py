@@ -17,6 +17,7 @@ from cartnet.replication.replica.status import (
     DiskStatus,
     OffsiteStatus,
 )
+from cartnet.replication.storage.set_aside import Recovery, SetAsideLog
 from cartnet.supervisor.disk_space import DiskMonitor, DiskSpace, measure_disk
 from cartnet.supervisor.problems import KINDS, find_problems
 from cartnet.supervisor.shard_admin import ShardSummary
@@ -45,6 +46,15 @@ EXAMPLES = {
     "group": ({"stopped": "no data"}, "The group it has stopped: no data."),
     "address": ({"url_failure": "It is down."}, "It is down."),
     "replica": ({"state": "dead"}, "The replica it1 at 10.0.0.1:5000 is dead."),
+    "recovery_warning": (
+        {
+            "recovery": Recovery(7, 100, 2),
+            "set_aside": SetAsideLog(7, 125, ((1, 2),), "it1.db.set-aside-1"),
+        },
+        "The recovery of the group it made it1 at 10.0.0.1:5000 set aside 25"
+        " committed log entries that the group now lacks, in the file"
+        " it1.db.set-aside-1.",
+    ),
     "disk": (disk(9), "The disk of /db on 10.0.0.1 has only 9.0 GB of 100.0 GB free."),
     "stripe": ({"stripe_refusals": ("It has expired.",)}, "It has expired."),
     "stripe_warning": ({"stripe_refusals": (NO_DISPUTES,)}, NO_DISPUTES),
@@ -93,6 +103,30 @@ def test_each_kind_is_found_and_documented(kind):
     assert (problem.kind, problem.text) == (kind, text)
     assert find().rules_out((kind, problem.subject), problem.reporter)
     assert f"| `{kind}` |" in manual
+
+
+@pytest.mark.parametrize(
+    ("commit", "term_runs", "lost"),
+    [
+        (100, ((1, 2),), 0),
+        (90, ((1, 1),), 0),
+        (101, ((1, 2),), 1),
+        (99, ((1, 2), (96, 3)), 4),  # A later leader replaced the entries from 96.
+        (130, ((1, 2), (111, 3)), 30),
+        (10**15 + 9, ((10**15, 2**20),), 10),  # It had been recovered before.
+    ],
+)
+def test_entries_that_a_recovery_lost(commit, term_runs, lost):
+    assert SetAsideLog(7, commit, term_runs).count_lost(Recovery(7, 100, 2)) == lost
+
+
+def test_lost_entries_outlast_an_outage_of_the_recovered_replica():
+    it1 = {"set_aside": SetAsideLog(7, 125, (), "it1.db.set-aside-1")}
+    key = ("recovery_warning", "it1.db.set-aside-1")
+
+    assert key in find(it0={"recovery": Recovery(7, 100, 2)}, it1=it1).present
+    assert not find(it0={"state": "dead"}, it1=it1).rules_out(key, "it1")
+    assert find(it0={"recovery": Recovery(7, 125, 2)}, it1=it1).rules_out(key, "it1")
 
 
 def test_group_without_leader():

@@ -97,9 +97,7 @@ class ClusterControl(Protocol):
     @property
     def shards(self) -> ShardControl: ...
 
-    async def statuses(self) -> Sequence[Status]: ...
-
-    async def group_statuses(self, group: str, /) -> Sequence[Status]: ...
+    async def wait_for_statuses(self, group: str | None = None) -> Sequence[Status]: ...
 
     async def leader(self, group: str, /) -> str | None: ...
 
@@ -193,7 +191,7 @@ class AdminCommandRunner:
                 raise usage_error(words[0])
 
     async def _list(self) -> AdminReply:
-        statuses = await self._cluster.statuses()
+        statuses = await self._cluster.wait_for_statuses()
         not_added = {*self._cluster.combined_topology.names} - {
             *self._cluster.topology.names
         }
@@ -202,11 +200,11 @@ class AdminCommandRunner:
     async def _status(self, name: str | None) -> AdminReply:
         topology = self._cluster.combined_topology
         if name is None:
-            statuses = await self._cluster.statuses()
+            statuses = await self._cluster.wait_for_statuses()
         elif name in topology.names:
             statuses = await self._replica_status(name)
         elif name in [group.name for group in topology.groups]:
-            statuses = await self._cluster.group_statuses(name)
+            statuses = await self._cluster.wait_for_statuses(name)
         else:
             raise ApiError(
                 "not_found", f"no replica or group is called {one_line(name)}"
@@ -217,7 +215,7 @@ class AdminCommandRunner:
     async def _replica_status(self, name: str) -> list[Status]:
         # Query the whole group: only the new leader's term reveals a stale leader.
         group = self._cluster.combined_topology.group_of(name).name
-        statuses = await self._cluster.group_statuses(group)
+        statuses = await self._cluster.wait_for_statuses(group)
         return [status for status in statuses if status.name == name]
 
     async def _heal_all(self) -> AdminReply:

@@ -11,4 +11,5 @@ Read in this order::
     member_dialer.py  opens and authenticates such connections
     watch.py          a subscription that fails over to another member
     discovery.py      polls the groups for membership changes
+    survey.py         asks several replicas, and tells slow ones from absent ones
 """

@@ -21,7 +21,11 @@ from cartnet.base.limits import (
     RETRY_SECONDS_MIN,
 )
 from cartnet.base.timeouts import gather
-from cartnet.replication.client.link import LinkLostError, UnansweredError
+from cartnet.replication.client.link import (
+    LinkLostError,
+    RejectedError,
+    UnansweredError,
+)
 from cartnet.replication.client.member_dialer import make_dialer
 from cartnet.replication.client.member_links import MemberLinks
 from cartnet.replication.client.outcome import CallOutcome, RetryAction
@@ -288,7 +292,8 @@ class GroupClient:
         deadline = self._clock.seconds() + seconds
         if not await self._members.wait_for_member(link, deadline):
             address = link.member.address
-            raise ApiError("unavailable", f"{name} cannot be reached at {address}")
+            kind = RejectedError if link.is_rejected else ApiError
+            raise kind("unavailable", f"{name} cannot be reached at {address}")
         request_id = next(self._members.ids)
         args = self._calls.downgrade_arguments(link.peer_version, call, args)
         line = encode_request(request_id, call, args, session=session)

@@ -8,7 +8,9 @@ from typing import TYPE_CHECKING, Protocol
 import msgspec
 from twisted.internet.defer import Deferred
 
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import CALLS_PER_LINK_MAX, HELLO_SECONDS_MAX
+from cartnet.replication.rpc.handshake import HandshakeError, PeerNotReady
 from cartnet.replication.rpc.replies import BadReply, decode_reply
 
 if TYPE_CHECKING:
@@ -27,6 +29,10 @@ class LinkLostError(Exception):
 
 class UnansweredError(Exception):
     """No reply arrived in time, so the outcome of the request is unknown."""
+
+
+class RejectedError(ApiError):
+    """A member is unavailable because the handshake failed, as with a wrong secret."""
 
 
 class Attempt(msgspec.Struct):
@@ -58,6 +64,7 @@ class Link:
     :ivar feeds: the callbacks of subscriptions and heartbeat probes, by request id.
     :ivar last_received_at: when the replica last sent a line.
     :ivar probed_at: when the outstanding heartbeat probe was sent, or None.
+    :ivar is_rejected: whether the latest attempt to connect failed in the handshake.
     """
 
     def __init__(
@@ -68,6 +75,7 @@ class Link:
         self.feeds: dict[int, Callable[[Reply | None], None]] = {}
         self.last_received_at = 0.0
         self.probed_at: float | None = None
+        self.is_rejected = False
         self._dial = dial
         self._clock = clock
         self._owner = owner
@@ -97,6 +105,7 @@ class Link:
         """Connect if necessary, and report the result to the owner."""
         if self._stopped or self._connection or self._dialing is not None:
             return
+        self.is_rejected = False
         self._dialing = dialing = self._dial(
             self.member, self._on_line, self._on_closed
         )
@@ -119,6 +128,7 @@ class Link:
         # The member refused, is unreachable, or has the wrong identity. The dialer has
         # logged anything of interest, and the leader search will try again.
         self._dialing = None
+        self.is_rejected = failure.check(PeerNotReady, HandshakeError) is HandshakeError
         self._owner.on_link_lost(self)
 
     def send(

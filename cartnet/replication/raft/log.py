@@ -66,6 +66,11 @@ class Log:
     def last_term(self) -> int:
         return self._run_terms[-1] if self._run_terms else self.base_term
 
+    @property
+    def term_runs(self) -> tuple[tuple[int, int], ...]:
+        """``(first index, term)`` of each run of equal terms, ascending."""
+        return tuple(zip(self._run_starts, self._run_terms, strict=True))
+
     def term(self, index: int) -> int | None:
         """Return the term of entry ``index``, or None outside the retained log."""
         assert index >= 0

@@ -16,6 +16,7 @@ from cartnet.replication.objects.tables import NotInMemory
 from cartnet.replication.replica.driver import OutdatedDatabase
 from cartnet.replication.replica.peer_set import PeerSet
 from cartnet.replication.rpc.handshake import Identity, peer_mismatch
+from cartnet.replication.storage.set_aside import SetAsideLog
 from cartnet.replication.storage.transaction import Write
 
 if TYPE_CHECKING:
@@ -34,6 +35,8 @@ HELLO_RETRY_SECONDS: Final = 2.0
 """The interval at which a replica repeats its handshakes until it learns which
 databases are registered with its group.
 """
+
+_NOTED_TERMS_MAX: Final = 100
 
 
 class PeerSessions:
@@ -276,6 +279,12 @@ class PeerSessions:
             error = OutdatedDatabase(
                 f"{identity.replica} reports that the group was recovered from "
                 "another file, or restored from a backup"
+            )
+            raft = self._driver.raft
+            self._storage.files.fenced_log = SetAsideLog(
+                identity.epoch,
+                raft.commit_index,
+                raft.log.term_runs[-_NOTED_TERMS_MAX:],
             )
             self._driver.stop()
             marked = self._storage.files.write_join_marker(identity.epoch)

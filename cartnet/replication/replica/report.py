@@ -23,6 +23,8 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.config import ReplicaConfig
     from cartnet.replication.replica.driver import Driver
     from cartnet.replication.replica.version_upgrade import VersionUpgrader
+    from cartnet.replication.storage.files import DatabaseFiles
+    from cartnet.replication.storage.set_aside import Recovery
 
 LAG_WARNING_ENTRIES: Final = 100
 """A leader logs that a follower lags once it is this many entries behind."""
@@ -56,13 +58,13 @@ class StatusReporter:
         driver: Driver,
         bootstrap: Bootstrap,
         upgrader: VersionUpgrader,
-        file_bytes: Callable[[], int],
+        files: DatabaseFiles,
+        recovery: Recovery | None,
         connections: Callable[[], int],
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
         """
-        :param file_bytes: returns the size of the database on disk.
         :param connections: returns the number of connections to the replica's port.
         """
         self._config = config
@@ -70,7 +72,8 @@ class StatusReporter:
         self._raft = driver.raft
         self._bootstrap = bootstrap
         self._upgrader = upgrader
-        self._file_bytes = file_bytes
+        self._files = files
+        self._recovery = recovery
         self._connections = connections
         self._clock = clock
         self._started_at = clock.seconds()
@@ -109,7 +112,9 @@ class StatusReporter:
             writes=driver.write_count,
             write_p50_ms=milliseconds(driver.write_latency(0.5)),
             write_p99_ms=milliseconds(driver.write_latency(0.99)),
-            database_bytes=self._file_bytes(),
+            database_bytes=self._files.size_bytes(),
+            recovery=self._recovery,
+            set_aside=self._files.set_aside_log(),
             connections=self._connections(),
             queue_depth=self._driver.pending_count,
             stopped=self._stopped_reason,

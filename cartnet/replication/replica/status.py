@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Literal
 import msgspec
 
 from cartnet.base import versions
+from cartnet.replication.storage.set_aside import Recovery, SetAsideLog
 
 if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Topology
@@ -135,6 +136,8 @@ class Status(msgspec.Struct, frozen=True):
     :ivar removed: whether the replica is no longer a member, and may be stopped.
     :ivar not_ready: why it cannot serve every request although it runs, such as "the
         database is read-only"; None if it can.
+    :ivar recovery: the last ``cartnet recover`` that used this replica's file.
+    :ivar set_aside: the log that it set aside when it was last fenced.
     :ivar backups: the scheduled backups of its process. This field and those after it
         are reported only to the cluster's own processes.
     :ivar offsite: the off-site backup, if this replica's process could upload it.
@@ -173,6 +176,8 @@ class Status(msgspec.Struct, frozen=True):
     ahead_seconds: int = 0
     removed: bool = False
     not_ready: str | None = None
+    recovery: Recovery | None = None
+    set_aside: SetAsideLog | None = None
     backups: BackupStatus | None = None
     certificates: tuple[CertificateStatus, ...] = ()
     offsite: OffsiteStatus | None = None

@@ -21,6 +21,7 @@ Read in this order::
     traces.py             the files that show that a replica once had data
     open_files.py         detects that an open database was deleted or replaced
     recovery.py           recovers a group from one surviving database
+    set_aside.py          counts the log entries that a recovery discarded
     database.py           SQLite connections and their threads
     local_files.py        the disk operations that need no SQLite
     syncs.py              detects failed fsync calls that SQLite hides

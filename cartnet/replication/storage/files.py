@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import os
+from contextlib import suppress
 from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+import msgspec
 from twisted.internet.defer import Deferred, succeed
 
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.open_files import FileLostError, OpenFiles
 from cartnet.replication.storage.owner import Owner
+from cartnet.replication.storage.set_aside import SetAsideLog
 from cartnet.replication.storage.traces import QUARANTINE_INFIX, Traces
 from cartnet.replication.storage.workers import Workers
 
@@ -24,6 +28,7 @@ class DatabaseFiles:
     :ivar traces: the files beside the database that show that it once had data.
     :ivar are_lost: whether :meth:`check` has failed.
     :ivar marker_epoch: the epoch in the join marker, or None if there is no marker.
+    :ivar fenced_log: the open database's log, once the replica has been fenced.
     """
 
     def __init__(self, path: Path, owner: Owner, disk: Disk, workers: Workers) -> None:
@@ -33,6 +38,9 @@ class DatabaseFiles:
         self.traces = Traces(path, owner, disk)
         self.are_lost = False
         self.marker_epoch: int | None = None
+        self.fenced_log: SetAsideLog | None = None
+        self._fence_note = path.with_suffix(".fenced")
+        self._set_aside: SetAsideLog | None = None
         self._has_data_marker = False
         self._open_files: OpenFiles | None = None
 
@@ -45,6 +53,15 @@ class DatabaseFiles:
             self._has_data_marker = True
         self._open_files = OpenFiles(self._path, self._disk)
         self.marker_epoch = self._disk.read_join_marker(self._path)
+        if self._disk.exists(self._fence_note):
+            with suppress(OSError, msgspec.MsgspecError):
+                note = self._fence_note.read_bytes()
+                self._set_aside = msgspec.json.decode(note, type=SetAsideLog)
+
+    def set_aside_log(self) -> SetAsideLog | None:
+        """Return the log that the last fence set aside, while its file is there."""
+        log = self._set_aside
+        return log if log and self._disk.exists(self._path.parent / log.file) else None
 
     def write_join_marker(self, epoch: int) -> Deferred[None]:
         """Write the join marker, unless it already records this epoch or a later one.
@@ -106,6 +123,12 @@ class DatabaseFiles:
             name = f"{self._path.name}{QUARANTINE_INFIX}{number}"
             if not _existing_parts(target := self._path.with_name(name)):
                 break
+        if self.fenced_log is not None:
+            note = msgspec.structs.replace(self.fenced_log, file=name)
+            # A full disk must not keep the outdated database in use.
+            with suppress(OSError), self._fence_note.open("wb", 0) as file:
+                file.write(msgspec.json.encode(note))
+                os.fsync(file.fileno())
         for suffix, source in parts.items():
             source.rename(target.with_name(target.name + suffix))
         sync_folder(self._path.parent)

@@ -13,7 +13,8 @@ from cartnet.replication.objects import group
 from cartnet.replication.storage import incoming_snapshot, journal, owner, schema
 from cartnet.replication.storage.journal import Damaged
 from cartnet.replication.storage.owner import Owner
-from cartnet.replication.storage.recovery import read_configurations
+from cartnet.replication.storage.recovery import last_recovery, read_configurations
+from cartnet.replication.storage.set_aside import Recovery
 from cartnet.replication.storage.transaction import WriterState
 
 if TYPE_CHECKING:
@@ -60,6 +61,7 @@ class RecoveredState:
     version: int = versions.FIRST
     configurations: tuple[ClusterConfiguration, ...] = ()
     epoch: int = 0
+    recovery: Recovery | None = None
 
 
 def create_or_check(
@@ -119,5 +121,6 @@ def recover_state(writer: WriterState, path: Path) -> RecoveredState:
         incarnations=owner.incarnations(meta),
         configurations=read_configurations(cursor),
         epoch=owner.epoch(meta),
+        recovery=last_recovery(meta),
         version=writer.version,
     )

@@ -6,6 +6,8 @@ import json
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
+import msgspec
+
 from cartnet.base import versions
 from cartnet.base.limits import ENTRIES_LOST_MAX, ENTRIES_PER_SECOND_MAX
 from cartnet.replication.cluster.topology import count_slots
@@ -20,6 +22,7 @@ from cartnet.replication.raft.messages import (
 )
 from cartnet.replication.storage import apply, digest, journal, owner, schema
 from cartnet.replication.storage.owner import StartError
+from cartnet.replication.storage.set_aside import Recovery
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
@@ -46,6 +49,11 @@ def latest_configuration(cursor: Cursor) -> ClusterConfiguration:
     addresses = dict(json.loads(meta["members"]))
     members = {name: addresses.get(name, "") for name in owner.founders(meta)}
     return ClusterConfiguration(members, (), count_slots(members), 0)
+
+
+def last_recovery(meta: Mapping[str, str]) -> Recovery | None:
+    """Return the last recovery that was made from this file, if there was one."""
+    return msgspec.json.decode(meta.get("recovery", "null"), type=Recovery | None)
 
 
 def index_after_gap(last: int, now: int) -> int:
@@ -114,11 +122,13 @@ def force_single_voter(
         max(latest.places, slot_count, count_slots(all_members)),
         index,
     )
+    recovery = Recovery(max(owner.epoch(meta) + 1, now_ms), *journal.last(cursor))
     digest.save(cursor, tables)
     schema.save_definitions(cursor)
     journal.replace(cursor, index, term)
     journal.save(cursor, journal.JournalState(HardState(term), index, index))
     owner.save_founders(cursor, founders)
     owner.save_configuration(cursor, configuration)
-    owner.save_epoch(cursor, max(owner.epoch(meta) + 1, now_ms))
+    owner.save_epoch(cursor, recovery.epoch)
+    owner.save(cursor, "recovery", msgspec.json.encode(recovery).decode())
     return configuration

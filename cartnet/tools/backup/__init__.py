@@ -29,5 +29,6 @@ The commands and their own checks::
     live_shop.py       detects a running shop, which a restore must not replace
     copy.py            cartnet copy
     recover.py         cartnet recover
+    recover_guard.py   refuses a recovery while a majority may be running
     recover_files.py   inspects the surviving files of a group
 """

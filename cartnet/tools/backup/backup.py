@@ -6,7 +6,6 @@ from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from twisted.internet.defer import Deferred, DeferredList
 from twisted.internet.task import deferLater
 
 from cartnet.base import versions
@@ -31,6 +30,11 @@ from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
 from cartnet.ops.replica_files import find_replica_files
 from cartnet.replication.client.discovery import Discovery
+from cartnet.replication.client.survey import (
+    NoAnswer,
+    has_answer_or_none_is_slow,
+    survey,
+)
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.storage import owner
 from cartnet.server import command_reactor
@@ -54,7 +58,6 @@ if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
     from cartnet.ops.output import Progress
     from cartnet.postgres.bulk import BulkDatabase
-    from cartnet.replication.client.group import GroupClient
     from cartnet.replication.cluster.topology import Group, Topology
     from cartnet.replication.objects.layout import Table
     from cartnet.shop.pictures.replicated_store import ReplicatedStore
@@ -140,12 +143,7 @@ async def _copy_cluster(
     warn: Progress,
 ) -> int:
     with connect(configuration, reactor) as shop:
-        if not await _is_any_replica_up(shop.clients.values()):
-            raise ToolError(
-                f"no replica listed in {configuration.source} responds: is the "
-                "cluster running, and does it use the same [cluster] secret? "
-                "To back up a stopped cluster's files, use --data DIR"
-            )
+        await _require_answer(shop)
         await copy_groups(shop, writer, progress, warn)
         # Pictures come last, so that every picture of the saved items exists by now.
         made_at = int(shop.environment.wall())
@@ -172,14 +170,39 @@ def connect(configuration: Configuration, reactor: Any) -> Iterator[RunningShop]
         clients.stop()
 
 
-async def _is_any_replica_up(clients: Iterable[GroupClient]) -> bool:
-    requests = [
-        Deferred.fromCoroutine(client.call_member(name, HEARTBEAT.name))
-        for client in clients
-        for name in client.group.names
-    ]
-    first = await DeferredList(requests, fireOnOneCallback=True, consumeErrors=True)
-    return isinstance(first, tuple)  # DeferredList gives a list if all failed.
+async def _require_answer(shop: RunningShop) -> None:
+    """Raise ToolError unless a replica answers. Wait for replicas that are slow."""
+    topology, source = shop.configuration.topology, shop.configuration.source
+    addresses = [(name, topology.member(name).address) for name in topology.names]
+
+    async def ask(name: str) -> object:
+        client = shop.clients[topology.group_of(name).name]
+        return await client.call_member(name, HEARTBEAT.name)
+
+    network, clock = shop.environment.network, shop.environment.clock
+    replies = await survey(
+        network,
+        clock,
+        lambda: addresses,
+        ask,
+        RETRY_SECONDS_MAX,
+        has_answer_or_none_is_slow,
+    )
+    if not all(isinstance(each, NoAnswer) for each in replies.values()):
+        return
+    advice = (
+        "is the cluster running? To back up a stopped cluster's files, use --data DIR"
+    )
+    if NoAnswer.REJECTING in replies.values():
+        advice = (
+            "does the cluster use the same [cluster] secret, name and TLS settings?"
+        )
+    elif NoAnswer.SLOW in replies.values():
+        advice = (
+            f"some have accepted connections for {RETRY_SECONDS_MAX:.0f} s without "
+            "answering. Check whether their hosts are overloaded, and try again"
+        )
+    raise ToolError(f"no replica listed in {source} responds: {advice}")
 
 
 async def _fetch_pictures(

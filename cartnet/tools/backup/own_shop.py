@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from cartnet.base.errors import ApiError
-from cartnet.base.timeouts import gather
+from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from cartnet.ops.errors import ToolError
+from cartnet.replication.client.survey import survey
 from cartnet.replication.replica.status import Status
 from cartnet.shop.api.calls import GET_SHOP_ID, SUPERVISE
 from cartnet.shop.api.sender import send
@@ -21,11 +22,10 @@ if TYPE_CHECKING:
 
     from cartnet.config.configuration import Configuration
     from cartnet.ops.backups.offsite.listing import BucketReader
+    from cartnet.ops.backups.running_shop import RunningShop
     from cartnet.replication.client.group import GroupClient
 
     Question = Callable[[Any], Coroutine[Any, Any, "OwnShop | None"]]
-
-_ANSWER_SECONDS_MAX: Final = 3.0
 
 
 class OwnShop(NamedTuple):
@@ -65,23 +65,23 @@ def find_own_shop(
 async def _ask_replicas(configuration: Configuration, reactor: Any) -> OwnShop | None:
     with connect(configuration, reactor) as shop:
         client = shop.inventory
-        deadline = shop.environment.clock.seconds() + _ANSWER_SECONDS_MAX
+        deadline = shop.environment.clock.seconds() + SLOW_HOST_SECONDS_MAX
         call = GET_SHOP_ID.bind(None)
         shop_id = (await send(client.call, call, resend=True, deadline=deadline)).id
-        statuses = await fetch_statuses(client)
+        statuses = await fetch_statuses(shop, client)
     uploads = filter(None, (status.offsite for status in statuses))
     rounds = {each.chain: each.rounds for each in uploads if each.chain is not None}
     return OwnShop(shop_id, rounds) if shop_id else None
 
 
-async def fetch_statuses(client: GroupClient) -> list[Status]:
-    """Return the statuses of those members of a group that answer in time."""
+async def fetch_statuses(shop: RunningShop, client: GroupClient) -> list[Status]:
+    """Return the statuses of a group's members, and wait for those that are slow."""
     call = SUPERVISE(command="status").decoded_as(Status)
-
-    async def ask(member: str) -> Status | None:
-        transport = partial(client.call_member, member)
-        with suppress(ApiError):
-            return await send(transport, call, timeout=_ANSWER_SECONDS_MAX)
-        return None
-
-    return list(filter(None, await gather(map(ask, client.group.names))))
+    replies = await survey(
+        shop.environment.network,
+        shop.environment.clock,
+        lambda: [(each.name, each.address) for each in client.group.members],
+        lambda name: send(partial(client.call_member, name), call),
+        SLOW_HOST_SECONDS_MAX,
+    )
+    return [each for each in replies.values() if isinstance(each, Status)]

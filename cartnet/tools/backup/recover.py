@@ -7,28 +7,20 @@ from __future__ import annotations
 
 import importlib
 from contextlib import ExitStack, closing, suppress
-from functools import partial
 from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
 from cartnet.ops.admin.format import columns
 from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.errors import ToolError
-from cartnet.replication.client.discovery import Discovery
-from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import slot_of
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import digest, join_marker, journal, owner
 from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.recovery import force_single_voter
-from cartnet.server import command_reactor
-from cartnet.server.clients import group_clients
-from cartnet.shop.api.calls import STATUS
-from cartnet.shop.api.sender import send
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.tools.backup.reconcile import after_recovery, after_shard_recovery
 from cartnet.tools.backup.recover_files import SurvivingFile, lock_surviving_files
@@ -57,10 +49,10 @@ def with_added_shard(configuration: Configuration, name: str) -> Configuration:
     return with_shards(configuration, read_shard_map(configuration))
 
 
-def require_leaderless_group(configuration: Configuration, name: str) -> Group:
-    """Return the named group, after checking that it has no working leader.
+def find_group(configuration: Configuration, name: str) -> Group:
+    """Return the named group.
 
-    :raises ToolError: if there is no such group of replicas, or it needs no recovery.
+    :raises ToolError: if there is no such group of replicas.
     """
     if configuration.engine is not None:
         raise ToolError(
@@ -72,37 +64,7 @@ def require_leaderless_group(configuration: Configuration, name: str) -> Group:
         raise ToolError(
             f"no group is called {one_line(name)}; there are {', '.join(groups)}"
         )
-    if leader := command_reactor.run_reactor(
-        lambda reactor: _leader(reactor, configuration, name)
-    ):
-        raise ToolError(
-            f"group {name} needs no recovery, because it has a leader "
-            f"({leader}): replace lost members with cartnet ctl add-replica "
-            "and remove-replica"
-        )
     return groups[name]
-
-
-async def _leader(reactor: Any, configuration: Configuration, group: str) -> str | None:
-    membership = MembershipView(configuration.topology)
-    environment = command_reactor.client_environment(configuration, reactor, membership)
-    clients = group_clients(
-        configuration, environment, "recover", membership=membership
-    )
-    client = clients[group]
-    try:
-        await Discovery(membership, {group: client}, environment.clock).query_all()
-        call = STATUS.bind(None)
-        for name in membership.combined.group(group).names:
-            try:
-                status = await send(partial(client.call_member, name), call)
-            except ApiError:
-                continue
-            if status.role == "leader" and status.stopped is None:
-                return name
-        return None
-    finally:
-        client.stop()
 
 
 def run(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import sys
 import time  # noqa: TID251 (commands use the real system)
+from functools import partial
 from typing import Final
 
 from cartnet.config.configuration import Configuration
@@ -16,6 +17,8 @@ Recover a group that has permanently lost most of its replicas. Stop the survivi
 replicas first, and collect their files in one folder. This command describes each file
 and what would be lost, asks for confirmation, and makes one replica the group's only
 voter. The other replicas rebuild their files when they connect to it.
+
+It refuses while the voters that answer or accept connections could be a majority.
 """
 
 
@@ -44,6 +47,12 @@ def add_parser(commands: Subparsers) -> None:
     parser.add_argument(
         "--yes", action="store_true", help="do not ask for confirmation"
     )
+    parser.add_argument(
+        "--force",
+        action="store_true",
+        help="recover even if a majority may still be running, and lose the writes "
+        "that only it holds",
+    )
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
@@ -51,6 +60,7 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.tools.audit import audited
     from cartnet.tools.backup import recover
     from cartnet.tools.backup.ownership import keeping_owners
+    from cartnet.tools.backup.recover_guard import require_lost_majority
 
     def confirm() -> bool:
         if parsed.yes:
@@ -68,7 +78,9 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
         ),
     ):
         configuration = recover.with_added_shard(configuration, parsed.group)
-        group = recover.require_leaderless_group(configuration, parsed.group)
+        group = recover.find_group(configuration, parsed.group)
+        say = partial(print, flush=True)
+        require_lost_majority(configuration, group.name, say, parsed.force)
         for line in recover.run(
             configuration, group, parsed.source, confirm, progress.show, now_ms
         ):

@@ -23,7 +23,7 @@ async def find_stopped(configuration: Configuration, reactor: Any) -> dict[str, 
     reasons: dict[str, str] = {}
 
     async def ask(client: GroupClient) -> None:
-        for status in await fetch_statuses(client):
+        for status in await fetch_statuses(shop, client):
             if reason := status.stopped:
                 reasons[client.group.name] = reason
 

@@ -1,0 +1,157 @@
+"""Keeps ``cartnet recover`` from overruling a majority that is still running."""
+
+from __future__ import annotations
+
+import importlib
+from contextlib import closing, suppress
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final
+
+from cartnet.ops.errors import ToolError
+from cartnet.ops.replica_files import connect_read_only
+from cartnet.replication.client.discovery import Discovery
+from cartnet.replication.client.survey import NoAnswer, survey
+from cartnet.replication.cluster.membership_view import MembershipReport, MembershipView
+from cartnet.replication.raft.quorum import majority
+from cartnet.replication.replica.status import Status
+from cartnet.replication.storage import owner
+from cartnet.replication.storage.database import choose_library
+from cartnet.replication.storage.recovery import latest_configuration
+from cartnet.server import command_reactor
+from cartnet.server.clients import group_clients
+from cartnet.shop.api.calls import STATUS
+from cartnet.shop.api.sender import send
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping, Sequence
+
+    from cartnet.base.environment import Environment
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.client.group import GroupClient
+
+    Replies = Mapping[str, Status | NoAnswer]
+
+RECOVER_SURVEY_SECONDS_MAX: Final = 60
+"""The time for which ``cartnet recover`` asks voters that could be a majority."""
+
+
+def require_lost_majority(
+    configuration: Configuration, group: str, say: Callable[[str], None], force: bool
+) -> None:
+    """Ask the group's members whether they are running, and print their answers.
+
+    :param force: ask only once, and accept any answers.
+    :raises ToolError: if the group has a leader, or a majority may be running.
+    """
+    membership = MembershipView(configuration.topology)
+    seconds = 0 if force else RECOVER_SURVEY_SECONDS_MAX
+
+    async def ask(reactor: Any) -> Replies:
+        environment = command_reactor.client_environment(
+            configuration, reactor, membership
+        )
+        clients = group_clients(
+            configuration, environment, "recover", membership=membership
+        )
+        _read_members(configuration, group, membership)
+        try:
+            return await ask_members(environment, membership, clients[group], seconds)
+        finally:
+            clients.stop()
+
+    if not force:
+        say(f"Asking the members of {group}, for up to {seconds} s.")
+    replies = command_reactor.run_reactor(ask)
+    for name, reply in replies.items():
+        say(f"{name} at {membership.address_of(name)} {_describe(reply)}.")
+    if not force:
+        check_replies(group, membership.topology.group(group).voters, replies)
+
+
+def _read_members(
+    configuration: Configuration, group: str, membership: MembershipView
+) -> None:
+    """Learn the members from the surviving files, which may be newer than the ini."""
+    dbapi = importlib.import_module(choose_library()[0])
+    for name in configuration.topology.group(group).names:
+        # A missing or damaged file is reported later, when the files are inspected.
+        with (
+            suppress(Exception),
+            closing(connect_read_only(dbapi, configuration.data / f"{name}.db")) as db,
+        ):
+            found = latest_configuration(db.cursor())
+            epoch = owner.epoch(owner.read(db.cursor()))
+            report = MembershipReport(
+                dict(found.members), found.learners, found.places, found.index, epoch
+            )
+            membership.update(group, report)
+
+
+async def ask_members(
+    environment: Environment,
+    membership: MembershipView,
+    client: GroupClient,
+    seconds: float,
+) -> Replies:
+    """Ask until it is certain whether a majority is running, or the time is up."""
+    group, clock = client.group.name, environment.clock
+    discovery = Discovery(membership, {group: client}, clock)
+
+    def addresses() -> list[tuple[str, str]]:
+        members = membership.combined.group(group).members
+        return [(each.name, each.address) for each in members]
+
+    async def ask(name: str) -> Status:
+        status = await send(partial(client.call_member, name), STATUS.bind(None))
+        await discovery.query_all()  # The replica may know of other voters.
+        return status
+
+    def is_settled(replies: Replies) -> bool:
+        voters = membership.topology.group(group).voters
+        found = [replies.get(name, NoAnswer.UNREACHABLE) for name in voters]
+        running = sum(isinstance(each, Status) and _may_vote(each) for each in found)
+        possible = sum(_may_vote(e) or e is NoAnswer.UNREACHABLE for e in found)
+        is_certain = not running < majority(len(voters)) <= possible
+        return is_certain or _find_leader(replies) is not None
+
+    return await survey(environment.network, clock, addresses, ask, seconds, is_settled)
+
+
+def check_replies(group: str, voters: Sequence[str], replies: Replies) -> None:
+    """Raise ToolError if the group has a leader, or a majority may be running."""
+    if leader := _find_leader(replies):
+        raise ToolError(
+            f"group {group} needs no recovery, because it has a leader "
+            f"({leader}): replace lost members with cartnet ctl add-replica "
+            "and remove-replica"
+        )
+    running = [name for name in voters if _may_vote(replies.get(name, NoAnswer.ABSENT))]
+    if len(running) >= majority(len(voters)):
+        raise ToolError(
+            f"a majority of {group} may still be running ({', '.join(running)}), and "
+            "a recovery would discard the writes that it has accepted. Wait for it, "
+            "or stop it and collect its files. To recover anyway, use --force"
+        )
+
+
+def _may_vote(reply: Status | NoAnswer) -> bool:
+    if isinstance(reply, NoAnswer):
+        return reply in (NoAnswer.SLOW, NoAnswer.REJECTING)
+    # A replica that has lost its file is a learner.
+    return reply.role != "learner" and reply.stopped is None
+
+
+def _find_leader(replies: Replies) -> str | None:
+    for name, reply in replies.items():
+        if isinstance(reply, Status) and reply.role == "leader" and not reply.stopped:
+            return name
+    return None
+
+
+def _describe(reply: Status | NoAnswer) -> str:
+    if isinstance(reply, NoAnswer):
+        return reply.value
+    if reply.stopped is not None:
+        return "answers that the group has stopped"
+    role = reply.role if reply.state == "alive" else reply.state
+    return f"answers: {role}, term {reply.term}, commit index {reply.commit}"
