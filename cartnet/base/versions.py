@@ -220,6 +220,9 @@ APP_HOLDS: Final = Capability(V10)
 WEBHOOK_SUCCESSORS: Final = Capability(V10)
 """A new webhook gets the events that waited for an earlier one with its address."""
 
+CALLER_KINDS: Final = Capability(V10)
+"""A staff member and an API token with the same name are different callers."""
+
 LINE_TAX_CLASSES: Final = Capability(V10)
 """An order records the tax class of each line."""
 

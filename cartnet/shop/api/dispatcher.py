@@ -6,7 +6,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import msgspec
-from msgspec.structs import replace
+from msgspec.structs import force_setattr, replace
 from twisted.internet.defer import CancelledError, Deferred, fail
 from twisted.python.failure import Failure
 
@@ -32,6 +32,7 @@ from cartnet.shop.api.request_context import (
 )
 from cartnet.shop.api.session_cache import SessionUserCache
 from cartnet.shop.machines.stored_rejections import reword
+from cartnet.shop.sessions.callers import CallerId
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 from cartnet.shop.sessions.tokens import hash_token
 
@@ -193,6 +194,11 @@ class Dispatcher:
         args = call.decode(bytes(request.args), trusted=caller.trusted)
         deadline = self.environment.clock.seconds() + self.request_timeout
         context = RequestContext(request, caller, call, args, deadline)
+        if "by" in call.trusted_fields and args.by:
+            by = CallerId.parse(args.by)
+            force_setattr(args, "by", by.name)  # A copy would be validated again.
+            if versions.CALLER_KINDS.is_available(self.store.version):
+                context.by_kind = by.kind
         if self.guard is not None and (admission := self.guard(context)) is not None:
             return _call_after(admission, handler, context)
         return handler(context)
@@ -269,7 +275,7 @@ class Dispatcher:
         """Build the command that the call's definition specifies."""
         key = context.request.key
         command: KeyedCommand = context.call.build_command(session, key, context.args)
-        return command
+        return replace(command, by_kind=context.by_kind) if context.by_kind else command
 
     async def propose_command(self, context: RequestContext) -> Any:
         """Propose the call's command.

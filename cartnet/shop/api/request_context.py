@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
     from cartnet.shop.api.call import AnyCall
+    from cartnet.shop.sessions.callers import CallerKind
 
 A_co = TypeVar("A_co", covariant=True, default=object)
 A = TypeVar("A", default=Any)
@@ -24,6 +25,7 @@ class RequestContext(msgspec.Struct, Generic[A_co]):
     The type parameter is the type of the arguments. Omit it if they are not used.
 
     :ivar deadline: The time by which to respond, on the injected clock.
+    :ivar by_kind: In a group, the kind of the caller that the argument ``by`` names.
     """
 
     request: Request
@@ -31,6 +33,7 @@ class RequestContext(msgspec.Struct, Generic[A_co]):
     call: AnyCall
     args: A_co
     deadline: float
+    by_kind: CallerKind | None = None
 
 
 StaleResponse = NewType("StaleResponse", dict[str, Any])

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final, get_args
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.replication.rpc.call_table import CallTable
@@ -15,6 +16,7 @@ from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.marks import Omittable, marked_fields
 from cartnet.shop.assembly.feature import Topic
 from cartnet.shop.assembly.features import FEATURES
+from cartnet.shop.sessions.callers import CallerId
 
 if TYPE_CHECKING:
     import msgspec
@@ -78,7 +80,10 @@ def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments
 
 
 def downgrade_arguments(version: int, call: str, args: Any) -> Any:
-    """Drop a call's omittable arguments that are newer than format ``version``."""
+    """Drop the omittable arguments, and the caller's kind, if ``version`` is older."""
+    is_old = not versions.CALLER_KINDS.is_available(version)
+    if is_old and isinstance(args, dict) and args.get("by"):
+        args = {**args, "by": CallerId.parse(args["by"]).name}
     marks = _OMITTABLE.get(call, {})
     newer = [name for name, mark in marks.items() if mark.since > version]
     if not newer or not isinstance(args, dict):

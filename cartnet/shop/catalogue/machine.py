@@ -101,7 +101,7 @@ def _authorise(
     A command without a session comes from the admin port, and counts as the operator's.
     """
     if command.by is not None:
-        return f"staff:{command.by}"  # No username or token name can contain a colon.
+        return idempotency.staff_key_owner(tables, now, command, command.by)
     if command.session is None:
         return OPERATOR
     found = staff_rules.find(tables, command.session, now)

@@ -12,14 +12,28 @@ null.
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from typing import Annotated, Any, ClassVar
 
 from typing_extensions import override
 
+from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.layout import Since
+from cartnet.shop.sessions.callers import CallerId, CallerKind
 
 
-class KeyedCommand(Command, frozen=True):
+class _AttributedCommand(Command, frozen=True, kw_only=True):
+    """Adds the kind of the caller that a subclass's field ``by`` names."""
+
+    by_kind: Annotated[CallerKind | None, Since(versions.V10)] = None
+
+    @property
+    def caller(self) -> CallerId:
+        """The staff member, API token or app on whose behalf the command is made."""
+        return CallerId(getattr(self, "by", None) or "", self.by_kind)
+
+
+class KeyedCommand(_AttributedCommand, frozen=True):
     """A command that is executed at most once per idempotency key (guarantee S6).
 
     Its fields are ``session`` and ``key``, followed by the call's arguments.

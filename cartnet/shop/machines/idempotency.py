@@ -20,6 +20,8 @@ import msgspec
 from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.machines.tables import IdempotencyKeyRow
+from cartnet.shop.sessions.callers import CALLER_KINDS, CallerId
+from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection
@@ -156,6 +158,21 @@ def store_outcome(
         tables.extra_size += 1
 
 
+def staff_key_owner(tables: Tables, now: int, command: KeyedCommand, by: str) -> str:
+    """Return the name under which a staff command's idempotency key is stored.
+
+    Releases before 0.9.0 do not know the caller's kind. During an upgrade, they may
+    handle either a call or its retry, and the key must be found in both cases.
+    """
+    own = CallerId(by, command.by_kind)
+    others = [CallerId(by)] if own.kind else [CallerId(by, k) for k in CALLER_KINDS]
+    for other in others if by != OPERATOR else ():
+        keyed = keyed_call(f"staff:{other}", command)
+        if keyed is not None and find_outcome(tables, keyed, now) is not None:
+            return keyed.username
+    return f"staff:{own}"  # No username can contain a colon.
+
+
 def apply_staff_command(
     tables: Tables,
     index: int,
@@ -169,7 +186,7 @@ def apply_staff_command(
     :param by: The staff member who owns the key.
     :return: The rejection, or None for success.
     """
-    keyed = keyed_call(f"staff:{by}", command)  # No username can contain a colon.
+    keyed = keyed_call(staff_key_owner(tables, now, command, str(by)), command)
     if keyed is None:
         return apply()
     stored = find_outcome(tables, keyed, now)

@@ -21,6 +21,7 @@ from cartnet.base.timeouts import Backoff, pause, with_timeout
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.notifications.commands import UpdateSubscriber
 from cartnet.shop.notifications.errors import (
+    DeliveryHeld,
     SubscriberGone,
     Undelivered,
     describe_error,
@@ -60,6 +61,8 @@ DELIVERY_BATCH_SECONDS: Final = 1.0
 """No further event is added to a batch that has taken this long, so that a slow
 subscriber gets fewer events twice after a change of leader.
 """
+
+_HELD_RETRY_SECONDS: Final = 5.0
 
 T = TypeVar("T")
 
@@ -184,6 +187,11 @@ class SubscriberDelivery:
         while True:
             try:
                 await self._send(event)
+            except DeliveryHeld as held:
+                waiting = SubscriberRow(progress.name, progress.place, why=str(held))
+                if progress != waiting:
+                    progress = await self._record(waiting)
+                await pause(self._clock, _HELD_RETRY_SECONDS)
             except Undelivered as undelivered:
                 progress = await self._record_failure(progress, undelivered)
                 if progress.stopped:

@@ -23,6 +23,10 @@ class SubscriberGone(Undelivered):
     """The subscriber wants no more events. It is suspended until staff resume it."""
 
 
+class DeliveryHeld(Undelivered):
+    """The shop withholds the subscriber's events. This does not count as a failure."""
+
+
 class MailRejected(Exception):
     """One mail was not accepted, although others may be.
 

@@ -14,7 +14,7 @@ class ReceiverState(msgspec.Struct):
     :ivar failing_since: The time of the first attempt to deliver the event that keeps
         failing or, without such an event, the oldest mail that awaits a retry. It is
         null if there is neither.
-    :ivar why: The error of the last attempt.
+    :ivar why: The error of the last attempt, or the reason why its events are held.
     :ivar stopped: Whether delivery is suspended until ``resume_receiver`` is called.
     :ivar blocked: Whether it currently accepts nothing, so that all events wait.
     :ivar deferred: The number of its mails that will be retried.

@@ -15,6 +15,7 @@ from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.events import record
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX, CANCELLED, CHANGED_TOO_OFTEN
 from cartnet.shop.orders.results import HELD, RELEASED
+from cartnet.shop.sessions.callers import names_of
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.commands import CommandRejected
@@ -36,11 +37,11 @@ def hold(
         return CANCELLED
     if order.delivery in ("shipped", "returned"):
         return TOO_LATE
-    if command.by in order.holders:
+    if command.caller in order.holders:
         return None
     if order.changes >= APP_CHANGES_MAX:
         return CHANGED_TOO_OFTEN
-    held = replace(order, held_by="\n".join([*order.holders, command.by]))
+    held = replace(order, held_by="\n".join(map(str, [*order.holders, command.caller])))
     record(tables, now, held, HELD, command.by)
     return None
 
@@ -50,9 +51,12 @@ def release(tables: Tables, now: int, order: OrderRow, command: ReleaseOrder) ->
 
     The limit on changes does not apply, or an order could stay on hold for ever.
     """
-    ended = [each for each in order.holders if command.holder in (None, each)]
+    holder, own = command.holder, command.caller
+    ended = [each for each in order.holders if holder in (None, each.name, str(each))]
+    if holder == own.name and own in ended:
+        ended = [own]  # Another holder may have the same name.
     if ended:
-        left = "\n".join([each for each in order.holders if each not in ended])
-        note = None if ended == [command.by] else ", ".join(ended)
+        left = "\n".join([str(each) for each in order.holders if each not in ended])
+        note = None if ended == [own] else ", ".join(names_of(ended))
         released = replace(order, held_by=left or None)
         record(tables, now, released, RELEASED, command.by, note)

@@ -25,9 +25,10 @@ from cartnet.shop.payments.sessions import CLEARING, grace_seconds, is_clearing
 from cartnet.shop.refunds import rules as refunds
 from cartnet.shop.refunds import shipping_hold
 from cartnet.shop.refunds.history import CANCELLATION
+from cartnet.shop.sessions.callers import CallerId, names_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Iterable
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.commands import (
@@ -122,10 +123,11 @@ def mark(
     return None
 
 
-def _held_by(holders: Sequence[str]) -> CommandRejected:
+def _held_by(holders: list[CallerId]) -> CommandRejected:
+    names = ", ".join(names_of(holders))
     return stored_rejection(
         "conflict",
-        f"This order was put on hold by {', '.join(holders)}. Release it first.",
+        f"This order was put on hold by {names}. Release it first.",
         {"reason": "held"},
     )
 
@@ -151,7 +153,7 @@ def ship(
     """
     if order.status is not None or order.delivery == "returned":
         return UNPAID if order.status == "unpaid" else CANCELLED
-    if others := [each for each in order.holders if each != command.by]:
+    if others := [each for each in order.holders if each != command.caller]:
         return _held_by(others)
     if status_of(orders.to_response(tables, replace(order, held_by=None))) == "on-hold":
         return ON_HOLD

@@ -22,6 +22,7 @@ from cartnet.shop.pricing.sale import decode_breakdown
 from cartnet.shop.pricing.tables import CurrencyRow
 from cartnet.shop.refunds import disputes, history, shipping_hold
 from cartnet.shop.refunds.rules import is_test_payment
+from cartnet.shop.sessions.callers import names_of
 from cartnet.shop.settings.model import Seller
 
 if TYPE_CHECKING:
@@ -96,7 +97,7 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
         tracking_numbers=tuple(tracking_numbers) if len(tracking_numbers) > 1 else (),
         meta=meta or None,
         meta_keys=() if meta == stored_meta else tuple(stored_meta),
-        held_by=order.holders,
+        held_by=names_of(order.holders),
     )
     if (breakdown := decode_breakdown(order.breakdown)) is not None:
         response = _with_breakdown(response, breakdown)

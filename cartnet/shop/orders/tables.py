@@ -8,6 +8,7 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since, stored
+from cartnet.shop.sessions.callers import CallerId
 
 
 class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
@@ -70,8 +71,8 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
         issued. While this is null, the order gets no invoices or credit notes.
     :ivar documents: The number of its rows in the table of documents.
     :ivar meta: Other programs' metadata as JSON, or null.
-    :ivar held_by: The names of those who keep it from being shipped, one on each line,
-        or null.
+    :ivar held_by: The ``CallerId`` of each caller who keeps it from being shipped, one
+        on each line, or null.
     """
 
     log_index: int
@@ -107,8 +108,8 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     lines: tuple[OrderLineRow, ...] = ()
 
     @property
-    def holders(self) -> tuple[str, ...]:
-        return tuple(self.held_by.split("\n")) if self.held_by else ()
+    def holders(self) -> list[CallerId]:
+        return [CallerId.parse(each) for each in (self.held_by or "").splitlines()]
 
 
 @stored("last_order", "id", always=True, kept=True)

@@ -39,7 +39,7 @@ class RedirectHandlers:
             (digest_of(each.source), each.source, each.target)
             for each in args.redirects
         )
-        command = PutRedirects(None, key, redirects, args.by)
+        command = PutRedirects(None, key, redirects, args.by, by_kind=context.by_kind)
         result = await self._dispatcher.propose(command, context.deadline)
         query = partial(find_dead_ends, targets=[r.target for r in args.redirects])
         try:
@@ -53,6 +53,8 @@ class RedirectHandlers:
         self, context: RequestContext[calls.RemoveRedirectArgs]
     ) -> RedirectTotal:
         args, key = context.args, context.request.key
-        command = RemoveRedirect(None, key, digest_of(args.source), args.by)
+        command = RemoveRedirect(
+            None, key, digest_of(args.source), args.by, by_kind=context.by_kind
+        )
         result = await self._dispatcher.propose(command, context.deadline)
         return cast("RedirectTotal", result)

@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.sessions.callers import CallerId
+from cartnet.shop.sessions.users import OPERATOR
 from cartnet.shop.shards.clients import ShardClients
 from cartnet.shop.shards.probe import ShardProbe
 
@@ -110,6 +112,13 @@ class Forwarder:
             deadline=context.deadline,
         )
 
+    def identify(self, request: Request, name: str) -> CallerId:
+        """Return the identity of a request's caller, whose rights have been checked."""
+        if name == OPERATOR:
+            return CallerId(name)
+        is_token = self.group_of(request) is self.inventory
+        return CallerId(name, "token" if is_token else "account")
+
     def forward_as_staff(
         self, context: RequestContext, group: Client, by: str
     ) -> Deferred[msgspec.Raw]:
@@ -118,9 +127,10 @@ class Forwarder:
         The caller must already have checked that person's rights, because the receiving
         group does not know the session.
         """
+        caller = self.identify(context.request, by)
         return group.call(
             context.request.call,
-            {**msgspec.to_builtins(context.args), "by": by},
+            {**msgspec.to_builtins(context.args), "by": str(caller)},
             key=context.request.key or self.new_key(),
             resend=True,
             deadline=context.deadline,

@@ -125,6 +125,7 @@ class SettingsHandlers(Listener):
                 msgspec.json.encode(upgrade.omit_newer_defaults(changes))
             ).hexdigest(),
             by,
+            by_kind=context.by_kind,
         )
         if changed := payment_details.compare(before, settings):
             saved = await self._save_and_report(command, changed, context.deadline)

@@ -10,7 +10,7 @@ Read in this order::
     results.py     webhooks as the API returns them
     machine.py     reads and changes webhooks in the state machine
     succession.py  passes waiting events to a new webhook with the same address
-    handlers.py    checks a webhook's URL, and generates its secret
+    handlers.py    lists webhooks, checks their URLs, and generates their secrets
     job.py         starts and stops the deliveries
     subscriber.py  signs and posts an event, in our format or in WooCommerce's
 """

@@ -12,7 +12,6 @@ from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, SingleLine, Total
 from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.webhooks.commands import PutWebhook, RemoveWebhook
-from cartnet.shop.webhooks.machine import list_webhooks
 from cartnet.shop.webhooks.results import Webhook, Webhooks
 
 WebhookUrl = Annotated[
@@ -63,7 +62,6 @@ LIST_WEBHOOKS: Final = Call(
     http="GET /webhooks",
     right="orders",
     group="inventory",
-    query=lambda tables, args: list_webhooks(tables, args.by),
     since=versions.V9,
 )
 

@@ -1,8 +1,9 @@
-"""The inventory group's handler for ``put_webhook``."""
+"""The inventory group's handlers for ``list_webhooks`` and ``put_webhook``."""
 
 from __future__ import annotations
 
 from base64 import b64encode
+from functools import partial
 from ipaddress import ip_address
 from typing import TYPE_CHECKING, cast
 from urllib.parse import urlsplit
@@ -11,16 +12,29 @@ from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.notifications.private_networks import is_public
-from cartnet.shop.webhooks.calls import PUT_WEBHOOK, PutWebhookArgs
+from cartnet.shop.sessions.callers import CallerId
+from cartnet.shop.webhooks.calls import (
+    LIST_WEBHOOKS,
+    PUT_WEBHOOK,
+    ListWebhooksArgs,
+    PutWebhookArgs,
+)
+from cartnet.shop.webhooks.machine import list_webhooks
 
 if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.webhooks.results import Webhook
+    from cartnet.shop.webhooks.results import Webhook, Webhooks
 
 
 def serve_webhooks(dispatcher: Dispatcher, *, allow_private: bool) -> None:
-    """Register a handler that checks a webhook's URL, and generates its secret."""
+    """Register the handlers. ``put`` checks the URL, and generates a secret."""
+
+    async def list_own(context: RequestContext[ListWebhooksArgs]) -> Webhooks:
+        by = CallerId(context.args.by or "", context.by_kind)
+        return await dispatcher.read_linearizable(
+            context, partial(list_webhooks, by=by)
+        )
 
     async def put(context: RequestContext[PutWebhookArgs]) -> Webhook:
         if not allow_private and _has_private_ip(context.args.url or ""):
@@ -35,6 +49,7 @@ def serve_webhooks(dispatcher: Dispatcher, *, allow_private: bool) -> None:
         )
         return cast("Webhook", await dispatcher.propose(command, context.deadline))
 
+    dispatcher.serve(LIST_WEBHOOKS, list_own)
     dispatcher.serve(PUT_WEBHOOK, put)
 
 

@@ -19,6 +19,7 @@ from cartnet.shop.notifications.subscriber_rules import STORED_PREFIX
 from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.feed_offsets import last_offset
 from cartnet.shop.product_ids.machine import highest_lost_id
+from cartnet.shop.sessions.callers import CallerId
 from cartnet.shop.sessions.users import OPERATOR
 from cartnet.shop.webhooks import succession
 from cartnet.shop.webhooks.commands import PutWebhook, RemoveWebhook
@@ -58,7 +59,7 @@ def find_all(tables: Tables) -> dict[int, WebhookRow | None]:
     return {each: find(tables, each) for each in map(int, _listed(tables).ids.split())}
 
 
-def list_webhooks(tables: Tables, by: str | None) -> Webhooks:
+def list_webhooks(tables: Tables, by: CallerId) -> Webhooks:
     return Webhooks(tuple(_describe(tables, row) for row in _managed_by(tables, by)))
 
 
@@ -66,23 +67,25 @@ def _listed(tables: Tables) -> WebhookListRow:
     return tables.get(WebhookListRow, 1) or WebhookListRow()
 
 
-def _token_of(tables: Tables, by: str | None) -> ApiTokenRow | None:
+def _token_of(tables: Tables, by: CallerId) -> ApiTokenRow | None:
     now = group.time_at(tables, 0)
-    rows = tables.select(ApiTokenRow, "name = ? AND ends_at > ?", by, now)
-    return rows[0] if rows else None
+    rows = tables.select(ApiTokenRow, "name = ? AND ends_at > ?", by.name, now)
+    return rows[0] if rows and by.kind != "account" else None
 
 
-def _managed_by(tables: Tables, by: str | None) -> list[WebhookRow]:
+def _managed_by(tables: Tables, by: CallerId) -> list[WebhookRow]:
     token, now = _token_of(tables, by), group.time_at(tables, 0)
 
     def is_own(row: WebhookRow) -> bool:
         # A token may have a staff member's name, or succeed one that has expired.
         if token is None:
-            return row.token is None
+            return row.token is None and by.kind != "token"
         return row.token == token.session or (row.is_expired(now) and not token.app_key)
 
-    rows = filter(None, find_all(tables).values())
-    return [row for row in rows if by == OPERATOR or (row.owner == by and is_own(row))]
+    rows = list(filter(None, find_all(tables).values()))
+    if by.name == OPERATOR:
+        return rows
+    return [row for row in rows if row.owner == by.name and is_own(row)]
 
 
 def _describe(tables: Tables, row: WebhookRow, secret: str | None = None) -> Webhook:
@@ -96,7 +99,7 @@ def _describe(tables: Tables, row: WebhookRow, secret: str | None = None) -> Web
 
 def _target(tables: Tables, command: PutWebhook) -> WebhookRow | None:
     """Find the webhook that a command changes: by its id, or by its URL and topic."""
-    rows = _managed_by(tables, command.by)
+    rows = _managed_by(tables, command.caller)
     if command.webhook is not None:
         return next((row for row in rows if row.id == command.webhook), None)
     wanted = command.by, command.url, command.topic
@@ -118,11 +121,12 @@ def _store(
     tables: Tables, index: int, now: int, command: PutWebhook
 ) -> CommandRejected | None:
     row, at = _target(tables, command), group.to_wall_time(tables, now)
-    by, token = command.by or "", _token_of(tables, command.by)
+    by, token = command.by or "", _token_of(tables, command.caller)
     if row is None:
-        if command.webhook is not None:
+        # A token may have been revoked since the balancer checked it.
+        if command.webhook is not None or (command.by_kind == "token" and not token):
             return UNKNOWN
-        if len(_managed_by(tables, OPERATOR)) >= WEBHOOKS_MAX:
+        if len(_managed_by(tables, CallerId(OPERATOR))) >= WEBHOOKS_MAX:
             return TOO_MANY
         row = WebhookRow(
             _add_id(tables, index), by, None, "", command.default_secret, at
@@ -171,7 +175,7 @@ def _remove(
 ) -> Webhooks | CommandRejected:
     def remove() -> CommandRejected | None:
         webhook, ids = command.webhook, list(find_all(tables))
-        own = [row.id for row in _managed_by(tables, command.by)]
+        own = [row.id for row in _managed_by(tables, command.caller)]
         if webhook not in (ids if command.by == OPERATOR else own):
             return UNKNOWN
         ids.remove(webhook)
@@ -187,7 +191,7 @@ def _remove(
         return None
 
     rejection = apply_staff_command(tables, index, now, command, command.by, remove)
-    return rejection or list_webhooks(tables, command.by)
+    return rejection or list_webhooks(tables, command.caller)
 
 
 INVENTORY: Final = Part((WebhookRow, WebhookListRow), (_put, _remove))

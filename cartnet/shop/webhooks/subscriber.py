@@ -4,20 +4,27 @@ from __future__ import annotations
 
 import hmac
 from base64 import b64decode, b64encode
+from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.notifications.errors import Undelivered
+from cartnet.base.timeouts import gather
+from cartnet.shop.accounts.totp import rules as totp
+from cartnet.shop.api.identity import GET_ACCOUNT
+from cartnet.shop.api.sender import send
+from cartnet.shop.notifications.errors import DeliveryHeld, Undelivered
 from cartnet.shop.notifications.private_networks import PublicOnlyReactor
 from cartnet.shop.notifications.webhook import deliver, signature_headers
 from cartnet.shop.orders.results import NOTED, Order
 from cartnet.shop.orders.statuses import status_of
+from cartnet.shop.sessions.users import OPERATOR
 from cartnet.shop.webhooks.machine import find, subscriber_name
 
 if TYPE_CHECKING:
+    from cartnet.replication.client.interfaces import Client
     from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.orders.feed import FeedEvent
     from cartnet.shop.webhooks.tables import WebhookRow
@@ -32,6 +39,7 @@ class StoredSubscriber:
         self.name = subscriber_name(row.id)
         self._context = context
         self._row = row
+        self._owners_shards: list[Client] = []
         self._network = context.reactor
         if not context.configuration.private_webhooks:
             self._network = PublicOnlyReactor(context.reactor)
@@ -49,6 +57,9 @@ class StoredSubscriber:
             headers = self._woocommerce_headers(row.topic, event.cursor, body)
         else:
             return
+        is_staff = row.token is None and row.owner != OPERATOR
+        if is_staff and await context.store.read(totp.is_required, stale=True):
+            await self._require_second_factor()
         # The job stops this delivery only at its next poll.
         if await context.store.read(partial(find, webhook=row.id), stale=True) != row:
             raise ApiError("unavailable", "the webhook has been changed or removed")
@@ -58,6 +69,25 @@ class StoredSubscriber:
                 "name, and repeat put_webhook with it"
             )
         await deliver(self._network, row.url, body, headers, wall)
+
+    async def _require_second_factor(self) -> None:
+        """Hold the event unless the owner's shard confirms a second factor."""
+        context, owner = self._context, self._row.owner
+        call = GET_ACCOUNT(user=owner, by=OPERATOR)
+        deadline = context.clock.seconds() + context.timeout
+        found: dict[Client, bool] = {}
+
+        async def ask(shard: Client) -> None:
+            with suppress(ApiError):
+                account = await send(shard.call, call, resend=True, deadline=deadline)
+                found[shard] = account.totp
+
+        await gather(map(ask, self._owners_shards or context.shards.values()))
+        self._owners_shards = list(found)
+        if not found:
+            raise DeliveryHeld(f"the account of {owner} cannot be checked")
+        if not all(found.values()):
+            raise DeliveryHeld(f"{owner} must first set up a second factor")
 
     def _woocommerce_headers(
         self, topic: str, cursor: str, body: bytes

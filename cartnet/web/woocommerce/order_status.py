@@ -11,6 +11,7 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.api.field_types import NOTE_CHARACTERS_MAX
 from cartnet.shop.orders import calls
 from cartnet.shop.orders.statuses import status_of
+from cartnet.shop.sessions.callers import CallerId
 
 if TYPE_CHECKING:
     from cartnet.shop.orders.results import Order
@@ -51,7 +52,8 @@ async def _hold(request: AppRequest, order: Order) -> Order:
 async def _release(request: AppRequest, order: Order, status: str) -> Order:
     """End the app's own hold, even if it may no longer hold other orders."""
     if (name := request.app.name) in order.held_by:
-        order = await request.send(calls.RELEASE_ORDER(order=order.id, holder=name))
+        own = str(CallerId(name, "token"))
+        order = await request.send(calls.RELEASE_ORDER(order=order.id, holder=own))
     else:
         order = await _note_blocked_attempt(request, order, "release")
     if (actual := status_of(order)) != status:

@@ -2,14 +2,21 @@
 
 from __future__ import annotations
 
+from base64 import b32decode
 from dataclasses import replace
 
 import pytest
+from cryptography.hazmat.primitives.hashes import SHA1
+from cryptography.hazmat.primitives.twofactor.totp import TOTP
+from twisted.internet.defer import fail
 
 from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from cartnet.shop.notifications.delivery import DELIVERY_SUSPEND_SECONDS
 from cartnet.shop.webhooks.job import WebhooksJob
 from cartnet.shop.webhooks.succession import BOOKMARK_SECONDS
 from tests.shop.books.bookshop import Bookshop
+from tests.shop.market import PASSWORD
 
 pytestmark = pytest.mark.standard
 
@@ -39,6 +46,23 @@ class HookShop(Bookshop):
         webhook = self.ask("put_webhook", token, url=url, topic=topic, **args)
         self.run(3)
         return webhook["id"]
+
+    def connect_staff(self):
+        self.ask("create_account", username="cyd", password=PASSWORD)
+        self.staff("put_staff", user="cyd", rights=["orders"])
+        self.ask("put_webhook", self.log_in_staff(), url=URL, topic="order.created")
+
+    def log_in_staff(self):
+        return self.ask("login", username="cyd", password=PASSWORD)["session"]
+
+    def enrol(self):
+        session = self.log_in_staff()
+        secret = b32decode(self.ask("begin_totp", session, password=PASSWORD)["secret"])
+        code = TOTP(secret, 6, SHA1(), 30).generate(self.environment.wall()).decode()
+        self.ask("confirm_totp", session, code=code)
+
+    def receiver(self):
+        return self.staff("list_receivers")["receivers"][0]
 
     def sell(self, **args):
         self.buy(**args)
@@ -104,3 +128,52 @@ def test_earlier_format_starts_at_the_end_of_the_feed(shop):
     shop.revoke("old")
     shop.connect("new")
     assert shop.received == []
+
+
+@pytest.mark.parametrize("is_enrolled", [True, False])
+def test_events_wait_while_the_owners_rights_are_withheld(shop, is_enrolled):
+    shop.connect_staff()
+    shop.sell()
+    shop.staff("require_totp", required=True)
+    shop.sell()
+    shop.sell()
+    shop.skip(DELIVERY_SUSPEND_SECONDS + 60)
+    assert shop.received == [("created", 1)]
+    assert "second factor" in shop.receiver()["why"]
+
+    if is_enrolled:
+        shop.enrol()
+    else:
+        shop.staff("require_totp", required=False)
+    shop.run(7)
+    assert shop.received == [("created", number) for number in (1, 2, 3)]
+    assert shop.receiver()["why"] is None
+
+
+def test_the_requirement_holds_no_webhook_of_a_token_or_the_operator(shop):
+    shop.connect_staff()
+    shop.connect("cyd", f"{URL}token")
+    shop.staff("put_webhook", url=f"{URL}operator", topic="order.created")
+    shop.staff("require_totp", required=True)
+    shop.sell()
+    assert shop.received == 2 * [("created", 1)]
+
+
+def test_events_wait_while_the_second_factor_cannot_be_checked(shop, monkeypatch):
+    shop.connect_staff()
+    shop.enrol()
+    shop.staff("require_totp", required=True)
+
+    def without_accounts(call):
+        down = ApiError("unavailable", "no leader")
+        return lambda name, *args, **named: (
+            fail(down) if name == "get_account" else call(name, *args, **named)
+        )
+
+    with monkeypatch.context() as patch:
+        for shard in shop.shards.values():
+            patch.setattr(shard, "call", without_accounts(shard.call))
+        shop.sell()
+        assert shop.received == []
+    shop.run(7)
+    assert shop.received == [("created", 1)]

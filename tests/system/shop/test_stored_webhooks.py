@@ -11,6 +11,7 @@ from tests.system.bookkeeping import OPERATOR, run_tool, running, use_engine
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.probes import metrics
+from tests.system.second_factor import oathtool
 from tests.system.webhooks import PRIVATE, Endpoint
 
 
@@ -94,6 +95,33 @@ def test_deliveries(cluster, endpoint, request, is_postgresql):
         put("/own", shop.staff("create_token", name="new", rights=["orders"])["token"])
         *_, (_, missed) = endpoint.wait("/own", 5)
         assert json.loads(missed)["order"]["number"] == order["number"] + 1
+
+
+@pytest.mark.parametrize("is_postgresql", [False, True])
+def test_staff_need_their_second_factor(cluster, endpoint, request, is_postgresql):
+    allow_private(cluster)
+    if is_postgresql:
+        use_engine(cluster, request.getfixturevalue("server").database("held"))
+    with running(cluster) as shop:
+        shop.open_shop()
+        login = {"username": "cyd", "password": "a few plain words"}
+        shop.call("create_account", login)
+        shop.staff("put_staff", user="cyd", rights=["orders"])
+        cyd = shop.call("login", login)["session"]
+        token = shop.staff("create_token", name="cyd", rights=["orders"])["token"]
+        for path, session in ("/staff", cyd), ("/token", token):
+            args = {"url": endpoint.url + path}
+            shop.call("put_webhook", args, session=session, key="same")
+        shop.staff("require_totp", required=True)
+        shop.buy()
+        endpoint.wait("/token", 1)
+        why = eventually(lambda: receivers(shop)[0]["why"], "the delivery is held")
+        assert "second factor" in why
+        assert "/staff" not in endpoint.received
+
+        begun = shop.call("begin_totp", {"password": login["password"]}, session=cyd)
+        shop.call("confirm_totp", {"code": oathtool(begun["secret"])[0]}, session=cyd)
+        endpoint.wait("/staff", 1)
 
 
 def test_private_address_is_refused_until_it_is_allowed(cluster, endpoint):

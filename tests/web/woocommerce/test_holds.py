@@ -73,6 +73,19 @@ class HoldTests(OrdersTestCase):
         self.assertEqual(self.write(2, self.fraud, status="processing"), "on-hold")
         self.assertEqual(self.write(2, status="processing"), "processing")
 
+    def test_app_does_not_lift_the_hold_of_a_staff_member_with_its_name(self):
+        self.staff("PUT", "/staff/ada", {"rights": ["orders"]})
+        namesake = self.create_key("ada", holds=True)
+        path, bearer = (
+            f"/orders/{self.stored(2)['id']}/hold",
+            f"Bearer {self._customer}",
+        )
+        held = self.console.api("POST", path, {}, Authorization=bearer)
+        self.assertEqual(held.status, 200, held.body)
+        for status in "processing", "on-hold", "processing":
+            self.assertEqual(self.write(2, namesake, status=status), "on-hold")
+        self.assertEqual(self.write(2, namesake, status="completed"), 409)
+
     def test_unpaid_order_is_held_by_a_status_but_not_by_a_copy(self):
         self.write(1, self.fraud, **self.wc("GET", "orders/1").json)
         self.assertEqual(self.kinds(1), [])

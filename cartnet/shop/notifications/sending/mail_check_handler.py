@@ -42,7 +42,7 @@ class MailCheckHandler(Listener):
         self._limit = RateLimit(
             self._clock, count_max=TEST_MAILS_PER_HOUR_MAX, seconds=3600, keys_max=1
         )
-        self._attempts: dict[tuple[str | None, str, str], Deferred[MailCheck]] = {}
+        self._attempts: dict[tuple[str | None, ...], Deferred[MailCheck]] = {}
         dispatcher.serve(calls.SEND_TEST_MAIL, self._send_test_mail)
         dispatcher.listeners.append(self)
 
@@ -66,7 +66,7 @@ class MailCheckHandler(Listener):
             )
         to = context.args.to or self._checker.default_recipient
         by = context.args.by or "staff"
-        key = context.request.key, to, by
+        key = context.request.key, to, by, context.by_kind
         if key not in self._attempts:
             self._admit()
             self._attempts[key] = Deferred.fromCoroutine(self._checker.check(to, by))
