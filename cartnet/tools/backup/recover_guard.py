@@ -23,10 +23,11 @@ from cartnet.shop.api.calls import STATUS
 from cartnet.shop.api.sender import send
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
+    from collections.abc import Mapping, Sequence
 
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.output import Progress
     from cartnet.replication.client.group import GroupClient
 
     Replies = Mapping[str, Status | NoAnswer]
@@ -36,9 +37,9 @@ RECOVER_SURVEY_SECONDS_MAX: Final = 60
 
 
 def require_lost_majority(
-    configuration: Configuration, group: str, say: Callable[[str], None], force: bool
-) -> None:
-    """Ask the group's members whether they are running, and print their answers.
+    configuration: Configuration, group: str, progress: Progress, force: bool
+) -> list[str]:
+    """Ask the group's members whether they are running, and return a line on each.
 
     :param force: ask only once, and accept any answers.
     :raises ToolError: if the group has a leader, or a majority may be running.
@@ -59,13 +60,17 @@ def require_lost_majority(
         finally:
             clients.stop()
 
-    if not force:
-        say(f"Asking the members of {group}, for up to {seconds} s.")
+    progress(f"asking the members of {group}, for up to {seconds} s")
     replies = command_reactor.run_reactor(ask)
-    for name, reply in replies.items():
-        say(f"{name} at {membership.address_of(name)} {_describe(reply)}.")
-    if not force:
-        check_replies(group, membership.topology.group(group).voters, replies)
+    progress("")
+    lines = [
+        f"{name} at {membership.address_of(name)} {_describe(reply)}."
+        for name, reply in replies.items()
+    ]
+    voters = membership.topology.group(group).voters
+    if not force and (reason := find_objection(group, voters, replies)):
+        raise ToolError("\n".join([*lines, reason]))
+    return lines
 
 
 def _read_members(
@@ -117,21 +122,22 @@ async def ask_members(
     return await survey(environment.network, clock, addresses, ask, seconds, is_settled)
 
 
-def check_replies(group: str, voters: Sequence[str], replies: Replies) -> None:
-    """Raise ToolError if the group has a leader, or a majority may be running."""
+def find_objection(group: str, voters: Sequence[str], replies: Replies) -> str | None:
+    """Return why the replies forbid a recovery, or None if they allow one."""
     if leader := _find_leader(replies):
-        raise ToolError(
+        return (
             f"group {group} needs no recovery, because it has a leader "
             f"({leader}): replace lost members with cartnet ctl add-replica "
             "and remove-replica"
         )
     running = [name for name in voters if _may_vote(replies.get(name, NoAnswer.ABSENT))]
     if len(running) >= majority(len(voters)):
-        raise ToolError(
+        return (
             f"a majority of {group} may still be running ({', '.join(running)}), and "
             "a recovery would discard the writes that it has accepted. Wait for it, "
             "or stop it and collect its files. To recover anyway, use --force"
         )
+    return None
 
 
 def _may_vote(reply: Status | NoAnswer) -> bool:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import argparse
 import sys
 import time  # noqa: TID251 (commands use the real system)
-from functools import partial
 from typing import Final
 
 from cartnet.config.configuration import Configuration
@@ -79,8 +78,10 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     ):
         configuration = recover.with_added_shard(configuration, parsed.group)
         group = recover.find_group(configuration, parsed.group)
-        say = partial(print, flush=True)
-        require_lost_majority(configuration, group.name, say, parsed.force)
+        answers = require_lost_majority(
+            configuration, group.name, progress.show, parsed.force
+        )
+        print(*answers, sep="\n")
         for line in recover.run(
             configuration, group, parsed.source, confirm, progress.show, now_ms
         ):

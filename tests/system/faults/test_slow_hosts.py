@@ -102,8 +102,8 @@ def test_recover_does_not_overrule_a_slow_majority(cluster: ProcessCluster) -> N
 
     assert refused.returncode == 1
     assert re.search("majority of it may still be running|has a leader", refused.stderr)
-    assert f"it0 at {cluster.addresses['it0']} refuses connections" in refused.stdout
-    assert re.search(r"it[12] at \S+ answers: ", refused.stdout)
+    assert f"it0 at {cluster.addresses['it0']} refuses connections" in refused.stderr
+    assert re.search(r"it[12] at \S+ answers: ", refused.stderr)
     assert not [*cluster.folder.glob("db/*before-recovery*")]
 
     with stuttering(cluster, *OTHERS):
@@ -137,6 +137,7 @@ def test_recover_from_the_newest_file(cluster: ProcessCluster) -> None:
         recovered = cluster.tool("recover", "it", "--yes")
 
     assert recovered.returncode == 0, recovered
+    assert re.search(r"it2 at \S+ (accepts connections|answers)", recovered.stdout)
     cluster.start_replica("it0")
     eventually(
         lambda: "it2.db.set-aside-1" in cluster.admin_command("json list"), "it2"

@@ -11,11 +11,10 @@ from twisted.internet.defer import Deferred, fail, succeed
 from twisted.internet.task import Clock
 
 from cartnet.base.errors import ApiError
-from cartnet.ops.errors import ToolError
 from cartnet.replication.client.link import RejectedError
 from cartnet.replication.cluster.membership_view import MembershipReport, MembershipView
 from cartnet.replication.replica.status import Status
-from cartnet.tools.backup.recover_guard import ask_members, check_replies
+from cartnet.tools.backup.recover_guard import ask_members, find_objection
 from tests.verification.offline.cluster_files import topology
 
 
@@ -60,11 +59,8 @@ class Hosts:
         Deferred.fromCoroutine(asking).addBoth(found.append)
         while not found:
             self.clock.advance(0.25)
-        try:
-            check_replies("s1", self.membership.topology.group("s1").voters, found[0])
-        except ToolError:
-            return False, self.clock.seconds()
-        return True, self.clock.seconds()
+        voters = self.membership.topology.group("s1").voters
+        return find_objection("s1", voters, found[0]) is None, self.clock.seconds()
 
 
 @pytest.mark.parametrize(
