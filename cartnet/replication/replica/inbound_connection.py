@@ -92,6 +92,9 @@ _TRUSTED_LIMITS: Final = ConnectionLimits(
 _TOO_LONG: Final = b"\n"
 """A sentinel that is queued in place of an overlong line. No real line equals it."""
 
+LINES_PER_TURN_MAX: Final = 512
+"""The most lines of a client that are processed in one turn of the reactor."""
+
 
 class ConnectionOwner(RequestService, Protocol):
     """The listener, as seen by the connections that it has accepted."""
@@ -145,6 +148,7 @@ class InboundConnection(protocol.Protocol):
         self._queued_lines: deque[bytes] = deque()
         self._reading_paused = False
         self._processing = False
+        self._awaits_turn = False
         self._writing_paused = False
         self._bytes_while_paused = 0
         self._half_closed = False
@@ -426,14 +430,19 @@ class InboundConnection(protocol.Protocol):
 
     def _process_queue(self) -> None:
         """Process as many queued lines as possible, then pause or resume reading."""
-        if self._processing:
-            return  # A synchronous reply has re-entered this method.
-        self._processing = True
+        if self._processing or self._awaits_turn:
+            return  # A synchronous reply may have re-entered this method.
+        self._processing, count = True, 0
         try:
             while self._queued_lines and not self._writing_paused:
                 # A trusted connection carries many users' requests, so it is not
                 # throttled.
                 if not self.trusted and self._dispatcher and self._dispatcher.is_full:
+                    break
+                count += 1
+                if count > LINES_PER_TURN_MAX and not self.trusted:
+                    self._awaits_turn = True
+                    self._listener.clock.callLater(0, self._through_gate, self._on_turn)
                     break
                 self._process_line(self._queued_lines.popleft())
         finally:
@@ -444,6 +453,10 @@ class InboundConnection(protocol.Protocol):
             self._pause_reading()
         elif self._reading_paused:
             self._resume_reading()
+
+    def _on_turn(self) -> None:
+        self._awaits_turn = False
+        self._process_queue()
 
     @property
     def _lacks_tls(self) -> bool:

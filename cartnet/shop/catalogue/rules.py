@@ -189,7 +189,8 @@ def list_page(
     has_extra = after is None and view.has_extra_categories(tables)
     listed: list[DescribedItem] = []
     length = 0
-    while rows := view.page(tables, after or "", LIST_ITEMS_MAX):
+    limit = LIST_ITEMS_MAX if sales is None else sales.page_size(LIST_ITEMS_MAX)
+    while rows := view.page(tables, after or "", limit):
         descriptions = view.description_rows(tables, [row.item for row in rows])
         for row in rows:
             if as_shown and row.hidden:
@@ -202,7 +203,7 @@ def list_page(
                 return DescribedItems(tuple(listed), listed[-1].id, has_extra)
             listed.append(item)
         after = rows[-1].item
-        if not size.is_small(tables) and view.page(tables, after, 1):
+        if (as_shown or not size.is_small(tables)) and view.page(tables, after, 1):
             return DescribedItems(tuple(listed), after, has_extra)
     return DescribedItems(tuple(listed), None, has_extra)
 

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.base.arithmetic import parse_percent, percent_of
+from cartnet.base.categories import category_path, path_and_ancestors
 from cartnet.replication.objects import group
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.catalogue.details import ItemChange
@@ -95,6 +96,11 @@ class Schedule(NamedTuple):
     offers_since: int | None = None
     dropped_until: int = 0
 
+    def page_size(self, usual: int) -> int:
+        """Scale a number of items down, since each sale makes pricing them slower."""
+        selections = sum(1 + len(sale.exclusions) for sale in self.sales)
+        return max(1, usual // (1 + selections // 10))
+
     def with_sales(self, sales: Iterable[DatedSale], at: int) -> Schedule:
         """Return a schedule with other sales, as of the time ``at``."""
         ordered = sorted(sales, key=_precedence)
@@ -150,10 +156,14 @@ def is_reduced(row: ItemRow) -> bool:
 
 def is_selected(row: ItemRow, selection: Selection) -> bool:
     """Return whether the selection of a sale or discount code includes an item."""
-    paths = [row.category] if row.category else []
-    if row.extra_categories and selection.categories:
-        paths += _decode_paths(row.extra_categories)
+    paths = _ancestry(row.category, row.extra_categories)
     return selection.matches(row.item, row.item_group, paths, is_reduced(row))
+
+
+@lru_cache(maxsize=512)
+def _ancestry(category: str | None, extra: str | None) -> frozenset[str]:
+    paths = filter(None, (category, *_decode_paths(extra or "[]")))
+    return frozenset(a for p in paths for a in path_and_ancestors(category_path(p)))
 
 
 def first_match(row: ItemRow, sales: Iterable[DatedSale]) -> DatedSale | None:
@@ -215,10 +225,10 @@ def report_write_back(tables: Tables, old: ItemRow | None, price: int | None) ->
     ended = (
         sale
         for sale in to_schedule(row).sales
-        if sale.reduce(old.price) == price
-        and is_selected(old, sale.selection)
+        if is_selected(old, sale.selection)
         and (end := sale.end_for(old)) is not None
         and now - _LATE_WRITE_BACK_SECONDS < end <= row.shown_at
+        and sale.reduce(old.price) == price
         and (end > sale.starts_at or sale.applies_to(old))
     )
     if sale := next(ended, None):

@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
-from functools import cached_property, lru_cache
+from functools import cached_property
 from typing import TYPE_CHECKING, Annotated, Final, Protocol
 
 import msgspec
 from msgspec import Meta
 
-from cartnet.base.categories import category_path, path_and_ancestors
+from cartnet.base.categories import category_path
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.field_types import Category, Flag, ItemId, Label
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Iterable
 
 SELECTION_ENTRIES_MAX: Final = 200
 """The most categories, groups and items, in all, that one code or sale can name."""
@@ -91,18 +91,18 @@ class Selection(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
         )
 
     def matches(
-        self, item: str, group: str | None, paths: Sequence[str], is_reduced: bool
+        self, item: str, group: str | None, paths: frozenset[str], is_reduced: bool
     ) -> bool:
         """Return whether an item is selected.
 
-        :param paths: The item's categories, which need not be normalised.
+        :param paths: The item's normalised categories, with their ancestors.
         """
         if is_reduced and self.exclude_reduced:
             return False
         categories, groups, items = self._sets
         if item in items or group in groups or not (categories or groups or items):
             return True
-        return any(not categories.isdisjoint(_ancestry(path)) for path in paths)
+        return not categories.isdisjoint(paths)
 
     @cached_property
     def _sets(self) -> tuple[frozenset[str], frozenset[str], frozenset[str]]:
@@ -114,8 +114,3 @@ EVERYTHING: Final = Selection()
 
 def _unique(names: Iterable[str]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(names))
-
-
-@lru_cache(maxsize=4096)
-def _ancestry(category: str) -> tuple[str, ...]:
-    return tuple(path_and_ancestors(category_path(category)))

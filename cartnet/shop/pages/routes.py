@@ -25,21 +25,31 @@ def render_markdown(text: str) -> str:
     return render(text)
 
 
+class MarkdownCache:
+    """Renders texts in a thread, because a long one would stall the reactor."""
+
+    def __init__(self, environment: Environment, size: int) -> None:
+        # This caches Deferreds, so visitors also share a rendering that is under way.
+        self._start = lru_cache(size)(partial(environment.in_thread, render_markdown))
+
+    async def render(self, text: str) -> str:
+        return await observe(self._start(text))
+
+
 class PageRoutes:
-    """Renders pages in a thread, because a long text would stall the reactor."""
+    """Serves pages and previews with their HTML."""
 
     def __init__(self, routes: Routes, environment: Environment) -> None:
         self._routes = routes
         self._render = partial(environment.in_thread, render_markdown)
-        # This caches Deferreds, so visitors also share a rendering that is under way.
-        self._render_once = lru_cache(OWN_PAGES_MAX)(self._render)
+        self._pages = MarkdownCache(environment, OWN_PAGES_MAX)
         routes.add(calls.GET_PAGE, self._get)
         routes.add(calls.PREVIEW_PAGE, self._preview)
         routes.add(calls.PREVIEW_DESCRIPTION, self._preview)
 
     async def _get(self, context: RequestContext[calls.GetPage]) -> ContentPage:
         page = msgspec.json.decode(await self._routes.forward_to_inventory(context))
-        page["html"] = await observe(self._render_once(page["text"]))
+        page["html"] = await self._pages.render(page["text"])
         return msgspec.convert(page, ContentPage)
 
     async def _preview(self, context: RequestContext[calls.PreviewPage]) -> PagePreview:

@@ -53,12 +53,13 @@ def _page(tables: Tables, now: int, command: PutSale, after: str) -> SalePreview
         sale.raise_()
     sales[sale.sale] = sale
     planned = stored.with_sales(sales.values(), max(at, sale.starts_at))
-    rows, found = view.page(tables, after, PREVIEW_ITEMS_MAX), []
+    limit = planned.page_size(PREVIEW_ITEMS_MAX)
+    rows, found = view.page(tables, after, limit), []
     for row in filter(sale.applies_to, rows):
         item = to_response(row, planned)
         former = item.compare_at_price if item.prior_price is None else item.prior_price
         if (former or 0) <= item.price:
             name = line_name(row.name, row.option, row.options)
             found.append(UnreducedItem(item.id, name, item.price, item.prior_price))
-    is_last = len(rows) < PREVIEW_ITEMS_MAX
+    is_last = len(rows) < limit
     return SalePreview(tuple(found), None if is_last else rows[-1].item)

@@ -116,7 +116,8 @@ class RedirectFileHandlers:
             for part in _split(targets):
                 check = CHECK_REDIRECT_TARGETS(targets=tuple(part))
                 missing.update((await shop.send(check, waits=False)).missing)
-            if named := {t: path for t in targets if (path := _category_in(t))}:
+            paths = ((t, path) for t in targets if (path := _category_in(t)))
+            if named := await self._environment.in_thread(dict, paths):
                 known = await self._list_categories(shop)
                 missing.update(t for t, path in named.items() if path not in known)
         return missing

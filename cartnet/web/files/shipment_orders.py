@@ -55,7 +55,9 @@ async def look_up(
         some = numbers[start : start + _NUMBERS_PER_SEARCH]
         async for page in search(shop, numbers=some):
             found |= {order.number: order for order in page if order.number}
-    for order_id in (name for name in names if isinstance(name, str)):
+    for at, order_id in enumerate((n for n in names if isinstance(n, str)), 1):
+        if at % _NUMBERS_PER_SEARCH == 0:
+            await shop.pause(0)  # An invalid id is refused without a reactor turn.
         try:
             found[order_id] = await shop.send(GET_ORDER(order=order_id))
         except ApiError as error:

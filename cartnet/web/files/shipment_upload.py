@@ -75,11 +75,16 @@ class ShipmentUpload:
         parcels: dict[int | str, list[Parcel]] = defaultdict(list)
         for parcel in report.rows:
             parcels[shipment_orders.parse_name(parcel.order)].append(parcel)
-        names, shared = list(parcels), await _find_shared(shop, parcels)
+        names, shared = (
+            list(parcels),
+            await _find_shared(shop, parcels, self.environment),
+        )
         for start in range(0, len(names), _ORDERS_AT_ONCE):
             some = names[start : start + _ORDERS_AT_ONCE]
             found = await shipment_orders.look_up(shop, some)
-            due = {name: _plan(found.get(name), parcels[name], shared) for name in some}
+            # Comparing names is slow, and one order can have all of the file's rows.
+            plans = ((n, _plan(found.get(n), parcels[n], shared)) for n in some)
+            due = await self.environment.in_thread(dict, plans)
             if report.imported:
                 await gather(_ship(shop, found[name], due[name]) for name in found)
             report.orders += sum(any(not p.reason for p in due[name]) for name in found)
@@ -87,7 +92,9 @@ class ShipmentUpload:
 
 
 async def _find_shared(
-    shop: ShopClient, parcels: Mapping[int | str, list[Parcel]]
+    shop: ShopClient,
+    parcels: Mapping[int | str, list[Parcel]],
+    environment: Environment,
 ) -> set[str]:
     """Return the tracking numbers that the file would give to different customers."""
     claims: dict[str, dict[int | str, Parcel]] = defaultdict(dict)
@@ -101,15 +108,16 @@ async def _find_shared(
     doubtful = [n for n, rows in claims.items() if len(rows) > 1 or n in holders]
     names = dict.fromkeys(name for number in doubtful for name in claims[number])
     found = await shipment_orders.look_up(shop, names)
-    for number in doubtful:
+
+    def is_shared(number: str) -> bool:
         for name, parcel in claims[number].items():
             if name in found and _compare(parcel, found[name]) != "other":
                 holders[number][found[name].id] = Recipient.of(found[name])
-    return {
-        number
-        for number, (first, *others) in ((n, h.values()) for n, h in holders.items())
-        if not all(map(first.can_share_parcel, others))
-    }
+        people = list(holders[number].values())
+        return not all(people[0].can_share_parcel(each) for each in people[1:])
+
+    shared: set[str] = await environment.in_thread(set, filter(is_shared, doubtful))
+    return shared
 
 
 def _numbers(order: Order) -> set[str]:

@@ -208,7 +208,7 @@ class HttpApp:
         if apps is not None:
             self._add_app_routes(apps)
         storefront = Storefront(
-            calls, Templates(pages, is_demo), settings, environment.clock, caching
+            calls, Templates(pages, is_demo), settings, environment, caching
         )
         self._storefront = storefront
         sitemap = Sitemap(calls, settings.config, environment.clock)

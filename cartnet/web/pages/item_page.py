@@ -24,6 +24,7 @@ from cartnet.web.pages.variants import VariantChoice
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from cartnet.shop.pages.routes import MarkdownCache
     from cartnet.web.pages.catalogue import CatalogueReader
     from cartnet.web.pages.storefront import Visit
 
@@ -39,7 +40,9 @@ _DESCRIPTION_LOOKUPS_MAX: Final = 8
 _PARAGRAPH_BREAK: Final = re.compile(r"\n\s*\n")
 
 
-async def item_page(visit: Visit, item_id: str) -> Page | str:
+async def item_page(
+    visit: Visit, item_id: str, descriptions: MarkdownCache
+) -> Page | str:
     """Build an item's page, or return the path that the visitor should see instead."""
     item = await _read_item(visit.catalogue, item_id)
     after, choose = visit.query.get("after") or None, visit.query.get("choose")
@@ -62,6 +65,7 @@ async def item_page(visit: Visit, item_id: str) -> Page | str:
         preview["og:image"] = picture_url(item.gallery[0], visit.base_url)
     paragraphs = map(str.strip, _PARAGRAPH_BREAK.split(item.description or ""))
     related = await related_products(visit.catalogue, item)
+    markdown = item.description_markdown
     return Page(
         "item.html",
         name,
@@ -76,6 +80,7 @@ async def item_page(visit: Visit, item_id: str) -> Page | str:
             "price_max": offered[-1].price,
             "stock": sum(each.stock for each in in_stock),
             "price_note": price_note(visit.shop, item),
+            "description_html": markdown and await descriptions.render(markdown),
             "paragraphs": [each for each in paragraphs if each],
             "related": related,
             "related_price_note": list_price_note(visit.shop, related),

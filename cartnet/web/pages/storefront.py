@@ -12,6 +12,7 @@ from cartnet.base.i18n import _, use_language
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.page_revision import PageCaller
+from cartnet.shop.pages.routes import MarkdownCache
 from cartnet.web.http.cookies import session_from_cookies
 from cartnet.web.http.errors import headers_of
 from cartnet.web.http.requests import HttpCaller, bearer, header
@@ -40,8 +41,7 @@ from cartnet.web.pages.templates import Page
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
 
-    from twisted.internet.interfaces import IReactorTime
-
+    from cartnet.base.environment import Environment
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.shop.settings.model import Settings
     from cartnet.web.http.channel import HttpRequest
@@ -55,6 +55,9 @@ PAGE_RETRY_AFTER_SECONDS: Final = 30
 
 PAGE_SETTINGS_BYTES_MAX: Final = 8 * 1024
 """Pages include the public settings up to this size. Browsers fetch larger ones."""
+
+DESCRIPTIONS_CACHED_MAX: Final = 128
+"""The most formatted descriptions whose HTML a web server keeps."""
 
 
 @dataclass
@@ -107,15 +110,16 @@ class Storefront:
         calls: CallDispatcher,
         templates: Templates,
         settings: SettingsCache,
-        clock: IReactorTime,
+        environment: Environment,
         caching: PageCaching | None = None,
     ) -> None:
         self._calls = calls
         self._templates = templates
         self._settings = settings
-        self._clock = clock
+        self._clock = environment.clock
+        self._descriptions = MarkdownCache(environment, DESCRIPTIONS_CACHED_MAX)
         self._caching = caching
-        self._recent = RecentResults(clock)
+        self._recent = RecentResults(self._clock)
         self._encoded_settings: tuple[Settings | None, str] = None, ""
         self._rendered: SegmentedLru[RenderedPage] = SegmentedLru(
             RENDERED_PAGES_BYTES_MAX
@@ -177,7 +181,9 @@ class Storefront:
 
     async def item(self, request: HttpRequest, params: Mapping[str, str]) -> bytes:
         item = urls.decode_segment(params["item"])
-        return await self._serve(request, lambda visit: item_page(visit, item), "item")
+        return await self._serve(
+            request, lambda visit: item_page(visit, item, self._descriptions), "item"
+        )
 
     async def content(self, request: HttpRequest, params: Mapping[str, str]) -> bytes:
         slug = params["slug"]

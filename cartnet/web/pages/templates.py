@@ -16,7 +16,6 @@ from cartnet.base.currencies import Currency
 from cartnet.base.limits import STOCK_MAX
 from cartnet.base.translations import catalogue_for
 from cartnet.shop.catalogue.view import LOW_STOCK_MAX
-from cartnet.shop.pages.routes import render_markdown
 from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.placeholders import placeholder
 from cartnet.web.pages.script_constants import CONSTANTS
@@ -34,10 +33,6 @@ CARDS_CACHED_MAX: Final = 1_024
 """The most rendered product cards that a web server keeps. Cards are most of the work
 of rendering a list.
 """
-
-
-DESCRIPTIONS_CACHED_MAX: Final = 128
-"""The most formatted descriptions whose HTML a web server keeps."""
 
 
 class Link(NamedTuple):
@@ -106,7 +101,6 @@ class Templates:
             "content_text": content_text,
             "integer": i18n.format_number,
             "item_url": item_url,
-            "markdown": lru_cache(DESCRIPTIONS_CACHED_MAX)(render_markdown),
             "picture_url": picture_url,
             "placeholder": placeholder,
             "unit_price": unit_price,

@@ -56,6 +56,9 @@ _LIMITS: Final = ConnectionLimits(REQUESTS_PER_WEBSOCKET_MAX, WATCHES_PER_WEBSOC
 _SESSION_WATCHES: Final = frozenset({"watch_cart", "watch_cluster"})
 """The subscription calls that end when the session that made them ends."""
 
+PARSING_STEPS_PER_TURN_MAX: Final = 1_024
+"""The most frame headers and payloads that are parsed in one turn of the reactor."""
+
 
 class SocketOwner(RequestService, Protocol):
     """The interface of ``WebSocketServer`` that a connection uses."""
@@ -122,6 +125,8 @@ class WebSocketConnection(WebSocketServerProtocol):
         self._queued: deque[bytes] = deque()
         self._reading_paused = False
         self._dispatching = False
+        self._parsing_steps = 0
+        self._awaits_turn = False
         self._paused = False
         self._pinged = False
         self._unanswered_ping: bytes | None = None
@@ -311,7 +316,19 @@ class WebSocketConnection(WebSocketServerProtocol):
     def dataReceived(self, data: bytes) -> None:
         self._last_data_at = self._server.clock.seconds()
         self._pinged = False
+        self._parse(data)
+
+    def _parse(self, data: bytes) -> None:
+        self._parsing_steps, self._awaits_turn = 0, False
         self._dataReceived(data)  # The inherited method only adds a slow debug line.
+        if self._reading_paused or self._parsing_steps > PARSING_STEPS_PER_TURN_MAX:
+            self._dispatch_queued()
+
+    @override
+    def processData(self) -> bool:
+        self._parsing_steps += 1
+        is_allowed = self._parsing_steps <= PARSING_STEPS_PER_TURN_MAX
+        return is_allowed and bool(super().processData())
 
     @override
     def onPing(self, payload: bytes) -> None:
@@ -348,7 +365,12 @@ class WebSocketConnection(WebSocketServerProtocol):
                 self._dispatcher.handle_line(self._queued.popleft())
         finally:
             self._dispatching = False
-        if self.is_connected and self._reading_paused is not bool(self._queued):
+        has_unparsed = self._parsing_steps > PARSING_STEPS_PER_TURN_MAX
+        if has_unparsed and not (self._queued or self._awaits_turn):
+            self._awaits_turn = True
+            self._server.clock.callLater(0, self._parse, b"")
+        is_behind = has_unparsed or bool(self._queued)
+        if self.is_connected and self._reading_paused is not is_behind:
             self._reading_paused = not self._reading_paused
             if self._reading_paused:
                 self._stream.pauseProducing()

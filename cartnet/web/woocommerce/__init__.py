@@ -18,6 +18,7 @@ Read in this order::
     product_reader.py   reads them from the product index
     product_changes.py  translates a written product into changes of items
     product_details.py  translates its tax class, categories and pictures
+    descriptions.py     converts its HTML description
     product_variations.py  passes a change on to a product's variations
     webhooks.py         an app's webhooks
     reference.py        the read-only and the empty lists

@@ -92,7 +92,7 @@ class WooCommerceApi:
         self._inventory = inventory
         self._settings = settings
         self._rate_limits = rate_limits
-        self._clock = environment.clock
+        self._environment = environment
         self._usage = UsageRecorder(inventory, environment)
 
     def stop(self) -> None:
@@ -158,10 +158,11 @@ class WooCommerceApi:
                 for name, _ in query.pairs
                 if name not in body and not is_control_parameter(name)
             )
-        shop = ShopClient(self._calls, self._clock, request, login.session)
+        shop = ShopClient(self._calls, self._environment.clock, request, login.session)
+        services = shop, self._inventory, self._environment
         sent = numbers, query, body
         result = await route.handler(
-            AppRequest(login.app, shop, self._inventory, site, *sent, refused, ignored)
+            AppRequest(login.app, *services, site, *sent, refused, ignored)
         )
         headers = {}
         if isinstance(result, Page):

@@ -107,7 +107,9 @@ async def _list(request: AppRequest) -> Page:
     )
     orders = await _load(request, page.numbers)
     ids = await _product_ids(request, *orders)
-    bodies = [order_body(order, ids, request.site) for order in orders]
+    bodies = await request.environment.in_thread(
+        lambda: [order_body(order, ids, request.site) for order in orders]
+    )
     if until is not None:
         # A later time would move a client's bookmark past changes that it has not seen.
         for order, body in zip(orders, bodies, strict=True):
@@ -188,8 +190,11 @@ def _requested_status(body: Mapping[str, Any], current: str) -> str | None:
 def _is_unchanged(sent: object, shown: object) -> bool:
     """Return whether a client has only written back some of what it has read."""
     if isinstance(sent, dict) and isinstance(shown, dict):
-        keys = [key for key in shown if sent.get(key) or key not in _ONCE_EMPTY_FIELDS]
-        return all(_is_unchanged(sent.get(key), shown[key]) for key in keys)
+        for key, value in sent.items():
+            is_compared = key in shown and (value or key not in _ONCE_EMPTY_FIELDS)
+            if is_compared and not _is_unchanged(value, shown[key]):
+                return False
+        return True
     if isinstance(sent, list) and isinstance(shown, list):
         by_id = {str(each.get("id")): each for each in shown}
         return all(

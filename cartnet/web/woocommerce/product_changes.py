@@ -7,9 +7,9 @@ from collections.abc import Mapping, Sequence
 from decimal import ROUND_HALF_UP, Decimal
 from typing import Any, Final
 
-from cartnet.base.limits import DESCRIPTION_CHARACTERS_MAX, STOCK_MAX
-from cartnet.importer.fields.cells.html_text import plain_text
+from cartnet.base.limits import STOCK_MAX
 from cartnet.shop.product_ids.prices import DatedPrices
+from cartnet.web.woocommerce.descriptions import description_change
 from cartnet.web.woocommerce.product_body import CONSTANTS, SALE_DATES
 from cartnet.web.woocommerce.product_details import DETAILS, details_change
 from cartnet.web.woocommerce.wire import (
@@ -61,6 +61,10 @@ async def to_change(
             raise invalid(f"Apps cannot change {name}. Leave it out of the request.")
     request.ignore_other_fields("products", current, _KNOWN)
     change = _stock(request, new, current) | _texts_and_flags(request, new, current)
+    if isinstance(html := new.get("description"), str):
+        change |= await description_change(html, request.environment)
+    elif "description" in new:
+        request.ignore("A description that was not text was ignored.")
     if "regular_price" in new or "sale_price" in new:
         change |= _prices(request, {**current, **new})
         _reject_restored_prices(request, current, prices)
@@ -107,14 +111,6 @@ def _texts_and_flags(
         change["weight_grams"] = _number(new, "weight", 3) or 0
     if "global_unique_id" in new:
         change["gtin"] = new["global_unique_id"]
-    if isinstance(html := new.get("description"), str):
-        # Import it only now, because the Markdown parser costs every server memory.
-        from cartnet.importer.fields.cells.html_markdown import to_markdown
-
-        change["description"] = plain_text(html)[:DESCRIPTION_CHARACTERS_MAX]
-        change["description_markdown"] = to_markdown(html, keeps_lines=True).text
-    elif "description" in new:
-        request.ignore("A description that was not text was ignored.")
     return change
 
 

@@ -20,6 +20,8 @@ from cartnet.web.woocommerce.wire import AppRequest, invalid, is_changed, to_int
 
 DETAILS: Final = ("tax_class", "categories", "images", "image")
 
+_READ_CHARACTERS_MAX: Final = 10_000  # The shop refuses even much shorter links.
+
 
 async def details_change(
     request: AppRequest, current: Mapping[str, Any]
@@ -95,7 +97,7 @@ async def _pictures(request: AppRequest, written: object) -> list[str]:
     """Return links, as an import would, or the shop's own pictures. Fetch nothing."""
     pictures = []
     for image in _objects("images", written, "src", ITEM_PICTURES_MAX):
-        url = quote(str(image["src"]).strip(), safe=punctuation)
+        url = quote(str(image["src"]).strip()[:_READ_CHARACTERS_MAX], safe=punctuation)
         if not LINK.fullmatch(url):
             raise invalid("The src of an image must be an https:// address.")
         name = url.removeprefix(f"{request.site.url}/pictures/")

@@ -6,7 +6,12 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from cartnet.shop.product_ids.calls import PAGE_PRODUCTS, PageProductsArgs, Product
+from cartnet.shop.product_ids.calls import (
+    PAGE_PRODUCTS,
+    PageProductsArgs,
+    Product,
+    ProductPage,
+)
 from cartnet.shop.product_ids.tables import ProductIdRow
 from cartnet.web.woocommerce.product_body import category_body, product_body
 from cartnet.web.woocommerce.wire import AppRequest
@@ -30,8 +35,8 @@ async def read_entries(
 ) -> tuple[list[Entry], int]:
     """Return the entries of a full page, and the length of the whole list."""
     entries = []
-    while True:
-        page = await request.ask_inventory(PAGE_PRODUCTS.bind(args))
+
+    def add(page: ProductPage) -> None:
         for row in page.rows:
             if product := page.products.get(row.id):
                 time = min(row.modified_at, modified_until or row.modified_at)
@@ -40,6 +45,10 @@ async def read_entries(
             else:
                 body = category_body(row, request.site)
             entries.append(Entry(row, product, body, page.version))
+
+    while True:
+        page = await request.ask_inventory(PAGE_PRODUCTS.bind(args))
+        await request.environment.in_thread(add, page)  # It renders Markdown.
         count = len(page.rows)
         args = replace(args, offset=args.offset + count, limit=args.limit - count)
         if not args.limit or args.offset >= page.total:

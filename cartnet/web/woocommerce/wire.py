@@ -13,12 +13,13 @@ from zoneinfo import ZoneInfo
 
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
+from cartnet.shop.accounts.apps.machine import APP_REFUSALS_MAX, App
 from cartnet.shop.api.sender import send
 from cartnet.web.http.errors import status_of
 
 if TYPE_CHECKING:
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.accounts.apps.machine import App
     from cartnet.shop.api.call import BoundCall
     from cartnet.shop.settings.model import Settings
     from cartnet.web.files.shop_client import ShopClient
@@ -228,6 +229,7 @@ class AppRequest:
     app: App
     shop: ShopClient
     inventory: Client
+    environment: Environment
     site: Site
     path: Mapping[str, int]
     query: Query
@@ -252,10 +254,14 @@ class AppRequest:
         :param known: The fields that the handler applies, and those that are read-only
             in WooCommerce too, and therefore differ in an outdated copy.
         """
+        listed: set[str] = set()
         for name, value in self.body.items():
+            if len(listed) == APP_REFUSALS_MAX:
+                return  # No more are kept.
             if name in known or is_control_parameter(name):
                 continue
             if is_changed(value, current.get(name)):
+                listed.add(name[:60])
                 self.ignore(f"The field {name[:60]} of {noun} was ignored.")
 
     async def send(self, call: BoundCall[T]) -> T:

@@ -306,6 +306,7 @@ class BackpressureTests(ListenerTestCase):
             for index in range(REQUESTS_PER_CONNECTION_MAX + 2)
         ]
         connection.send_lines(*lines)
+        self.harness.clock.advance(0)
 
         limit = REQUESTS_PER_CONNECTION_MAX
         self.assertEqual(

@@ -9,6 +9,8 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import PRICE_MAX
 from cartnet.replication.objects.commands import RecordClockSkew
 from cartnet.shop.catalogue import commands, rules, size, view
+from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.rules import list_page
 from cartnet.shop.sales import rules as sales
 from tests.shop.dated_sales.shop import DAY
 
@@ -190,3 +192,14 @@ def test_nearly_full_catalogue_is_large_during_a_sale(shop, monkeypatch):
         shop.read(rules.items)
     shop.do(commands.ResetInventory(None, None))
     assert shop.read(lambda tables: rules.changes(tables, started)).full
+
+
+def test_many_sales_shorten_the_pages_of_the_feed(shop):
+    shop.commit_job(*(StagedItem(f"i{n}", "Cap", 900, 1) for n in range(150)))
+    for number in range(99):
+        shop.sale(str(number))
+
+    first = shop.read(lambda tables: list_page(tables, None, 10**6, as_shown=True))
+    rest = shop.read(lambda tables: list_page(tables, first.next, 10**6, as_shown=True))
+
+    assert (len(first.items), len(rest.items), rest.next) == (100, 54, None)
