@@ -14,6 +14,7 @@ from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.mails.mail_logo import LogoCache
 from cartnet.shop.shards.clients import ShardClients
+from cartnet.supervisor.due_backups import DueBackupsJob
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -139,7 +140,8 @@ def make_leader_jobs(
         jobs += [job for make in feature.jobs if (job := make(context))]
         outside += [job for make in feature.outside_jobs if (job := make(context))]
     if health is not None:
-        outside += health.leader_tasks()
+        if backups := health.leader_tasks():
+            outside += [*backups, DueBackupsJob(context, health)]
         if configuration.subscriber_names or configuration.alerts.ping:
             from cartnet.server.alerts import make_alert_job
 

@@ -5,6 +5,7 @@ The inventory's leader does the upload, and it may run in any process.
 
 from __future__ import annotations
 
+import os
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
@@ -14,29 +15,47 @@ from cartnet.base.timeouts import gather, pause
 from cartnet.replication.raft.quorum import majority
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+    from pathlib import Path
+
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.base.environment import Environment
     from cartnet.supervisor.cluster import Cluster
 
-LAST_UPLOAD_SECONDS_MAX: Final = 8.0
-"""The longest that a stopping process waits for its last changes to be uploaded."""
+MISSED_UPLOAD: Final = "last-upload-missed"
+"""The file that is in the data folder from a stop until the bucket has its changes."""
+
+MISSED_UPLOAD_WARNING: Final = (
+    "The last stop did not finish its upload, so the off-site backup may lack the last"
+    " changes. Keep the data folder until the running shop has completed an upload."
+)
+
+_FIRST_STEP_SECONDS: Final = 8.0
+_NEXT_STEP_SECONDS: Final = 30.0
+_REPLICAS_STOP_SECONDS: Final = 6
 
 _POLL_SECONDS: Final = 0.1
 
 
-async def upload_last_changes(cluster: Cluster, environment: Environment) -> str | None:
-    """Turn this process's clients away, and wait until the bucket has their writes.
+async def upload_last_changes(
+    cluster: Cluster, environment: Environment, data: Path
+) -> str | None:
+    """Turn this process's clients away, and wait while their writes are being uploaded.
 
     :return: the reason why the bucket may lack some, or None.
     """
+    with suppress(OSError):  # Mark the folder first, in case the process is killed.
+        (data / MISSED_UPLOAD).touch()
     clock = environment.clock
-    deadline = clock.seconds() + LAST_UPLOAD_SECONDS_MAX
+    progress: tuple[str, int, int] | None = None
+    limit = clock.seconds() + _stop_seconds_max() - _REPLICAS_STOP_SECONDS
+    deadline = clock.seconds() + _FIRST_STEP_SECONDS
     await gather(_drain(cluster, name, clock) for name in cluster.local_names)
     # Each leader's own clock is used, because the hosts' clocks may differ.
     asked_at: dict[str, float] = {}
     reason = no_leader = "The inventory has no leader to upload them."
-    while clock.seconds() < deadline:
+    while clock.seconds() < min(deadline, limit):
         statuses = await cluster.statuses(cluster.topology.inventory.names)
         leader = next((each for each in statuses if each.role == "leader"), None)
         running = sum(each.state != "dead" and not each.stopped for each in statuses)
@@ -44,7 +63,11 @@ async def upload_last_changes(cluster: Cluster, environment: Environment) -> str
             if (offsite := leader.offsite) is None:
                 return f"The inventory's leader, {leader.name}, has no [backup] bucket."
             if (offsite.uploaded_at or 0) > asked_at.get(leader.name, float("inf")):
+                _remove_mark(data)
                 return None
+            earlier, progress = progress, (leader.name, offsite.steps, offsite.rounds)
+            if earlier not in (None, progress):
+                deadline = clock.seconds() + _NEXT_STEP_SECONDS
             reason = offsite.failure or "The upload did not finish in time."
             try:
                 time = await cluster.request_upload(leader.name)
@@ -56,6 +79,35 @@ async def upload_last_changes(cluster: Cluster, environment: Environment) -> str
             return no_leader
         await pause(clock, _POLL_SECONDS)
     return reason
+
+
+async def watch_missed_upload(
+    cluster: Cluster,
+    environment: Environment,
+    data: Path,
+    is_running: Callable[[], bool],
+) -> None:
+    """Remove the mark of a missed upload once a later upload is complete."""
+    started_at = environment.wall()
+    while is_running() and os.path.exists(data / MISSED_UPLOAD):
+        statuses = await cluster.statuses(cluster.topology.inventory.names)
+        times = [each.offsite.uploaded_at or 0 for each in statuses if each.offsite]
+        if is_running() and max(times, default=0) > started_at:
+            _remove_mark(data)
+        await pause(environment.clock, 1.0)
+
+
+def _remove_mark(data: Path) -> None:
+    with suppress(OSError):
+        (data / MISSED_UPLOAD).unlink()
+
+
+def _stop_seconds_max() -> int:
+    """Return the time after which the service manager kills a stopping process."""
+    with suppress(KeyError, ValueError):
+        return int(os.environ["CARTNET_STOP_SECONDS"])
+    # The unit files of 0.8.0 and earlier lack that variable, and allow 20 s.
+    return 20 if os.environ.get("SYSTEMD_EXEC_PID") == str(os.getpid()) else 120
 
 
 async def _drain(cluster: Cluster, name: str, clock: IReactorTime) -> None:

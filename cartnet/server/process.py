@@ -28,7 +28,7 @@ from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
-from cartnet.server.last_upload import upload_last_changes
+from cartnet.server import last_upload
 from cartnet.shop.api.sender import send_raw
 from cartnet.shop.assembly.rate_limits import unknown_calls
 from cartnet.shop.catalogue.calls import GET_INVENTORY
@@ -181,6 +181,14 @@ class Process(Service):
         else:
             await self._supervisor.start_all()
         report_started()
+        data = self._plan.configuration.data
+        if self._needs_last_upload and os.path.exists(data / last_upload.MISSED_UPLOAD):
+            warn(self._logger, last_upload.MISSED_UPLOAD_WARNING)
+            Deferred.fromCoroutine(
+                last_upload.watch_missed_upload(
+                    self._cluster, self._environment, data, lambda: bool(self.running)
+                )
+            )
         printed: set[str] = set()
         warnings = LoopingCall(
             lambda: Deferred.fromCoroutine(self._print_stopped_groups(printed))
@@ -476,7 +484,10 @@ class Process(Service):
         print_line(f"stopped{where}")
 
     async def _upload_last_changes(self) -> None:
-        if reason := await upload_last_changes(self._cluster, self._environment):
+        cluster, data = self._cluster, self._plan.configuration.data
+        if reason := await last_upload.upload_last_changes(
+            cluster, self._environment, data
+        ):
             warn(
                 self._logger,
                 f"The last changes could not be uploaded to the bucket. {reason} Keep"

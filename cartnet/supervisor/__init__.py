@@ -8,6 +8,8 @@ Read in this order::
     certificate_expiry.py  warns before certificates expire
     disk_space.py          measures the free space on a disk
     maintenance.py         merges all hosts' reports on backups and certificates
+    alarm_state.py         keeps what an alarm has counted for the next leader
+    due_backups.py         remembers since when a backup has been due
     problems.py            the list of problems, derived from the statuses
     alerts/                mails the problems, or pings a monitor if there are none
     shop_section_check.py  warns while the hosts' [shop] sections differ

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, Protocol
 
+import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.replica.status import CertificateStatus, Status
@@ -34,6 +35,13 @@ Without the cache, the files would be read for each status, four times a second.
 """
 
 
+class DueBackups(msgspec.Struct, frozen=True):
+    """The Unix times at which the backups that are still missing became due."""
+
+    upload: float | None = None
+    first_scheduled: float | None = None
+
+
 class Schedule(Protocol):
     """The backups that a process makes while it leads the inventory group."""
 
@@ -43,7 +51,7 @@ class Schedule(Protocol):
 
     def leader_task(self) -> LeaderTask: ...
 
-    def status(self) -> BackupStatus | None: ...
+    def status(self, due_at: float | None = None) -> BackupStatus | None: ...
 
 
 class OffsiteBackup(Protocol):
@@ -51,7 +59,7 @@ class OffsiteBackup(Protocol):
 
     def leader_task(self) -> LeaderTask: ...
 
-    def status(self) -> OffsiteStatus | None: ...
+    def status(self, due_at: float | None = None) -> OffsiteStatus | None: ...
 
     def upload_now(self) -> None: ...
 
@@ -82,6 +90,7 @@ class ProcessHealth:
     cluster: Cluster | None = None
     deliveries: tuple[DeliveryFailure, ...] = ()
     url_failure: str | None = None
+    due_backups: DueBackups = field(default_factory=DueBackups)
     _certificates: tuple[CertificateStatus, ...] = ()
     _read_at: float = float("-inf")
 
@@ -138,13 +147,15 @@ class ProcessHealth:
         """
         if status.state != "alive":
             return status
-        stripe = self.environment.stripe
+        stripe, due = self.environment.stripe, self.due_backups
         uploads = None if self.environment.outside.is_rehearsal else self.uploads
         return replace(
             status,
             not_ready=status.not_ready or self.not_ready(),
-            backups=None if self.schedule is None else self.schedule.status(),
-            offsite=None if uploads is None else uploads.status(),
+            backups=self.schedule.status(due.first_scheduled)
+            if self.schedule
+            else None,
+            offsite=None if uploads is None else uploads.status(due.upload),
             certificates=tuple(
                 each
                 for each in self.certificates()

@@ -115,7 +115,7 @@ def merge_offsite(
     interval = status.interval_seconds
     grace = OFFSITE_GRACE_SECONDS if interval < 3600 else BACKUP_GRACE_SECONDS
     if status.uploaded_at is None:
-        lag, overdue = None, now - status.started_at > grace
+        lag, overdue = None, now - (status.due_at or status.started_at) > grace
     else:
         lag = max(0, int(now - status.uploaded_at))
         overdue = lag > interval + grace

@@ -254,8 +254,11 @@ def _check_offsite(findings: Findings, statuses: Sequence[Status], now: float) -
         findings.undecided |= {("offsite", ""), ("offsite_warning", "")}
     if report.overdue or report.failure:
         text = f"The off-site backup in {report.bucket} is not up to date."
+        due = [s.offsite.due_at for s in statuses if s.offsite and s.offsite.due_at]
         if report.overdue and report.lag_seconds is not None:
             text += f" It is {_format_duration(report.lag_seconds)} behind."
+        elif report.overdue and due:
+            text += f" An upload has been due for {_format_duration(now - min(due))}."
         findings.add("offsite", "", f"{text} {report.failure or ''}".strip())
     if report.warnings:
         text = f"Off-site backup in {report.bucket}: {' '.join(report.warnings)}"

@@ -144,6 +144,21 @@ def test_one_mail_each_way_across_failovers(shop):
     assert shop.group.query(all_alerts) == []
 
 
+def test_frequent_elections_delay_no_mail(shop):
+    def run(minutes):
+        titles = []
+        for minute in range(minutes):
+            shop.elect(f"it{minute % 3}")
+            titles += shop.run(1)[0]
+        return titles
+
+    shop.dead = {"s1r1"}
+    assert run(3) == [BEGUN]
+    shop.dead = set()
+    assert run(4) == []
+    assert run(1) == [ENDED]
+
+
 def test_lasting_warning_is_mailed_once_and_lets_the_pings_continue(shop):
     def own_status():
         offsite = OffsiteStatus("s3://b", 5, 1, 1e10, warnings=("It lacks shard s2.",))

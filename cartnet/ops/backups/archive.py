@@ -7,7 +7,6 @@ each group.
 
 from __future__ import annotations
 
-import os
 import re
 import zipfile
 from contextlib import contextmanager
@@ -31,13 +30,12 @@ from cartnet.ops.backups.format import (
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
 from cartnet.replication.storage import digest, schema
-from cartnet.replication.storage.folders import sync_folder
 from cartnet.shop.assembly.machines import TABLES
 from cartnet.shop.pictures.folder import PictureFolder
 from cartnet.shop.pictures.names import NAME, is_intact
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable, Iterator
+    from collections.abc import Callable, Collection, Iterable, Iterator
     from pathlib import Path
 
     from cartnet.replication.cluster.topology import Group, Kind
@@ -79,6 +77,7 @@ class BackupWriter:
     :ivar coverage: the groups written so far, and the shards that they refer to.
     :param shared: where to keep the pictures, if not in the archive.
     :param excluded: the tables to leave out.
+    :param on_write: called after each batch of rows.
     """
 
     def __init__(
@@ -88,6 +87,7 @@ class BackupWriter:
         credentials: bool,
         shared: PictureFolder | None = None,
         excluded: Collection[str] = EXCLUDED_TABLES,
+        on_write: Callable[[], None] = lambda: None,
     ) -> None:
         self.epoch = 0
         self.coverage = Coverage()
@@ -97,6 +97,7 @@ class BackupWriter:
         self._file_count = 0
         self._shared = shared
         self._excluded = excluded
+        self._on_write = on_write
         self._pictures: set[str] = set()
         self._mentioned_pictures: set[str] = set()
         self.begin()
@@ -128,6 +129,7 @@ class BackupWriter:
         self._files.append(f"{self._file_count}.json")
         encoded = msgspec.json.encode(kept)
         self._archive.writestr(self._files[-1], encoded)
+        self._on_write()
         if kind == "inventory":
             self._mentioned_pictures |= mentioned_pictures(encoded)
 
@@ -219,33 +221,6 @@ assert [each.name for each in TABLES["accounts"].columns[:2]] == [
 def archive_in(file: IO[bytes]) -> zipfile.ZipFile:
     """Start an archive in an empty file."""
     return zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, True, 1)
-
-
-@contextmanager
-def create_archive(path: Path) -> Iterator[zipfile.ZipFile]:
-    """Create an archive that appears at ``path`` only once complete and synced.
-
-    :raises ToolError: if ``path`` already exists or cannot be written.
-    """
-    part = path.with_name(f".{path.name}.part")
-    try:
-        if path.exists():
-            raise ToolError(
-                f"{path} already exists and will not be overwritten: choose "
-                "another name for the backup"
-            )
-        flags = os.O_RDWR | os.O_CREAT | os.O_TRUNC
-        with open(os.open(part, flags, 0o600), "w+b") as file:
-            with archive_in(file) as archive:
-                yield archive
-            file.flush()
-            os.fsync(file.fileno())
-        part.rename(path)
-        sync_folder(path.parent)
-    except OSError as error:
-        raise ToolError(f"cannot write {path}: {error.strerror or error}") from None
-    finally:
-        part.unlink(missing_ok=True)
 
 
 class BackupReader:

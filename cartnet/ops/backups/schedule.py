@@ -35,7 +35,7 @@ RETRY_SECONDS: Final = 1.0
 """The delay before the next check if the inventory group did not respond."""
 
 FIRST_BACKUP_SECONDS: Final = 600.0
-"""For this long after a start, the lack of any backup is not reported as a problem."""
+"""For this long after a shop first starts, the lack of any backup is not a problem."""
 
 
 class BackupFailed(Exception):
@@ -74,19 +74,24 @@ class BackupSchedule:
         self._running: Deferred[None] | None = None
         self._sleep: Deferred[None] | None = None
 
-    def status(self) -> BackupStatus | None:
-        """Return the state of the backups, or None before the first check."""
+    def status(self, due_at: float | None = None) -> BackupStatus | None:
+        """Return the state of the backups, or None before the first check.
+
+        :param due_at: the Unix time at which a leader first found no backup.
+        """
         if not self._checked:
             return None
         good = self._listing.good
-        uptime = self._environment.clock.seconds() - self._started_at
+        waited = self._environment.clock.seconds() - self._started_at
+        if due_at is not None:
+            waited = max(waited, self._environment.wall() - due_at)
         return BackupStatus(
             interval_seconds=3600 * self._settings.hours,
             last_good_at=good[-1].made_at if good else None,
             last_good_file=str(good[-1].path) if good else None,
             failure=self._failure,
             warnings=self._listing.warnings + self._command_warnings,
-            is_starting=uptime < FIRST_BACKUP_SECONDS,
+            is_starting=waited < FIRST_BACKUP_SECONDS,
         )
 
     def start(self, inventory: Client) -> None:

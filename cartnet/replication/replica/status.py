@@ -61,6 +61,8 @@ class OffsiteStatus(msgspec.Struct, frozen=True):
     :ivar warnings: messages about what the backup lacks, and about other chains in the
         bucket.
     :ivar rounds: the number of uploads of changes that ``chain`` has.
+    :ivar due_at: when a missing upload became due, perhaps under an earlier leader.
+    :ivar steps: a count that changes whenever an upload makes progress.
     """
 
     bucket: str
@@ -71,6 +73,8 @@ class OffsiteStatus(msgspec.Struct, frozen=True):
     failure: str | None = None
     warnings: tuple[str, ...] = ()
     rounds: int = 0
+    due_at: float | None = None
+    steps: int = 0
 
 
 class CertificateStatus(msgspec.Struct, frozen=True):

@@ -4,8 +4,12 @@ from __future__ import annotations
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.notifications.commands import RecordReachedUrl, ReplaceAlerts
-from cartnet.shop.notifications.tables import AlertRow, ReachedUrlRow
+from cartnet.shop.notifications.commands import (
+    RecordReachedUrl,
+    ReplaceAlerts,
+    SaveAlarm,
+)
+from cartnet.shop.notifications.tables import AlarmRow, AlertRow, ReachedUrlRow
 
 
 def all_alerts(tables: Tables) -> list[AlertRow]:
@@ -36,3 +40,17 @@ def record_reached_url(
 ) -> None:
     if not was_reached(tables, command.url):
         tables.put(ReachedUrlRow(command.url, now))
+
+
+def alarm_state(tables: Tables, name: str) -> tuple[str | None, str]:
+    """Return the shop's id, and the JSON object that this shop stored for an alarm."""
+    shop, is_supported = (
+        group.group_id(tables),
+        group.version(tables) >= SaveAlarm.since,
+    )
+    row = tables.get(AlarmRow, name) if is_supported else None
+    return shop, row.state if row and row.shop == shop else "{}"
+
+
+def save_alarm(tables: Tables, index: int, now: int, command: SaveAlarm) -> None:
+    tables.put(AlarmRow(command.name, command.shop, command.state))

@@ -137,6 +137,17 @@ class RecordReachedUrl(Command, frozen=True, tag="record_reached_url"):
     url: str
 
 
+class SaveAlarm(Command, frozen=True, tag="save_alarm"):
+    """Store an ``AlarmRow``."""
+
+    since = versions.V10
+    locks = (Lock.ALL_SUBSCRIBERS,)
+
+    name: str
+    shop: str
+    state: str
+
+
 class ReplaceAlerts(Command, frozen=True, tag="replace_alerts"):
     """Store the current alerts, and delete all others."""
 

@@ -28,6 +28,7 @@ from cartnet.shop.notifications.commands import (
     UpdateSubscriber,
 )
 from cartnet.shop.notifications.tables import (
+    AlarmRow,
     AlertRow,
     DocumentMailRow,
     ReachedUrlRow,
@@ -90,12 +91,14 @@ INVENTORY: Final = Part(
         AlertRow,
         ReachedUrlRow,
         owner_notices.OwnerNoticeRow,
+        AlarmRow,
     ),
     rules=(
         _apply,
         rules.discard,
         alert_rules.replace_alerts,
         alert_rules.record_reached_url,
+        alert_rules.save_alarm,
         owner_notices.remove,
     ),
     opening_rules=(_update_subscriber,),

@@ -126,6 +126,18 @@ class ReachedUrlRow(msgspec.Struct, frozen=True, gc=False):
     reached_at: int
 
 
+@stored("alarms", "name")
+class AlarmRow(msgspec.Struct, frozen=True, gc=False):
+    """The times that an alarm has counted so far, as JSON (since version 10).
+
+    :ivar shop: The inventory's group id. A restored shop has another, and counts anew.
+    """
+
+    name: str
+    shop: str
+    state: str
+
+
 @stored("alerts", "kind", "subject")
 class AlertRow(msgspec.Struct, frozen=True, gc=False):
     """A problem that has lasted long enough to alert the owner (since version 8).

@@ -9,7 +9,7 @@ from twisted.internet.defer import CancelledError, Deferred
 from cartnet.base.timeouts import observe, pause
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.supervisor.alerts.job import CHECK_SECONDS, CHECKS_PER_MINUTE
-from cartnet.supervisor.alerts.tracker import CHECKS_TO_END, AlertTracker
+from cartnet.supervisor.alerts.tracker import CHECKS_TO_END, AlertTracker, Streaks
 from cartnet.supervisor.problems import Findings, check_disks
 
 if TYPE_CHECKING:
@@ -47,7 +47,7 @@ class DiskWatchdog:
         self._address = address
         self._send_mail = send_mail
         self._logger = logger
-        self._tracker = AlertTracker(())
+        self._tracker = AlertTracker((), Streaks())
         self._term: int | None = None
         self._lapses = self._steady_checks = 0
         self._loop: Deferred[None] | None = None

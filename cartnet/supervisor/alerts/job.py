@@ -14,8 +14,9 @@ from cartnet.shop.api.errors import timed_out
 from cartnet.shop.notifications.alert_rules import all_alerts
 from cartnet.shop.notifications.commands import ReplaceAlerts
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.supervisor.alarm_state import AlarmState
 from cartnet.supervisor.alerts.deliveries import failing_deliveries
-from cartnet.supervisor.alerts.tracker import AlertTracker
+from cartnet.supervisor.alerts.tracker import AlertTracker, Streaks
 from cartnet.supervisor.problems import KINDS, find_problems
 
 if TYPE_CHECKING:
@@ -79,6 +80,7 @@ class AlertJob:
 
     def _reset(self) -> None:
         self._tracker: AlertTracker | None = None
+        self._streaks = AlarmState(self._store, "problems", Streaks)
         self._stored: tuple[AlertRow, ...] | None = None
         self._mail_failure: DeliveryFailure | None = None
         self._checks = self._mail_due = self._url_due = 0
@@ -118,7 +120,8 @@ class AlertJob:
         self._checks += 1
         if self._tracker is None:
             stored = await self._with_timeout(self._store.read(all_alerts))
-            self._tracker = AlertTracker(stored)
+            loading = Deferred.fromCoroutine(self._streaks.load())
+            self._tracker = AlertTracker(stored, await self._with_timeout(loading))
             self._stored = self._tracker.alerts
         tracker = self._tracker
         is_url_current = await self._check_url_if_due()
@@ -129,6 +132,7 @@ class AlertJob:
             else:
                 self._logger.info("a problem has ended: {text}", text=alert.text)
         await self._save(tracker.alerts)
+        self._streaks.save(tracker.streaks)
         await self._mail(tracker)
         await self._save(tracker.alerts)
         kinds = {kind for kind, _ in findings.present} | {

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
+import msgspec
 from msgspec.structs import replace
 
 from cartnet.shop.notifications.tables import AlertRow
@@ -37,17 +38,35 @@ class _Streak:
     checks: int = 0
 
 
+class Streaks(msgspec.Struct, frozen=True):
+    """The kind, subject, first time and score of each problem that begins or ends."""
+
+    beginning: tuple[tuple[str, str, int, int], ...] = ()
+    ending: tuple[tuple[str, str, int, int], ...] = ()
+
+
 class AlertTracker:
-    """Tracks alerts on a leader, starting from those the previous leader stored.
+    """Tracks alerts on a leader, starting from what the previous leader stored."""
 
-    A new leader restarts the count of health checks for each problem at zero. At worst,
-    that delays an alert mail.
-    """
-
-    def __init__(self, stored: Iterable[AlertRow]) -> None:
+    def __init__(self, stored: Iterable[AlertRow], streaks: Streaks) -> None:
         self._alerts = {(each.kind, each.subject): each for each in stored}
-        self._beginning: dict[Key, _Streak] = {}
-        self._ending: dict[Key, _Streak] = {}
+        # The alerts may have been stored after the streaks.
+        self._beginning = {
+            s[:2]: _Streak(*s[2:])
+            for s in streaks.beginning
+            if s[:2] not in self._alerts
+        }
+        self._ending = {
+            s[:2]: _Streak(*s[2:]) for s in streaks.ending if s[:2] in self._alerts
+        }
+
+    @property
+    def streaks(self) -> Streaks:
+        beginning, ending = (
+            tuple((*key, each.since, each.checks) for key, each in streaks.items())
+            for streaks in (self._beginning, self._ending)
+        )
+        return Streaks(beginning, ending)
 
     @property
     def alerts(self) -> tuple[AlertRow, ...]:

@@ -19,6 +19,7 @@ The shared steps, in reading order::
 The commands and their own checks::
 
     backup.py          cartnet backup
+    archive_file.py    creates its file, which has no name until it is complete
     picture_references.py  finds the pictures that a backup lacks
     verification.py    cartnet backup --verify
     restore.py         cartnet restore

@@ -12,7 +12,6 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.ops.backups.archive import (
     BackupWriter,
-    create_archive,
     open_backup,
     shared_folder,
 )
@@ -42,6 +41,7 @@ from cartnet.server.clients import group_clients
 from cartnet.server.pictures import connect_to_replicas
 from cartnet.shop.api.calls import HEARTBEAT
 from cartnet.shop.pictures.names import BUCKETS
+from cartnet.tools.backup.archive_file import create_archive
 from cartnet.tools.backup.file_reader import find_shards, open_group
 from cartnet.tools.backup.file_writer import writing_to
 from cartnet.tools.backup.picture_references import describe_missing_from_backup

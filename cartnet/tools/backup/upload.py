@@ -116,7 +116,7 @@ class DatabaseSource:
         with self._open() as database:
             copy_database_groups(database, self._configuration, writer)
 
-    async def picture_names(self) -> set[str]:
+    async def picture_names(self, on_step: Callable[[], None]) -> set[str]:
         with self._open() as database:
             return set(database.pictures.names())
 

@@ -17,6 +17,7 @@ from cartnet.ops.backups.offsite.bucket import (
 from cartnet.ops.backups.offsite.encryption import Cipher, UnreadableObject
 from cartnet.ops.backups.offsite.listing import BucketReader, format_time
 from cartnet.ops.errors import ToolError
+from cartnet.server.last_upload import MISSED_UPLOAD, MISSED_UPLOAD_WARNING
 from cartnet.tools.backup.own_shop import OwnShop, find_own_shop
 from cartnet.tools.doctor.findings import Finding, Level, failed, ok, warning
 from cartnet.tools.doctor.runner import in_reactor
@@ -46,6 +47,8 @@ def check_bucket(
             " of the shop. Set [backup] bucket.",
         )
         return
+    if os.path.exists(configuration.data / MISSED_UPLOAD):
+        yield warning("backup", MISSED_UPLOAD_WARNING)
     try:
         require_settings(settings)
         bucket = open_bucket(settings)

@@ -18,10 +18,11 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base import versions
 from cartnet.config.configuration import Backups, Configuration
 from cartnet.ops.backups import schedule
-from cartnet.ops.backups.archive import BackupWriter, create_archive
+from cartnet.ops.backups.archive import BackupWriter
 from cartnet.ops.backups.format import MISSING_PICTURES
 from cartnet.replication.cluster.topology import Group
 from cartnet.supervisor.problems import find_problems
+from cartnet.tools.backup.archive_file import create_archive
 from tests.shop.memory import counting_bytes, memory_seams
 from tests.supervisor.statuses import cluster
 from tests.verification.offline.cluster_files import topology
@@ -136,6 +137,15 @@ class ScheduleTests(SynchronousTestCase):
         self.clock.advance(schedule.FIRST_BACKUP_SECONDS)
 
         self.assertEqual(self.problems(), ["There is no good backup yet."])
+
+    def test_first_backup_was_due_before_a_restart(self) -> None:
+        self.outcome = Deferred()
+        self.task.on_elected()
+        due_at = self.environment.wall() - schedule.FIRST_BACKUP_SECONDS
+
+        statuses = [self.schedule.status(due_at + late) for late in (1, 0)]
+
+        self.assertEqual([s and s.is_starting for s in statuses], [True, False])
 
     def test_handover_within_the_process(self) -> None:
         """Backups continue if the old leader steps down after the new one starts."""

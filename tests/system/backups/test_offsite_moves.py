@@ -35,7 +35,14 @@ from tests.system.picture_client import request
 from tests.system.storm.cpu_meter import time_limit
 
 NOT_UPLOADED = "The last changes could not be uploaded"
+MISSED = "The last stop did not finish its upload"
 SELDOM = "seconds = 300\n"
+SLOW_BUCKET = """
+import os, sys, time
+if "--upload" in sys.orig_argv:
+    replace = os.replace
+    os.replace = lambda *paths: (time.sleep(3), replace(*paths))
+"""
 
 
 def shop(folder, extra, groups=ONE_SERVER):
@@ -191,6 +198,29 @@ def test_a_stop_says_that_the_bucket_does_not_answer(tmp_path):
                 old.terminate()
                 old.wait_for_output("all", NOT_UPLOADED)
             old.wait_for_exit()
+        assert MISSED in doctor(old)
+
+        old.warnings.append(f"warning  {MISSED}.*\n")
+        old.start_all()
+        assert MISSED in old.out("all")
+        eventually(lambda: MISSED not in doctor(old), "a later upload")
+
+
+def test_a_stop_waits_for_a_slow_upload(tmp_path):
+    address, extra = folder_settings(tmp_path)
+    with shop(tmp_path / "old", extra) as old:
+        # Each object takes 3 s, and the base, a round and the contents need several.
+        (tmp_path / "sitecustomize.py").write_text(SLOW_BUCKET)
+        old.environment["PYTHONPATH"] = str(tmp_path)
+        old.start_all()
+        with RetryingClient("ada", old.balancers) as ada:
+            ada.sign_up()
+            buy(ada)
+        eventually(lambda: any(tmp_path.glob("bucket/*/origin")), "the first object")
+        old.stop()
+
+        assert NOT_UPLOADED not in old.out("all")
+        assert "1 order" in old.tool("backup", "--verify", address).stdout
 
 
 def test_a_vanished_round_and_a_vanished_data_folder_are_noticed(tmp_path):

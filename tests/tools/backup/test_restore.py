@@ -17,7 +17,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.config.configuration import Configuration
-from cartnet.ops.backups.archive import BackupWriter, create_archive
+from cartnet.ops.backups.archive import BackupWriter
 from cartnet.ops.backups.completeness import groups_in_copy_order
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.topology import Group
@@ -30,6 +30,7 @@ from cartnet.replication.storage import join_marker
 from cartnet.shop.checkout.commands import Restock
 from cartnet.shop.orders.commands import AssignOffsets
 from cartnet.shop.pictures.names import stem_of
+from cartnet.tools.backup.archive_file import create_archive
 from cartnet.tools.backup.picture_sources import replica_folders
 from cartnet.tools.backup.restore import restore
 from cartnet.verification.offline import check

@@ -11,9 +11,10 @@ import pytest
 from twisted.internet.task import Clock
 from twisted.python.failure import Failure
 
-from cartnet.ops.backups.archive import BackupWriter, create_archive
+from cartnet.ops.backups.archive import BackupWriter
 from cartnet.ops.backups.completeness import groups_in_copy_order
 from cartnet.replication.replica.backup_source import BackupSource
+from cartnet.tools.backup.archive_file import create_archive
 from cartnet.tools.main import main
 from tests.verification.offline.cluster_files import ClusterFiles, topology
 

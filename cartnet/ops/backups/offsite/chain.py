@@ -50,6 +50,7 @@ class RetryingBucket:
 
     :param on_failure: called with the reason for each failure, and with None when a
         retry succeeds.
+    :param on_step: called whenever an object is stored, or more of the shop is read.
     """
 
     def __init__(
@@ -58,7 +59,9 @@ class RetryingBucket:
         cipher: Cipher,
         environment: Environment,
         on_failure: Callable[[str | None], None],
+        on_step: Callable[[], None],
     ) -> None:
+        self.on_step = on_step
         self.bucket = bucket
         self.cipher = cipher
         self._environment = environment
@@ -92,6 +95,7 @@ class RetryingBucket:
         encrypt = partial(self.cipher.encrypt, name, data, salt, compress=compress)
         encrypted = await self._environment.in_thread(encrypt)
         await self.request(self.bucket.put, name, encrypted)
+        self.on_step()
 
 
 class Chain:
@@ -158,7 +162,7 @@ class Chain:
             self._bucket.bucket.objects, layout.PICTURES
         )
         self._stored_pictures = {each.name for each in stored}
-        await self._add_pictures(await self._source.picture_names())
+        await self._add_pictures(await self._source.picture_names(self._bucket.on_step))
 
     async def complete(self) -> None:
         """Upload the entries since the base, and then the base's table of contents.
@@ -207,7 +211,9 @@ class Chain:
         with archive_in(file) as archive:
             # Include the login sessions, because replaying later log entries needs
             # them. A restore removes the sessions afterwards.
-            writer = BackupWriter(archive, credentials=True, excluded=())
+            writer = BackupWriter(
+                archive, credentials=True, excluded=(), on_write=self._bucket.on_step
+            )
             await self._source.copy(writer, self._logs)
             self.warnings = writer.coverage.check_against(self._configuration)
             self._group_ids = writer.coverage.group_ids

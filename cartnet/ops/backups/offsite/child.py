@@ -39,6 +39,13 @@ if TYPE_CHECKING:
 UPLOADER_RESTART_SECONDS_MAX: Final = 60.0
 """The longest pause before an uploader that has crashed is started again."""
 
+UPLOADER_SILENCE_SECONDS_MAX: Final = 150
+"""An uploader that reports nothing for this long while an upload is due is restarted.
+The limit then doubles until a full backup is complete, in case one step is that slow.
+"""
+
+_WATCH_SECONDS: Final = 10
+
 _START_SECONDS: Final = 0.5
 """A new leader waits this long before it starts the uploader, because it may be about
 to transfer its leadership.
@@ -92,19 +99,21 @@ class UploaderProcess:
         self._backoff = self._new_backoff()
         self._timer: IDelayedCall | None = None
         self._child: _Child | None = None
+        self._crash: str | None = None
+        self._silent_seconds = self._hangs = 0
 
     def leader_task(self) -> _LeaderTask:
         """Return the task that one inventory replica runs while it leads."""
         return _LeaderTask(self)
 
-    def status(self) -> OffsiteStatus | None:
+    def status(self, due_at: float | None = None) -> OffsiteStatus | None:
         """Return the state of the uploads.
 
         A process that does not lead reports that nothing is uploaded. When statuses are
         merged, the leader's status takes precedence over such a report.
         """
         if self._leader is not None:
-            return self._status
+            return replace(self._status, due_at=due_at)
         if not self._has_visible_leader:
             return None
         return replace(self._initial, failure=_NOT_UPLOADED)
@@ -117,6 +126,7 @@ class UploaderProcess:
     def start_for(self, leader: _LeaderTask) -> None:
         self.stop_for(self._leader)
         self._leader, self._backoff = leader, self._new_backoff()
+        self._crash = None
         self._status = replace(self._initial, started_at=self._environment.wall())
         self._timer = self._environment.clock.callLater(_START_SECONDS, self._spawn)
 
@@ -136,6 +146,8 @@ class UploaderProcess:
 
     def _spawn(self) -> None:
         self._child = _Child(self._on_progress, self._on_ended)
+        self._silent_seconds = 0
+        self._timer = self._environment.clock.callLater(_WATCH_SECONDS, self._watch)
         try:
             self._reactor.spawnProcess(
                 self._child, sys.executable, self._command, env=os.environ
@@ -143,19 +155,32 @@ class UploaderProcess:
         except OSError as error:
             self._on_ended(error.strerror or str(error))
 
+    def _watch(self) -> None:
+        """Restart a child that hangs. A pause of the whole host counts as one check."""
+        assert self._child is not None
+        self._timer = self._environment.clock.callLater(_WATCH_SECONDS, self._watch)
+        lag = self._environment.wall() - (self._status.uploaded_at or 0)
+        if lag > self._status.interval_seconds:
+            self._silent_seconds += _WATCH_SECONDS
+        if self._silent_seconds >= UPLOADER_SILENCE_SECONDS_MAX << self._hangs:
+            self._hangs += 1
+            self._child.kill()
+            self._on_ended(f"it made no progress for {self._silent_seconds} s")
+
     def _on_progress(self, progress: UploadProgress) -> None:
-        old = self._status
+        old, self._silent_seconds = self._status, 0
         self._status = new = replace(
             old,
             uploaded_at=progress.uploaded_at or old.uploaded_at,
             chain=progress.chain or old.chain,
-            failure=progress.failure,
+            failure=progress.failure or (None if progress.chain else self._crash),
             warnings=progress.warnings,
             rounds=progress.rounds if progress.chain else old.rounds,
+            steps=progress.steps,
         )
         log = self._logger
         if new.chain != old.chain:
-            self._backoff = self._new_backoff()
+            self._backoff, self._hangs, self._crash = self._new_backoff(), 0, None
             log.info(
                 "off-site backup: {url}/{chain} can be restored",
                 url=new.bucket,
@@ -168,13 +193,15 @@ class UploaderProcess:
                 log.warn("off-site backup: {problem}", problem=problem)
 
     def _on_ended(self, errors: str) -> None:
+        assert self._timer is not None
+        self._timer.cancel()
         self._child = None
         # A child that printed no errors has ended because of an election.
         if errors:
             self._logger.error("the uploader has failed: {errors}", errors=errors)
             reason = errors.splitlines()[-1].removeprefix("cartnet: ")
-            failure = f"The uploader has failed: {reason}"
-            self._status = replace(self._status, failure=failure)
+            self._crash = f"The uploader has failed: {reason}"
+            self._status = replace(self._status, failure=self._crash)
         clock = self._environment.clock
         self._timer = clock.callLater(self._backoff.next(), self._spawn)
 

@@ -13,3 +13,4 @@ class UploadProgress(msgspec.Struct, frozen=True):
     failure: str | None
     warnings: tuple[str, ...]
     rounds: int = 0
+    steps: int = 0

@@ -10,6 +10,8 @@ from cartnet.ops.errors import ToolError
 from cartnet.shop.pictures.names import BUCKETS
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from cartnet.ops.backups.archive import BackupWriter
     from cartnet.ops.backups.running_shop import RunningShop
 
@@ -29,7 +31,7 @@ class Source(Protocol):
     async def copy(self, writer: BackupWriter, logs: LogReader | None) -> None:
         """Write each group's tables to ``writer``, and have ``logs`` follow its log."""
 
-    async def picture_names(self) -> set[str]: ...
+    async def picture_names(self, on_step: Callable[[], None]) -> set[str]: ...
 
     async def picture(self, name: str) -> bytes | None:
         """Return a picture, or None if the shop has no intact copy."""
@@ -64,9 +66,12 @@ class ReplicaSource:
         assert logs is not None
         await copy_groups(self._shop, writer, _ignore, _ignore, logs.add_group)
 
-    async def picture_names(self) -> set[str]:
-        pictures = self._shop.pictures
-        return {name for each in BUCKETS for name in await pictures.names_in(each)}
+    async def picture_names(self, on_step: Callable[[], None]) -> set[str]:
+        names: set[str] = set()
+        for each in BUCKETS:
+            names.update(await self._shop.pictures.names_in(each))
+            on_step()
+        return names
 
     async def picture(self, name: str) -> bytes | None:
         return await self._shop.pictures.get(name)

@@ -71,7 +71,9 @@ class Uploader:
             Cipher(settings.encryption_key),
             environment,
             lambda reason: self._set_failure("bucket", reason),
+            self._count_step,
         )
+        self._steps = 0
         self._reader = BucketReader(bucket, self._bucket.cipher)
         self._pauses: list[Deferred[None]] = []
         self._configuration = configuration
@@ -256,7 +258,8 @@ class Uploader:
     # --- Rounds ----------------------------------------------------------------------
 
     async def _add_rounds(self) -> None:
-        while True:
+        # PostgreSQL has no rounds, and their reports would hide a hang.
+        while self._configuration.engine is None:
             due_at = self._clock.seconds() + self._settings.seconds
             async with self._one_round:
                 if self._chain is not None and not self._is_broken:
@@ -281,6 +284,10 @@ class Uploader:
 
     # --- Progress --------------------------------------------------------------------
 
+    def _count_step(self) -> None:
+        self._steps += 1
+        self._report_progress()
+
     def _set_failure(self, step: str, reason: str | None) -> None:
         self._failures[step] = reason
         self._report_progress()
@@ -296,6 +303,7 @@ class Uploader:
                 next(filter(None, failures), None),
                 tuple(filter(None, warnings)),
                 chain.rounds if chain else 0,
+                self._steps,
             )
         )
 

@@ -214,7 +214,7 @@ class InventoryModel(LogModel):
                 | "dispute_unmatched_payment"
             ):
                 pass
-            case "put_staff" | "remove_staff" | "remove_owner_notices":
+            case "put_staff" | "remove_staff" | "remove_owner_notices" | "save_alarm":
                 pass
             case "number_documents" | "reconcile_ledger":
                 pass  # The ledger has checks of its own.
