@@ -6,13 +6,16 @@ import enum
 import unicodedata
 
 LF, CR, NUL, IAC = 10, 13, 0, 255
-SE, SB, WILL, DONT = 240, 250, 251, 254
+SE, SB, WILL, DO, DONT = 240, 250, 251, 253, 254
+TIMING_MARK = 6
+WILL_TIMING_MARK = bytes([IAC, WILL, TIMING_MARK])
 
 
 class _Expect(enum.Enum):
     TEXT = enum.auto()
     COMMAND = enum.auto()
     OPTION = enum.auto()
+    REQUESTED_OPTION = enum.auto()
     SUBNEGOTIATION = enum.auto()
     SUBNEGOTIATION_COMMAND = enum.auto()
 
@@ -22,11 +25,15 @@ class TelnetFilter:
 
     A doubled 255 stands for one literal byte. CR NUL, which a telnet client in
     character mode sends for Enter, becomes CR LF.
+
+    :ivar awaits_mark: whether the client has asked for a timing mark (RFC 860). It does
+        so after Ctrl-C, and discards all output until it gets ``WILL_TIMING_MARK``.
     """
 
     def __init__(self) -> None:
         self._expect = _Expect.TEXT
         self._after_cr = False
+        self.awaits_mark = False
 
     def feed(self, data: bytes) -> bytes:
         """Return the text in ``data``. A telnet command may span several calls."""
@@ -38,6 +45,9 @@ class TelnetFilter:
                 case _Expect.COMMAND:
                     self._command(byte, text)
                 case _Expect.OPTION:
+                    self._expect = _Expect.TEXT
+                case _Expect.REQUESTED_OPTION:
+                    self.awaits_mark |= byte == TIMING_MARK
                     self._expect = _Expect.TEXT
                 case _Expect.SUBNEGOTIATION:
                     if byte == IAC:
@@ -61,7 +71,7 @@ class TelnetFilter:
         elif byte == SB:
             self._expect = _Expect.SUBNEGOTIATION
         elif WILL <= byte <= DONT:
-            self._expect = _Expect.OPTION
+            self._expect = _Expect.REQUESTED_OPTION if byte == DO else _Expect.OPTION
 
 
 def printable(text: str) -> str:

@@ -17,7 +17,7 @@ import cartnet
 from cartnet.base.limits import CLOSE_SECONDS_MAX, IDLE_SECONDS_MAX
 from cartnet.base.logs.rate_limit import LogRateLimit
 from cartnet.ops.admin.commands import AdminCommandRunner
-from cartnet.ops.admin.lines import TelnetFilter
+from cartnet.ops.admin.lines import WILL_TIMING_MARK, TelnetFilter
 from cartnet.ops.admin.session import (
     AdminSession,
     ConnectionAction,
@@ -133,7 +133,16 @@ class AdminProtocol(Protocol):
 
     # --- Commands --------------------------------------------------------------------
 
+    def _answer_timing_mark(self) -> None:
+        """Answer at once, so that the client shows a running command's reply."""
+        if self._telnet.awaits_mark and not (self._output_paused or self._closed):
+            self._telnet.awaits_mark = False
+            self._connection.write(WILL_TIMING_MARK)
+            if not (self._busy or self._lines or self._splitter.partial_bytes):
+                self._write(f"\nquit closes this connection\n{PROMPT}")
+
     def _start_draining(self) -> None:
+        self._answer_timing_mark()
         if not self._busy and not self._closed:
             self._busy = True
             Deferred.fromCoroutine(self._drain()).addErrback(self._on_failure)

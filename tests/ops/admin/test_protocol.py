@@ -253,11 +253,11 @@ class StockCommands(AdminTests):
 
     def test_refusal(self) -> None:
         """An error from the inventory is printed as an error line."""
-        self.ports.refusal = ApiError("unavailable", "it has no leader at the moment")
+        self.ports.refusal = ApiError("unavailable", "s1 has no leader at the moment")
 
         for command in ("stock", "stock A 5", "reset-inventory"):
             self.assertEqual(
-                self.type(command), "error: it has no leader at the moment\n"
+                self.type(command), "error: s1 has no leader at the moment\n"
             )
 
 
@@ -386,10 +386,37 @@ class Connections(AdminTests):
         self.assertEqual(self.send(b"er s1\nleader it\n"), "s1r0\n> it0\n> ")
 
     def test_telnet(self) -> None:
-        """Telnet negotiation is skipped and never answered."""
+        """The negotiation of telnet options is skipped and never answered."""
         negotiation = b"\xff\xfd\x03\xff\xfb\x18\xff\xfa\x18\x00VT100\n\xff\xf0"
 
         self.assertEqual(self.send(negotiation + b"leader s1\r\n"), "s1r0\n> ")
+
+    def test_timing_mark(self) -> None:
+        """Ctrl-C's timing mark is answered, even if it is split across packets."""
+        self.assertEqual(self.send(b"\xff\xf4\xff\xfd"), "")
+        self.protocol.dataReceived(b"\x06")
+
+        self.assertEqual(
+            self.transport.value(), b"\xff\xfb\x06\nquit closes this connection\n> "
+        )
+
+    def test_timing_mark_during_a_command(self) -> None:
+        """The mark precedes the reply, which the client would otherwise discard."""
+        ending = self.world.ending["s1r0"] = Deferred()
+        self.send(b"kill s1r0\n")
+        self.protocol.dataReceived(b"\xff\xf4\xff\xfd\x06")
+        ending.callback(None)
+
+        self.assertEqual(self.transport.value(), b"\xff\xfb\x06killed s1r0\n> ")
+
+    def test_timing_marks_do_not_pile_up(self) -> None:
+        """A client that does not read gets one mark, once it reads again."""
+        self.protocol.pauseProducing()
+        for _ in range(100):
+            self.assertEqual(self.send(b"\xff\xfd\x06"), "")
+        self.protocol.resumeProducing()
+
+        self.assertEqual(self.transport.value().count(b"\xff\xfb\x06"), 1)
 
     def test_http_request(self) -> None:
         """A web page cannot post commands: an HTTP request closes the connection."""
