@@ -258,10 +258,12 @@ class _Peer:
         just_lost, self._just_lost = self._just_lost, False
         if failure.check(PeerNotReady):
             # The peer connects to us once it is ready, which cuts the delay short.
-            self._log_rejection(str(failure.value), self._logger.info)
+            self._log_once(self._logger.info, f"waiting: {failure.value}")
         elif failure.check(HandshakeError):
             self._backoff_seconds = RECONNECT_SECONDS_MAX
-            self._log_rejection(str(failure.value), self._logger.warn)
+            peer = f"{self.member.name} at {self.member.address}"
+            line = f"the handshake with {peer} failed: {failure.value}"
+            self._log_once(self._logger.warn, line)
         identity = self._handshake.peer if self._handshake is not None else None
         leads = identity is not None and identity.leads
         if just_lost and not leads and _suggests_crash(failure):
@@ -269,15 +271,10 @@ class _Peer:
         self._schedule_retry()
         self._on_unreachable(self.member.name)
 
-    def _log_rejection(self, reason: str, log: Callable[..., None]) -> None:
-        if reason != self._logged_rejection:
-            self._logged_rejection = reason
-            log(
-                "the handshake with {name} at {address} failed: {reason}",
-                name=self.member.name,
-                address=self.member.address,
-                reason=reason,
-            )
+    def _log_once(self, log: Callable[..., None], line: str) -> None:
+        if line != self._logged_rejection:
+            self._logged_rejection = line
+            log("{line}", line=line)
 
     def _schedule_retry(self) -> None:
         seconds = self._backoff_seconds * self._environment.random.uniform(0.5, 1)

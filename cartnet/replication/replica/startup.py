@@ -99,6 +99,7 @@ def build_components(
         recovered.version,
         logger,
         callbacks.on_failure,
+        is_new=driver.raft.log.last_index == 0,
     )
     sessions = PeerSessions(
         config,

@@ -45,10 +45,14 @@ class VersionUpgrader:
         version: int,
         logger: Logger,
         on_failure: Callable[[Failure], None],
+        *,
+        is_new: bool = False,
     ) -> None:
         """
         :param version: the format version of the tables at start-up.
         :param on_failure: called after an unexpected error.
+        :param is_new: whether the log is empty. A new file starts at the first format
+            version, and its step to the group's version is not logged as an upgrade.
         """
         self.version = version
         self._config = config
@@ -56,6 +60,7 @@ class VersionUpgrader:
         self._bootstrap = bootstrap
         self._logger = logger
         self._on_failure = on_failure
+        self._is_new = is_new
         self._proposed_version = 0
         self._logged_blockers: dict[str, str] = {}
 
@@ -64,7 +69,9 @@ class VersionUpgrader:
         if self.version == versions.NEWEST or not self._driver.raft.may_serve:
             return
         blockers = self.blockers
-        if blockers and blockers != self._logged_blockers:
+        # A new group's members may still be connecting, but none should be older.
+        self._is_new &= {*blockers.values()} <= {"not connected"}
+        if blockers and blockers != self._logged_blockers and not self._is_new:
             self._logged_blockers = blockers
             self._logger.info(
                 "the group is at format version {version}; the upgrade to "
@@ -111,9 +118,11 @@ class VersionUpgrader:
         """Record the version that a log entry or a snapshot gave the tables."""
         if version > self.version:
             self.version = version
-            self._logger.info(
-                "the group is now at format version {version}", version=version
-            )
+            if not self._is_new:
+                self._logger.info(
+                    "the group is now at format version {version}", version=version
+                )
+            self._is_new = False
 
     def too_old_reason(self, identity: Identity) -> str | None:
         """Return why a member's release is too old to take part, or None."""

@@ -213,8 +213,9 @@ def _parse_rejection(line: bytes) -> HandshakeError | None:
         return None
     if rejection is None:
         return None
-    kind = PeerNotReady if rejection.code == "unavailable" else HandshakeError
-    return kind(f"rejected by the other side: {one_line(rejection.message)}")
+    if rejection.code == "unavailable":
+        return PeerNotReady(one_line(rejection.message))
+    return HandshakeError(f"rejected by the other side: {one_line(rejection.message)}")
 
 
 def dial(

@@ -245,6 +245,10 @@ class ConsoleSite(WrappingFactory):
             )
         )
 
+    @override
+    def logPrefix(self) -> str:
+        return "web port"
+
     def acceptableProtocols(self) -> list[bytes]:  # noqa: N802 # Twisted's name
         """Offer only HTTP/1.1 by ALPN, since :class:`HttpChannel` lacks HTTP/2.
 

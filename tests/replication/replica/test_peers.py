@@ -399,7 +399,7 @@ class MismatchTests(PeersTestCase):
         levels = {e["log_level"] for e in self.recorder.events}
         self.assertEqual(levels, {LogLevel.info})
         lines = [line for line in self.recorder.logged() if "still reading" in line]
-        self.assertEqual(len(lines), 1, lines)
+        self.assertEqual(lines, ["waiting: s1r1 is still reading its database file"])
 
     def test_another_member_answers(self) -> None:
         """A replica that answers at another member's address is rejected."""

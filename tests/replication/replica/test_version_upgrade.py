@@ -53,6 +53,9 @@ class VersionUpgraderTests(SynchronousTestCase):
     """Replica a leads b and c, and supports the newest version."""
 
     def setUp(self) -> None:
+        self.start(is_new=False)
+
+    def start(self, *, is_new: bool) -> None:
         self.leader = FakeLeader()
         self.events: list[LogEvent] = []
         self.failures: list[Failure] = []
@@ -68,6 +71,7 @@ class VersionUpgraderTests(SynchronousTestCase):
             OLD,
             logger(self.events),
             self.failures.append,
+            is_new=is_new,
         )
 
     def connect(self, name: str, speaks: int) -> Identity:
@@ -125,6 +129,36 @@ class VersionUpgraderTests(SynchronousTestCase):
             self.log_lines()[-1], f"the group is now at format version {NEW}"
         )
         self.assertEqual((self.upgrader.blockers, self.failures), ({}, []))
+
+    def test_new_group_reports_no_upgrade(self) -> None:
+        """A new group gets its format version silently, while its members connect."""
+        self.start(is_new=True)
+        self.connect("b", NEW)
+        self.upgrader.tick()
+        self.upgrader.set_version(NEW)
+
+        self.assertEqual((self.upgrader.version, self.log_lines()), (NEW, []))
+
+    def test_new_group_with_an_older_member(self) -> None:
+        """An older release delays even a new group's upgrade, which is then logged."""
+        self.start(is_new=True)
+        self.connect("b", OLD)
+        self.upgrader.tick()
+        self.upgrader.set_version(NEW)
+
+        waiting, done = self.log_lines()
+        self.assertIn("is waiting for b (speaks version 2)", waiting)
+        self.assertEqual(done, f"the group is now at format version {NEW}")
+
+    def test_new_file_reports_later_upgrades(self) -> None:
+        """Only the first version that a new file gets is not logged."""
+        self.start(is_new=True)
+        self.upgrader.set_version(NEW - 1)
+        self.upgrader.set_version(NEW)
+
+        self.assertEqual(
+            self.log_lines(), [f"the group is now at format version {NEW}"]
+        )
 
     def test_follower_does_not_propose(self) -> None:
         """A follower proposes nothing, and reports no blockers."""
