@@ -26,6 +26,7 @@ from cartnet.replication.client.survey import (
     probe_port,
     survey,
 )
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.replica.fault_gate import Fault, require_chaos
 from cartnet.replication.replica.status import Status, not_alive
 from cartnet.shop.api.calls import SUPERVISE
@@ -405,11 +406,12 @@ class Cluster:
         """
         group = self._group(group_name)
         self._require_replica(target)
+        subject = describe_group(group_name)
         if target not in group.names:
             members = ", ".join(group.names)
             raise ApiError(
                 "bad_request",
-                f"{target} is not a member of {group_name}; its members are {members}",
+                f"{target} is not a member of {subject}; its members are {members}",
             )
         statuses = {
             each.name: each for each in await self._find_leader(group_name, target)
@@ -418,9 +420,9 @@ class Cluster:
             raise ApiError("conflict", f"{target} is {statuses[target].state}")
         leader = _leader_of(statuses.values())
         if leader is None:
-            raise ApiError("unavailable", f"{group_name} has no leader at the moment")
+            raise ApiError("unavailable", f"{subject} has no leader at the moment")
         if leader == target:
-            raise ApiError("conflict", f"{target} leads {group_name} already")
+            raise ApiError("conflict", f"{target} leads {subject} already")
         if leader not in self.local_names or not self._supervisor.transfer(
             leader, target
         ):

@@ -15,7 +15,7 @@ from cartnet.replication.cluster.address import (
 )
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.membership_view import MembershipReport
-from cartnet.replication.cluster.topology import slot_of
+from cartnet.replication.cluster.topology import describe_group, slot_of
 from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.calls import ADD_REPLICA, MEMBERS, REMOVE_REPLICA
 from cartnet.shop.api.sender import send
@@ -156,8 +156,8 @@ class MembershipAdmin:
                 raise
             raise ApiError(
                 "conflict",
-                f"the leader of {group} runs an older release: upgrade all its "
-                "replicas first",
+                f"the leader of {describe_group(group)} runs an older release: upgrade"
+                " all its replicas first",
             ) from None
         self._membership.update(group, report)
 

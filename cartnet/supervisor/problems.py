@@ -13,6 +13,7 @@ import msgspec
 
 from cartnet.config.notifications import PREFIX
 from cartnet.replication.cluster.address import split
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.shop.payments.stripe.problems import stops_sales
 from cartnet.supervisor.disk_space import DiskSpace
 from cartnet.supervisor.maintenance import merge_backups, merge_offsite
@@ -181,12 +182,13 @@ def _check_groups(findings: Findings, members: Iterable[Status]) -> None:
     for status in members:
         groups[status.group].append(status)
     for name, statuses in groups.items():
+        group = describe_group(name, "the group ").capitalize()
         if reason := next((each.stopped for each in statuses if each.stopped), None):
-            findings.add("group", name, f"The group {name} has stopped: {reason}.")
+            findings.add("group", name, f"{group} has stopped: {reason}.")
         elif any(each.role == "leader" or each.leader for each in statuses):
             continue
         elif len(groups) > 1:
-            findings.add("group", name, f"The group {name} has no leader.")
+            findings.add("group", name, f"{group} has no leader.")
         else:  # A shop on PostgreSQL has only balancers.
             findings.add("group", name, "No balancer can reach the database.")
 

@@ -11,6 +11,7 @@ from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError, Code
 from cartnet.base.timeouts import observe, with_timeout
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.accounts.results import Session
@@ -253,7 +254,7 @@ class ConsoleDispatcher:
         user = await self._authorize(context)
         group, target = context.args.group, context.args.to
         await self._cluster.transfer(group, target)
-        text = f"{group} was transferred to {target}"
+        text = f"{describe_group(group)} was transferred to {target}"
         self._observer.record_action("transferred", group, target, text, user)
         return Done(f"transferred {group} to {target}")
 

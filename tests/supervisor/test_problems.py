@@ -43,7 +43,7 @@ NO_DISPUTES = (
 )
 
 EXAMPLES = {
-    "group": ({"stopped": "no data"}, "The group it has stopped: no data."),
+    "group": ({"stopped": "no data"}, "The inventory has stopped: no data."),
     "address": ({"url_failure": "It is down."}, "It is down."),
     "replica": ({"state": "dead"}, "The replica it1 at 10.0.0.1:5000 is dead."),
     "recovery_warning": (

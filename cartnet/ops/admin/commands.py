@@ -11,6 +11,7 @@ from cartnet.base.escapes import one_line
 from cartnet.base.limits import STOCK_MAX
 from cartnet.ops.admin.format import columns, format_list, format_shards, format_status
 from cartnet.ops.admin.replies import AdminReply
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.shop.accounts.calls import RESET_OPERATOR_PASSWORD
 from cartnet.shop.accounts.totp.calls import CREATE_LOGIN_CODE, REMOVE_TOTP
 from cartnet.shop.api.admin_commands import (
@@ -232,7 +233,9 @@ class AdminCommandRunner:
                     f"group {group} has no leader, because its data is in "
                     "PostgreSQL, not on replicas",
                 )
-            raise ApiError("unavailable", f"{group} has no leader at the moment")
+            raise ApiError(
+                "unavailable", f"{describe_group(group)} has no leader at the moment"
+            )
         return _text_reply(leader)
 
     async def _read_items(self, item: str | None) -> tuple[Item, ...]:

@@ -29,6 +29,7 @@ from cartnet.ops.backups.format import (
 )
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.storage import digest, schema
 from cartnet.shop.assembly.machines import TABLES
 from cartnet.shop.pictures.folder import PictureFolder
@@ -143,8 +144,8 @@ class BackupWriter:
         """
         if expected is not None and digest.to_hex(self._received_digest) != expected:
             raise ToolError(
-                f"the rows received from {group.name} do not match its digest: try "
-                "again"
+                f"the rows received from {describe_group(group.name)} do not match"
+                " its digest: try again"
             )
         self.coverage.end_group(group.name)
         kept = digest.to_hex(self._written_digest)

@@ -24,6 +24,7 @@ from cartnet.ops.backups.completeness import (
 )
 from cartnet.ops.backups.format import Rows
 from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.replica.status import Status
 from cartnet.replication.rpc.responses import CopyInfo
 from cartnet.shop.api.calls import READ_COPY, STATUS, TAKE_COPY
@@ -135,12 +136,14 @@ class _RetryBudget:
                 f"group {self._group} has stopped, and cannot be copied: {reason}"
             )
         if self._clock.seconds() > self._deadline:
-            raise ToolError(f"{self._group} cannot be copied: {error.message}")
+            raise ToolError(
+                f"{describe_group(self._group)} cannot be copied: {error.message}"
+            )
         if not self._has_warned:
             self._has_warned = True
             self._warn(
-                f"waiting for {self._group}, {RETRY_SECONDS_MAX:.0f} s at most:"
-                f" {error.message}"
+                f"waiting for {describe_group(self._group)},"
+                f" {RETRY_SECONDS_MAX:.0f} s at most: {error.message}"
             )
         await deferLater(self._clock, POLL_SECONDS)
 
@@ -192,12 +195,14 @@ async def _copy_group(
     copy = environment.token_bytes(32).hex()
     retries = _RetryBudget(environment, client, warn)
     while True:
-        progress(f"copying {group.name}")
+        progress(f"copying {describe_group(group.name)}")
         try:
             info = await _wait_for_copy(environment, client, copy)
             writer.begin()
             for part in range(info.parts):
-                progress(f"copying {group.name}, {part + 1} of {info.parts}")
+                progress(
+                    f"copying {describe_group(group.name)}, {part + 1} of {info.parts}"
+                )
                 call = READ_COPY(copy=copy, part=part).decoded_as(_Part)
                 response = await send(client.call, call, resend=True)
                 writer.write(response.rows, group.kind)
@@ -205,8 +210,8 @@ async def _copy_group(
         except ApiError as error:
             if error.code == "bad_request":
                 raise ToolError(
-                    f"{group.name} runs an older release, which does not "
-                    "support backups: upgrade its replicas first"
+                    f"{describe_group(group.name)} runs an older release, which"
+                    " does not support backups: upgrade its replicas first"
                 ) from None
             await retries.wait_after(error)
             continue

@@ -12,6 +12,7 @@ from twisted.python.failure import Failure
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import RETRY_SECONDS_MAX
 from cartnet.base.timeouts import pause
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.replication.rpc.requests import NO_ARGUMENTS, Request
 
@@ -106,7 +107,8 @@ class LocalClient:
         """Fail with ``unavailable``, since a group in PostgreSQL has no replicas."""
         raise ApiError(
             "unavailable",
-            f"{self.group.name} has no replicas: the shop runs on PostgreSQL",
+            f"{describe_group(self.group.name)} has no replicas: the shop runs on"
+            " PostgreSQL",
         )
 
     async def call_any_member(

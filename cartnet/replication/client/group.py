@@ -30,6 +30,7 @@ from cartnet.replication.client.member_dialer import make_dialer
 from cartnet.replication.client.member_links import MemberLinks
 from cartnet.replication.client.outcome import CallOutcome, RetryAction
 from cartnet.replication.client.watch import FeedRequest, Watch
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.rpc.replies import Reply
 from cartnet.replication.rpc.requests import encode_request
 
@@ -154,9 +155,8 @@ class GroupClient:
             ``overloaded`` if too many calls are in flight.
         """
         if self._in_flight_count >= CALLS_PER_GROUP_MAX:
-            too_many = (
-                f"too many calls to {self.group.name} are in flight; try again shortly"
-            )
+            group = describe_group(self.group.name)
+            too_many = f"too many calls to {group} are in flight; try again shortly"
             return fail(ApiError("overloaded", too_many))
         now = self._clock.seconds()
         if deadline is None:
@@ -324,7 +324,8 @@ class GroupClient:
         if members.link(False) is None:
             wait_until = min(deadline, clock.seconds() + LEADER_WAIT_SECONDS_MAX)
             await members.wait_for_link(False, wait_until)
-        reason = f"no member of {self.group.name} can serve {call}: try again later"
+        group = describe_group(self.group.name)
+        reason = f"no member of {group} can serve {call}: try again later"
         last_error = ApiError("unavailable", reason)
         backoff_seconds = RETRY_SECONDS_MIN
         while not self._stopped and clock.seconds() < deadline:

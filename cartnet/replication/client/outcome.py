@@ -8,6 +8,7 @@ from __future__ import annotations
 import enum
 
 from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
+from cartnet.replication.cluster.topology import describe_group
 
 RETRYABLE_CODES = frozenset({"not_leader", "unavailable"})
 """Codes which mean that the call had no effect and can be retried."""
@@ -86,18 +87,19 @@ class CallOutcome:
 
     def error(self) -> ApiError:
         """Return the error to report when no further attempt will be made."""
+        group = describe_group(self._group)
         if self.unknown:
             advice = "; retry with the same idempotency key" if self._keyed else ""
             return ApiError(
                 "timeout",
-                f"{self._group} did not reply in time: the request may or may "
+                f"{group} did not reply in time: the request may or may "
                 f"not have taken effect{advice}",
             )
         if self._last_error is not None:
             return self._last_error
         return ApiError(
             "unavailable",
-            f"{self._group} has no reachable leader: the request had no "
+            f"{group} has no reachable leader: the request had no "
             "effect, try again later",
             {"group": self._group},
         )

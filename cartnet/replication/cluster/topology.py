@@ -111,6 +111,11 @@ def replica_names(group_name: str, kind: Kind, count: int) -> tuple[str, ...]:
     return tuple(f"{stem}{index}" for index in range(count))
 
 
+def describe_group(name: str, prefix: str = "") -> str:
+    """Name a group in a sentence, where the inventory's name would be a pronoun."""
+    return "the inventory" if name == INVENTORY else f"{prefix}{name}"
+
+
 def shard_order(name: str) -> tuple[int, str]:
     """Return the key that sorts shard names by their number."""
     return len(name), name

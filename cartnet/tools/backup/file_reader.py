@@ -19,6 +19,7 @@ from cartnet.ops.backups.completeness import (
 )
 from cartnet.ops.errors import ToolError
 from cartnet.ops.replica_files import copy_live_database
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import apply
 from cartnet.replication.storage.database import choose_library
@@ -127,7 +128,7 @@ def _copy_newest_file(
                 "collect them in one folder, and name it with --data"
                 + _format_findings(findings)
             )
-        progress(f"applying the log of {group.name}")
+        progress(f"applying the log of {describe_group(group.name)}")
         find_intact_file(admitted, findings)
         state, index = latest_state(admitted, findings)
         _, last_index = max((file.last[1], file.last[0]) for file in admitted)

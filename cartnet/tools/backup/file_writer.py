@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Final
 from cartnet.base import versions
 from cartnet.ops.errors import ToolError
 from cartnet.ops.rehearsal import write_marker
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.objects import group as groups
 from cartnet.replication.objects import layout
 from cartnet.replication.raft.messages import HardState
@@ -96,7 +97,7 @@ def file_destination(
         shop.close()  # This commits the working files.
         epoch = _new_epoch(data, source_epoch, now, token_bytes)
         for group in shop.topology.groups:
-            progress(f"copying {group.name} for its replicas")
+            progress(f"copying {describe_group(group.name)} for its replicas")
             _copy_for_replicas(_working_file(shop, group), group, epoch, token_bytes)
         _install_files(shop, data, rehearsal)
 

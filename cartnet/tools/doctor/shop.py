@@ -14,6 +14,7 @@ import msgspec
 from prometheus_client.parser import text_string_to_metric_families
 
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.shop.api.responses import ShopId
 from cartnet.supervisor.problems import KINDS
 from cartnet.tools.doctor.findings import (
@@ -127,7 +128,8 @@ def check_shop(configuration: Configuration, reactor: Any = None) -> Iterator[Fi
         if reactor is not None and configuration.engine is None:
             stopped = in_reactor(reactor, find_stopped(configuration, reactor))
             for name, reason in sorted(stopped.items()):
-                yield failed("shop", f"The group {name} has stopped: {reason}.")
+                group = describe_group(name, "the group ").capitalize()
+                yield failed("shop", f"{group} has stopped: {reason}.")
         # Staff may be unable to log in to the operator's page.
         yield from _list_problems(server, "See docs/monitoring.md.")
     else:

@@ -8,6 +8,7 @@ from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.output import Progress, count
 from cartnet.ops.replica_files import no_files_error
 from cartnet.replication.cluster.address import split
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.raft.quorum import majority
 from cartnet.verification import table_checks
 from cartnet.verification.offline import digests
@@ -103,8 +104,9 @@ def _check_majority(
     lost = [name for name in names if name in missing | new]
     if len(names) - len(lost) < majority(len(names)):
         section.problems.append(
-            f"{group.name} has lost its majority: the files of {', '.join(lost)} are"
-            " missing or new; see `Repairing a stopped group` in docs/repair.md"
+            f"{describe_group(group.name)} has lost its majority: the files of"
+            f" {', '.join(lost)} are missing or new; see `Repairing a stopped group`"
+            " in docs/repair.md"
         )
     elif len(admitted) < majority(len(names)):
         section.notes.append(
@@ -150,7 +152,7 @@ def _check(
             for name in voters(members)
             if name not in group.names
         ]
-        progress(f"reading the logs of {group.name}")
+        progress(f"reading the logs of {describe_group(group.name)}")
         entries += check_logs.check(members, report)
         compared += digests.check(members, report["S4"], progress)
         state, index = digests.latest_state(members, report["S4"])

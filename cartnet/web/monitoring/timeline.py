@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from cartnet.base import versions
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.web.monitoring.report import Event
 
 if TYPE_CHECKING:
@@ -119,15 +121,16 @@ class Timeline:
     def observe_members(self, group: str, now: MembershipReport) -> None:
         """Add events for membership changes in a group's log."""
         before, self._members[group] = self._members.get(group, now), now
+        label = describe_group(group)
         for name in before.members | now.members:
             if name not in now.members:
-                self._add("members", group, name, 0, f"{name} was removed from {group}")
+                self._add("members", group, name, 0, f"{name} was removed from {label}")
                 continue
             if is_new := name not in before.members:
-                self._add("members", group, name, 0, f"{name} was added to {group}")
+                self._add("members", group, name, 0, f"{name} was added to {label}")
             if (is_new or name in before.learners) and name not in now.learners:
                 self._add(
-                    "members", group, name, 0, f"{name} is now a voter in {group}"
+                    "members", group, name, 0, f"{name} is now a voter in {label}"
                 )
 
     def observe_shards(self, shards: Iterable[ShardSummary]) -> None:
@@ -157,10 +160,10 @@ class Timeline:
             # database responds.
             self._on_database_change(group, before)
         elif group.leader is None:
-            text = f"{group.name} has no leader"
+            text = f"{describe_group(group.name)} has no leader"
             self._add("no_leader", group.name, None, group.term, text)
         else:
-            text = f"leads group {group.name} in term {group.term}"
+            text = _leads(group.name, group.term)
             self._add_observed("leader", group.name, group.leader, text, group.term)
 
     def _on_database_change(self, group: GroupReport, before: str | None) -> None:
@@ -172,14 +175,18 @@ class Timeline:
             self._add("unreachable", group.name, None, 0, text)
 
     def _check_version(self, group: GroupReport) -> None:
-        # Wait for a leader. Until then, the reporting replicas may be lagging, or may
-        # be about to bootstrap a group whose first leader upgrades it at once.
+        # Wait for a leader. Until then, the reporting replicas may be lagging.
         if group.leader is None or group.version is None:
             return
+        alive = [s for s in self._previous_statuses.values() if s.state == "alive"]
+        releases = {each.speaks for each in alive if each.group == group.name}
+        if group.version == versions.FIRST and releases == {versions.NEWEST}:
+            return  # A new group, which is about to get its format version.
         before = self._versions.get(group.name, group.version)
         self._versions[group.name] = max(before, group.version)
         if group.version > before:
-            text = f"{group.name} was upgraded to format version {group.version}"
+            name = describe_group(group.name)
+            text = f"{name} was upgraded to format version {group.version}"
             self._add("upgraded", group.name, None, group.term, text)
 
     def _add_observed(
@@ -254,4 +261,8 @@ class Timeline:
 
 
 def _with_leader_text(text: str, group: str, term: int) -> str:
-    return f"{text}, which leads group {group} in term {term}"
+    return f"{text}, which {_leads(group, term)}"
+
+
+def _leads(group: str, term: int) -> str:
+    return f"leads {describe_group(group, 'group ')} in term {term}"

@@ -151,6 +151,20 @@ def test_kill_and_restart_a_leader(browsers: Browsers, shop: ShopHelper) -> None
     expect(page.locator(".health")).to_contain_text("All servers are running.")
 
 
+def test_long_commit_index(browsers: Browsers, shop: ShopHelper) -> None:
+    """A long figure stays on one line, and inside its group's card."""
+    page = open_page(browsers, shop)
+    override_groups(page, {"s1": {"commit": 1_798_718_963_458_571}})
+    page.reload()
+    card = page.get_by_role("article", name="s1")
+    figure = card.get_by_text("1,798,718,963,458,571")
+    for width in (320, 1280):
+        page.set_viewport_size({"width": width, "height": 900})
+        line = figure.evaluate("(dd) => parseFloat(getComputedStyle(dd).lineHeight)")
+        assert figure.evaluate("(dd) => dd.offsetHeight") < 2 * line - 1
+        assert card.evaluate("(card) => card.scrollWidth <= card.clientWidth")
+
+
 def test_upgrade_and_clock_notices(browsers: Browsers, shop: ShopHelper) -> None:
     """Notices about upgrades and wrong clocks appear only when they apply."""
     page = open_page(browsers, shop)
@@ -170,7 +184,7 @@ def test_upgrade_and_clock_notices(browsers: Browsers, shop: ShopHelper) -> None
         " s1r2 (older release)"
     )
     expect(card).to_contain_text("version 2")
-    expect(clocks).to_contain_text("s1 by 1 d 1 h, it by 1 min.")
+    expect(clocks).to_contain_text("s1 by 1 d 1 h, the inventory by 1 min.")
     expect(clocks).to_contain_text("No action is needed")
     expect(page.locator(".health")).to_contain_text("All servers are running.")
     assert violations(page) == []

@@ -300,7 +300,7 @@ def test_interrupted_copy_leaves_nothing_behind(shop: CopiedShop) -> None:
     assert not shop.sql("SELECT 1 FROM pg_tables WHERE schemaname = 's1'")
     shop.copy()
 
-    shop.on_step["copying it for its replicas"] = interrupt
+    shop.on_step["copying the inventory for its replicas"] = interrupt
     with pytest.raises(KeyboardInterrupt):
         shop.copy_back()
     assert not list(shop.target.data.glob("*.db"))

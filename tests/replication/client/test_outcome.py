@@ -23,6 +23,14 @@ class OutcomeTests(SynchronousTestCase):
 
         self.assertEqual(outcome.error().code, "unavailable")
 
+    def test_inventory_is_named(self) -> None:
+        """The group ``it`` is called the inventory, because its name is a pronoun."""
+        outcome = CallOutcome("it", resend=True, keyed=True)
+        self.assertRegex(outcome.error().message, "^the inventory has no reachable")
+
+        outcome.record_no_reply()
+        self.assertRegex(outcome.error().message, "^the inventory did not reply")
+
     def test_leader_message_is_reported(self) -> None:
         """The leader's own ``unavailable`` message is passed on."""
         outcome = CallOutcome("s1", resend=True, keyed=True)

@@ -21,7 +21,7 @@ import sys
 from cartnet.tools import main, progress
 
 def pause(step):
-    if step == "copying it":
+    if step == "copying the inventory":
         print("paused", flush=True)
         sys.stdin.read()
 

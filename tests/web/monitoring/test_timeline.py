@@ -2,6 +2,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from msgspec.structs import replace
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.versions import NEWEST
@@ -172,6 +173,26 @@ class TimelineTests(SynchronousTestCase):
         self.assertEqual(
             [(e.text, e.group, e.replica, e.term) for e in upgraded],
             [(f"s1 was upgraded to format version {NEWEST}", "s1", None, 3)],
+        )
+
+    def test_new_inventory(self) -> None:
+        """A new group reports no upgrade, and the inventory is not called "it"."""
+        timeline = Timeline(lambda: self.now)
+        groups = GroupSummariser([group_of_addresses("it", "inventory", ("h:1",))])
+        started = Status("it0", "h:1", "it", "alive", term=1, speaks=NEWEST)
+        steps: list[dict[str, Any]] = [
+            {"role": "follower"},
+            {"role": "leader"},
+            {"role": "leader", "version": NEWEST},
+            {"role": "follower", "version": NEWEST},
+        ]
+        for step in steps:
+            known = [replace(started, **step)]
+            timeline.observe(known, groups.summarise(known, self.now))
+
+        self.assertEqual(
+            [event.text for event in timeline.since(0)],
+            ["it0 leads the inventory in term 1", "the inventory has no leader"],
         )
 
     def test_members(self) -> None:

@@ -20,6 +20,7 @@ from cartnet.ops.backups.completeness import needed_shards
 from cartnet.ops.backups.offsite.layout import Round, Segment
 from cartnet.ops.backups.running_shop import fetch_shard_map
 from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.replica.log_source import LOG_HOLD_SECONDS
 from cartnet.replication.rpc.responses import LogPart
 from cartnet.replication.storage.journal import NULL_COMMAND
@@ -72,12 +73,15 @@ async def read_log(
     except ApiError as error:
         if error.code == "not_found":
             raise ChainBroken(
-                f"The log of {name} no longer has the entries after {after}."
+                f"The log of {describe_group(name)} no longer has the entries"
+                f" after {after}."
             ) from None
         reason = error.message
         if error.code == "bad_request":
             reason = "its leader runs an older release"
-        raise ApiError(error.code, f"{name} cannot be read: {reason}") from None
+        raise ApiError(
+            error.code, f"{describe_group(name)} cannot be read: {reason}"
+        ) from None
 
 
 class _Tail:
@@ -109,7 +113,9 @@ class _Tail:
     def extend(self, part: LogPart) -> None:
         is_same_log = self._last_term in (None, part.previous_term)
         if (part.group_id, part.epoch) != self.origin or not is_same_log:
-            raise ChainBroken(f"The data of {self.client.group.name} was replaced.")
+            raise ChainBroken(
+                f"The data of {describe_group(self.client.group.name)} was replaced."
+            )
         self._commands += part.commands
         self.size += sum(map(len, part.commands))
         self._last_term = part.last_term

@@ -3,6 +3,7 @@
 import { h, setChildren } from "../../lib/dom.js";
 import { icon } from "../icons.js";
 import { formatDuration } from "../numbers.js";
+import { groupName } from "./quorum.js";
 
 /** A notice that is visible only while a group's replicated clock is ahead of real time. */
 export class ClockNotice {
@@ -15,7 +16,7 @@ export class ClockNotice {
   show(groups) {
     const ahead = groups
       .filter((group) => group.ahead_seconds)
-      .map((group) => `${group.name} by ${formatDuration(group.ahead_seconds)}`);
+      .map((group) => `${groupName(group)} by ${formatDuration(group.ahead_seconds)}`);
     const text = ahead.join(", ");
     if (text === this.#shownText) return;
     this.#shownText = text;

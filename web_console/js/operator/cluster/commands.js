@@ -3,7 +3,7 @@
 import { h, KeyedList, setText } from "../../lib/dom.js";
 import { icon, stateAppearance } from "../icons.js";
 import { CommandDialog } from "./command_dialog.js";
-import { availableCommands } from "./quorum.js";
+import { availableCommands, groupName } from "./quorum.js";
 import { VERBS } from "./verbs.js";
 
 /** The explanation for why some commands are missing when chaos commands are disabled. */
@@ -124,7 +124,7 @@ export class CommandMenu {
     setText(
       this.status,
       replica.state === "alive"
-        ? `${replica.role} of ${replica.group}, term ${replica.term}`
+        ? `${replica.role} of ${groupName({ name: replica.group })}, term ${replica.term}`
         : stateLabel,
     );
     this.buttons.show(replica.name);

@@ -12,8 +12,8 @@ const CONSEQUENCES = {
 /**
  * Return a group's name for use in a sentence. The inventory's real name, "it", would be confusing.
  */
-export function groupName({ kind, name }) {
-  return kind === "inventory" ? "the inventory" : name;
+export function groupName({ name }) {
+  return name === "it" ? "the inventory" : name;
 }
 
 /** Return the number of voting members in a group. Learners do not count. */

@@ -7,7 +7,7 @@ import { formatBytes, formatDuration, formatMilliseconds } from "../numbers.js";
 import { Chart } from "./chart.js";
 import { CommandButtons, NO_CHAOS } from "./commands.js";
 import { LogViewer } from "./log.js";
-import { capitalise, voterCount } from "./quorum.js";
+import { capitalise, groupName, voterCount } from "./quorum.js";
 import { showState } from "./replicas.js";
 
 const LAG_SECONDS = 300;
@@ -96,7 +96,7 @@ export class ReplicaDetail {
           h("h2", { class: "card-title" }, "State"),
           h(
             "dl",
-            { class: "facts wide" },
+            { class: "facts wide replica-facts" },
             this.facts.map((fact) => fact.element),
           ),
         ),
@@ -127,8 +127,8 @@ export class ReplicaDetail {
     setText(
       this.role,
       alive
-        ? `${replica.role} of ${group.name}, term ${replica.term}`
-        : `${group.name} has ${group.alive} of ${voterCount(group)} without it`,
+        ? `${replica.role} of ${groupName(group)}, term ${replica.term}`
+        : `${groupName(group)} has ${group.alive} of ${voterCount(group)} without it`,
     );
     const problem = replica.stopped ?? replica.not_ready;
     this.stopped.hidden = !problem;

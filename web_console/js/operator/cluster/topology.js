@@ -3,7 +3,7 @@
 import { h, KeyedList, setAttribute, setText, svg } from "../../lib/dom.js";
 import { icon, iconPath, stateAppearance } from "../icons.js";
 import { usesPostgres } from "./model.js";
-import { describeQuorum } from "./quorum.js";
+import { describeQuorum, groupName } from "./quorum.js";
 import { layOutGroups, NODE_RADIUS } from "./topology_layout.js";
 
 const HIT_RADIUS = NODE_RADIUS + 12;
@@ -313,10 +313,10 @@ class ReplicaNode {
       this.element,
       "aria-label",
       state === "alive"
-        ? `${rest.name}, ${caption} of ${group}, alive, term ${term}${
+        ? `${rest.name}, ${caption} of ${groupName({ name: group })}, alive, term ${term}${
             lag ? `, ${lag} entries behind` : ""
           }`
-        : `${rest.name} of ${group}, ${stateLabel}`,
+        : `${rest.name} of ${groupName({ name: group })}, ${stateLabel}`,
     );
   }
 }
