@@ -7,6 +7,7 @@ install a reactor, or ``twistd --reactor=...`` would have no effect.
 from __future__ import annotations
 
 import gc
+import os
 import re
 from collections.abc import Sequence
 from dataclasses import replace
@@ -165,6 +166,8 @@ class Options(usage.Options):
         options = self._cli_options()
         configuration = _read_mark(configuration, options)
         self.plan = make_plan(options, configuration, find, _fetch_shards)
+        if self.parent and self.parent["pidfile"]:
+            _check_pidfile(Path(self.parent["pidfile"]), self.plan)
 
     def _cli_options(self) -> CliOptions:
         peers = self["peers"]
@@ -197,6 +200,22 @@ class Options(usage.Options):
         if not re.fullmatch("[0-9]{1,5}", self["port"]):
             raise usage.UsageError(f"--port {self['port']!r}: expected a port number")
         return int(self["port"])
+
+
+def _check_pidfile(path: Path, plan: ProcessPlan) -> None:
+    """Exit if the PID file is in use, as twistd would, but with advice that fits."""
+    try:
+        pid = int(path.read_text("ascii"))
+        os.kill(pid, 0)
+    except (OSError, ValueError):
+        return  # twistd deals with a file that is missing, stale or invalid.
+    name = (*plan.replicas, "console")[0]
+    raise SystemExit(
+        f"Another twistd server is running, PID {pid}\n"
+        f"To run another role beside it, put --pidfile={name}.pid before the word"
+        " cartnet.\nEach process needs its own PID file, and its own --logfile if you"
+        " use that option."
+    )
 
 
 def _read_mark(configuration: Configuration, options: CliOptions) -> Configuration:
@@ -244,7 +263,12 @@ def makeService(options: Options) -> IService:  # noqa: N802 (Twisted's name)
     skip_log_context(reactor)
     twistd = options.parent or {"nodaemon": True}
     try:
-        service = make_service(options.plan, reactor, background=not twistd["nodaemon"])
+        service = make_service(
+            options.plan,
+            reactor,
+            background=not twistd["nodaemon"],
+            pidfile=twistd.get("pidfile"),
+        )
     except (ConfigurationError, StartError) as error:
         exit_with_error(str(error))
     if twistd.get("logfile"):

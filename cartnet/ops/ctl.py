@@ -11,14 +11,20 @@ from cartnet.base.limits import ADMIN_COMMAND_SECONDS_MAX
 from cartnet.config.configuration import Configuration
 from cartnet.ops.certificate_pin import start_pinned_tls
 from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 
 CONNECT_SECONDS_MAX: Final = 3.0
+PROBE_SECONDS: Final = 0.3
 REPLY_SECONDS_MAX: Final = ADMIN_COMMAND_SECONDS_MAX + 5
 
 PROMPT: Final = b"> "
 
 _LOOPBACK_FOR_WILDCARD: Final = {None: "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 (not bound to)
+
+
+class AdminPortClosedError(ToolError):
+    """No process listens on the admin port."""
 
 
 def run(
@@ -119,10 +125,25 @@ def _connect(listen: str) -> socket.socket:
             start_pinned_tls(connection, listen) if endpoint.encrypted else connection
         )
     except OSError as error:
-        raise ToolError(
+        is_closed = isinstance(error, ConnectionRefusedError | FileNotFoundError)
+        raise (AdminPortClosedError if is_closed else ToolError)(
             f"nothing answers at the admin port, {listen}: {error.strerror or error};"
             " is the cluster running?"
         ) from None
+
+
+def check_other_processes(configuration: Configuration) -> None:
+    """Raise :class:`ToolError` if a replica runs although the admin port is closed."""
+    for member in map(configuration.topology.member, configuration.topology.names):
+        try:
+            socket.create_connection(split(member.address), PROBE_SECONDS).close()
+        except OSError:
+            continue
+        raise ToolError(
+            f"The replica {member.name} is running, but no process here has the admin"
+            f" port, {configuration.admin_listen}. Start the process that had it again,"
+            " or use --url with the address of a running web server."
+        )
 
 
 def _unix_path(listen: str) -> str:

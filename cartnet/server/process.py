@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import signal
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NoReturn
@@ -26,6 +27,7 @@ from cartnet.config.sections import ConfigurationError
 from cartnet.ops.backups.upgrade_copy import copy_before_upgrade
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
 from cartnet.server import last_upload
@@ -65,6 +67,10 @@ class _AdminFactoryProxy(ServerFactory):
     factory: AdminFactory
 
     @override
+    def logPrefix(self) -> str:
+        return "admin port"
+
+    @override
     def buildProtocol(self, addr: object) -> AdminProtocol | None:
         return self.factory.buildProtocol(addr)
 
@@ -84,11 +90,13 @@ class Process(Service):
         logger: Logger,
         *,
         background: bool = False,
+        pidfile: str | None = None,
         launcher: ShardLauncher | None = None,
     ) -> None:
         self._launcher = launcher
         self._plan = plan
         self._background = background
+        self._pidfile = pidfile
         self._reactor = reactor
         self._environment = environment
         # A supervised child leaves the last upload to its parent.
@@ -143,7 +151,14 @@ class Process(Service):
             # twistd's parent process waits for either a start or an exception. It would
             # hang forever if this process simply exited.
             raise StartError(line)
+        self._remove_pidfile()
         exit_with_error(line)
+
+    def _remove_pidfile(self) -> None:
+        """Remove twistd's PID file before an exit that bypasses twistd."""
+        if self._pidfile:
+            with suppress(OSError):
+                os.unlink(self._pidfile)
 
     def _open(self) -> None:
         """Claim the files and ports, print the banner, and start the console."""
@@ -208,7 +223,8 @@ class Process(Service):
         for status in await self._cluster.statuses():
             if status.stopped and status.group not in printed:
                 printed.add(status.group)
-                print_line(f"warning  {status.group} has stopped: {status.stopped}")
+                group = describe_group(status.group)
+                print_line(f"warning  {group} has stopped: {status.stopped}")
 
     def _on_start_failed(self, failure: Failure) -> None:
         if failure.check(StartError, ApiError) is None:
@@ -231,10 +247,11 @@ class Process(Service):
         balancers = [name for name in self._supervisor.names if name in self._balancers]
         if balancers:
             host, port = split(topology.member(balancers[0]).address)
-            print_line(f"shop     nc {host} {port}")
+            print_line(f"shop     nc {host} {port}  (the JSON API, for programs)")
         print_line(f"admin    {admin_note}")
         if self._console is not None:
-            print_line(f"console  {self._console.url}")
+            pages = "the storefront; the owner's pages are at /operator"
+            print_line(f"console  {self._console.url}  ({pages})")
         if (self._creates_operator and is_new) or self._has_password_file:
             self._print_password_path()
 
@@ -446,9 +463,8 @@ class Process(Service):
         if exit_status:
             self._needs_last_upload = False
             # twistd offers no way to choose the exit status.
-            self._reactor.addSystemEventTrigger(
-                "after", "shutdown", os._exit, exit_status
-            )
+            for step in (self._remove_pidfile, partial(os._exit, exit_status)):
+                self._reactor.addSystemEventTrigger("after", "shutdown", step)
         if self._reactor.running:
             self._reactor.stop()
 

@@ -66,10 +66,13 @@ SWITCH_INTERVAL_SECONDS: Final = 0.0005
 """The interpreter's thread switch interval in a process that runs many replicas."""
 
 
-def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IService:
+def make_service(
+    plan: ProcessPlan, reactor: Any, *, background: bool, pidfile: str | None = None
+) -> IService:
     """Create the service that ``twistd`` runs.
 
     :param background: whether the process will detach from its terminal.
+    :param pidfile: the path of the PID file that twistd writes, if any.
     :raises StartError: if the log files cannot be opened.
     """
     configuration = plan.configuration
@@ -207,6 +210,7 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
         logs,
         logger,
         background=background,
+        pidfile=pidfile,
         launcher=launcher,
     )
     service = LoggedService(logs.process, process)

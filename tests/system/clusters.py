@@ -38,9 +38,9 @@ FOUR_GROUPS: Mapping[str, int] = {"lb": 3, "s1": 3, "s2": 3, "it": 3}
 EXPECTED_OUTPUT = re.compile(
     r"cartnet \d\S*, cluster test:"
     r" (\d+ replicas?|its console, no replica) here\n"
-    r"(shop     nc \S+ \d+\n)?"
+    r"(shop     nc \S+ \d+(  \(.+\))?\n)?"
     r"(admin    .+\n)?"  # A process can be killed between any two lines.
-    r"(console  https?://127\.0\.0\.1:\d+/\n)?"
+    r"(console  https?://127\.0\.0\.1:\d+/(  \(.+\))?\n)?"
     r"(operator password in db/operator-password\n)?"
     r"(serving after \d+\.\d s: [a-z0-9 ]+ leads?\n)?"
     r"(stopped(; data is in db/)?\n)?"
@@ -53,7 +53,7 @@ OTHER_MEMBERS = r"warning  \S+ \[\S+\] replicas (has|lists|lacks) .+\n"
 Earlier releases print "has" instead of "lists".
 """
 
-STOPPED_GROUP = r"warning  \w+ has stopped: .+\n"
+STOPPED_GROUP = r"warning  (\w+|the inventory) has stopped: .+\n"
 """A warning that a process prints at its start, if a group needs repair."""
 
 UPGRADE_COPY = r"upgrade  .+\n"

@@ -46,7 +46,8 @@ class FirstRunTests(SynchronousTestCase):
                 cluster.out("all"),
                 rf"\Acartnet {re.escape(cartnet.__version__)}, cluster test:"
                 r" 12 replicas here\n"
-                rf"shop     nc {re.escape(balancer)}\n"
+                rf"shop     nc {re.escape(balancer)}"
+                r"  \(the JSON API, for programs\)\n"
                 rf"admin    telnet 127\.0\.0\.1 {cluster.admin_port},"
                 r" or: cartnet ctl list\n"
                 r"operator password in db/operator-password\n"
@@ -69,6 +70,9 @@ class FirstRunTests(SynchronousTestCase):
             )
             logs = {path.stem for path in (cluster.folder / "logs").iterdir()}
             self.assertEqual(logs, {"cartnet", "audit", *cluster.addresses})
+            self.assertNotRegex(
+                cluster.logs(), "failed|rejected|upgrade|format version|Factory"
+            )
 
     @pytest.mark.standard
     def test_shop(self) -> None:

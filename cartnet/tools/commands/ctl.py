@@ -32,7 +32,12 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     if not " ".join(parsed.command).strip():
         raise ToolError("ctl needs a command, such as: cartnet ctl help")
     if parsed.url is None:
-        reply, succeeded = ctl.run(configuration, parsed.command, parsed.admin)
+        try:
+            reply, succeeded = ctl.run(configuration, parsed.command, parsed.admin)
+        except ctl.AdminPortClosedError:
+            if parsed.admin is None:
+                ctl.check_other_processes(configuration)
+            raise
     else:
         from cartnet.server import command_reactor
         from cartnet.tools import ctl_http

@@ -32,6 +32,21 @@ def occupied_port(port: int) -> Iterator[None]:
         yield
 
 
+def run_twistd(
+    cluster: ProcessCluster, *options: str
+) -> subprocess.CompletedProcess[str]:
+    """Run ``twistd -n cartnet`` with the default PID file, until it exits."""
+    twistd = Path(sysconfig.get_path("scripts")) / "twistd"
+    return subprocess.run(
+        [sys.executable, twistd, "-n", "cartnet", *options],
+        cwd=cluster.folder,
+        capture_output=True,
+        text=True,
+        timeout=CONDITION_SECONDS_MAX,
+        check=False,
+    )
+
+
 class BadStartTests(SynchronousTestCase):
     """A failed start names its cause and leaves running processes alone."""
 
@@ -128,6 +143,48 @@ class BadStartTests(SynchronousTestCase):
         self.assertIn("unexpected keyword argument 'colour'", cluster.logs())
         pid = folder / "twistd.pid"
         eventually(lambda: not pid.exists(), "the process has gone in order")
+
+    def test_refused_start_leaves_no_pid_file(self) -> None:
+        """A start that is refused after twistd wrote its PID file removes the file."""
+        with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
+            with occupied_port(cluster.admin_port):
+                self.assertEqual(run_twistd(cluster).returncode, 1)
+            self.assertEqual([*cluster.folder.glob("*.pid")], [])
+
+            # This error is found only when the reactor is running.
+            (cluster.folder / "logs" / "it0.log").unlink(missing_ok=True)
+            (cluster.folder / "logs" / "it0.log").mkdir()
+            self.assertEqual(run_twistd(cluster, "--processes").returncode, 1)
+            self.assertEqual([*cluster.folder.glob("*.pid")], [])
+            (cluster.folder / "logs" / "it0.log").rmdir()
+
+    def test_one_process_for_each_role(self) -> None:
+        """The second role and ``ctl`` get advice about what the first process has."""
+        with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
+            first = cluster.start("all", "--role", "balancer")
+            cluster.wait_for_output("all", "serving")
+
+            refused = run_twistd(cluster, "--role", "shard")
+            self.assertEqual((refused.returncode, refused.stdout), (1, ""))
+            self.assertRegex(
+                refused.stderr,
+                rf"\AAnother twistd server is running, PID {first.pid}\n"
+                r".* put --pidfile=s1r0\.pid before the word cartnet",
+            )
+            self.assertEqual(
+                (cluster.folder / "twistd.pid").read_text(), str(first.pid)
+            )
+
+            cluster.start("shard", "--role", "shard")
+            cluster.wait_for_output("shard", "serving")
+            cluster.stop("all")
+            listed = cluster.tool("ctl", "list")
+            self.assertEqual(listed.returncode, 1)
+            self.assertIn("The replica s1r0 is running, but", listed.stderr)
+            self.assertNotIn("is the cluster running?", listed.stderr)
+
+            cluster.stop()
+            self.assertIn("is the cluster running?", cluster.tool("ctl", "list").stderr)
 
     def test_log_that_cannot_be_written(self) -> None:
         """The error names the process's or replica's log file that cannot be opened."""

@@ -69,7 +69,7 @@ def test_empty_folder_where_data_is_expected(cluster: ProcessCluster) -> None:
         wait_until_stopped(cluster, name, "[cluster] expect_data says")
     found = " ".join(cluster.tool("doctor").stdout.split())
     assert "have stopped and need repair" in found
-    assert "The group it has stopped: no replica has the group's data, but" in found
+    assert "The inventory has stopped: no replica has the group's data, but" in found
     assert "operator's page says" not in found
     for group in ("it", "lb"):
         (cluster.folder / "db" / f"{group}.start-empty").touch()
@@ -104,7 +104,7 @@ def test_damaged_file_without_a_marker(cluster: ProcessCluster) -> None:
     (cluster.folder / "db" / "it0.has-data").unlink()
     cluster.start("all", "--role", "all")
 
-    cluster.wait_for_output("all", "it has stopped")
+    cluster.wait_for_output("all", "the inventory has stopped")
     wait_until_stopped(cluster, "it0", "db/it0.db.set-aside-1 shows")
     cluster.stop()
     (cluster.folder / "db").rename(cluster.folder / "db.lost")
