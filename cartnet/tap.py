@@ -267,7 +267,7 @@ def makeService(options: Options) -> IService:  # noqa: N802 (Twisted's name)
             options.plan,
             reactor,
             background=not twistd["nodaemon"],
-            pidfile=twistd.get("pidfile"),
+            pidfile=options.parent["pidfile"] if options.parent else None,
         )
     except (ConfigurationError, StartError) as error:
         exit_with_error(str(error))
