@@ -177,7 +177,7 @@ class Candidate(_Campaign):
     def _try_again_soon(self) -> None:
         """Shorten the election timeout after a split vote.
 
-        Each replica gets a different delay, so the candidates do not collide again.
+        The delay is random, because fixed delays can make candidates collide for ever.
         """
-        soon = self.elapsed_ticks + self.raft.preference.pre_vote_ticks()
+        soon = self.elapsed_ticks + self.raft.preference.split_vote_ticks()
         self.timeout_ticks = min(self.timeout_ticks, soon)

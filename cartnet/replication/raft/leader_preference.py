@@ -88,6 +88,10 @@ class Preference:
         """Return the time to wait for pre-votes before asking again."""
         return self._ticks.pre_vote + self.rank()
 
+    def split_vote_ticks(self) -> int:
+        """Return the delay before campaigning again after a split vote."""
+        return self.pre_vote_ticks() + self._jitter()
+
     def _jitter(self) -> int:
         return self._random.randrange(self._ticks.rank)
 

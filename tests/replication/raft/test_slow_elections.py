@@ -51,13 +51,24 @@ def test_equally_slow_disks(voters: str, running: str, seconds: float) -> None:
     """One term is enough. It takes three syncs: own vote, other votes, first entry.
 
     In a group of more than three, jitter can bring two timeouts so close that the votes
-    split, which docs/guarantees.md lists as a known limit.
+    split.
     """
     for random in map(Random, range(30)) if len(voters) == 3 else [NoJitter()]:
         took, term = elect(voters, dict.fromkeys(running, seconds), random)
 
         assert term == 1
         assert took < 3 * seconds + 1
+
+
+@pytest.mark.parametrize("voters", ["abcd", "abcde"])
+def test_votes_do_not_split_for_ever(voters: str) -> None:
+    """With fixed delays, two candidates would collide again in every term."""
+    disks = dict.fromkeys("abc", 0.3)
+
+    outcomes = [elect(voters, disks, Random(seed)) for seed in range(100)]
+
+    assert any(term > 1 for _, term in outcomes)
+    assert max(took for took, _ in outcomes) < 30
 
 
 @pytest.mark.parametrize("voters", ["abc", "abcd", "abcde"])
