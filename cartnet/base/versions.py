@@ -208,6 +208,11 @@ EXPECTED_PRICES: Final = Capability(V10)
 SECOND_FACTORS: Final = Capability(V9)
 """An account can need a TOTP code to log in."""
 
+FACTOR_GUARDS: Final = Capability(V10)
+"""Wrong codes are reported to the owner, a changed password ends their wait, turning a
+factor off ends other sessions, and recovery codes are longer.
+"""
+
 APP_KEYS: Final = Capability(V9)
 """Apps can have keys for WooCommerce's API."""
 
@@ -231,6 +236,9 @@ HASHED_KEY_ARGUMENTS: Final = Capability(V9)
 
 CLIENT_MAIL_LIMIT: Final = Capability(V9)
 """Mails about unpaid orders are also counted for each client address."""
+
+MAIL_WARNINGS: Final = Capability(V10)
+"""The owner is told of held-back mail, and a mail queue records its backlog's age."""
 
 PROTECTED_WITHDRAWALS: Final = Capability(V9)
 """The first withdrawal with an order's access key is exempt from the mail limits."""

@@ -101,6 +101,7 @@ class Mail:
     :ivar owner: the address that is notified of each new order, or None.
     :ivar unpaid_per_client: the most mails in an hour about one client address's
         orders that were never paid or shipped, or 0 for no limit.
+    :ivar is_limit_chosen: whether the file sets ``unpaid_per_client``, even to 0.
     """
 
     server: Annotated[str, Setting(_host)]
@@ -110,7 +111,8 @@ class Mail:
     password: Annotated[str | None, SECRET] = field(default=None, repr=False)
     sender: Annotated[str, Setting(_email_address, key="from", is_required=True)] = ""
     owner: Annotated[str | None, Setting(_email_address)] = None
-    unpaid_per_client: Annotated[int, integer(0, 1000)] = 30
+    unpaid_per_client: Annotated[int, integer(0, 1000)] = 0
+    is_limit_chosen: bool = False
 
 
 @dataclass(frozen=True)
@@ -156,7 +158,8 @@ def parse_mail(section: Section) -> Mail | None:
         if section.has("from") or section.has("owner"):
             section.reject("server", "expected the host of an SMTP server")
         return None
-    mail = Mail(**parse_fields(Mail, section))
+    is_limit_chosen = section.has("unpaid_per_client")
+    mail = Mail(**parse_fields(Mail, section), is_limit_chosen=is_limit_chosen)
     if (mail.user is None) != (mail.password is None):
         section.reject("password", "expected both user and password, or neither")
     if mail.password and mail.tls == "none" and not is_loopback(mail.server):

@@ -78,6 +78,7 @@ class ProcessHealth:
     :ivar deliveries: the webhook and mail deliveries that are failing. Only the process
         that sends webhooks and mails has any.
     :ivar url_failure: why ``[shop] url`` fails, if this process sends the pings.
+    :ivar mail_waiting_since: the field of the same name in ``Status``.
     """
 
     environment: Environment
@@ -91,6 +92,7 @@ class ProcessHealth:
     deliveries: tuple[DeliveryFailure, ...] = ()
     url_failure: str | None = None
     due_backups: DueBackups = field(default_factory=DueBackups)
+    mail_waiting_since: int | None = None
     _certificates: tuple[CertificateStatus, ...] = ()
     _read_at: float = float("-inf")
 
@@ -164,6 +166,7 @@ class ProcessHealth:
             disks=self.disks.statuses(),
             deliveries=self.deliveries,
             url_failure=self.url_failure,
+            mail_waiting_since=self.mail_waiting_since,
             stripe_refusals=() if stripe is None else stripe.list_key_refusals(),
         )
 

@@ -14,6 +14,7 @@ import msgspec
 from cartnet.config.notifications import PREFIX
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.topology import describe_group
+from cartnet.shop.notifications.backlog import MAIL_BACKLOG_SECONDS
 from cartnet.shop.payments.stripe.problems import stops_sales
 from cartnet.supervisor.disk_space import DiskSpace
 from cartnet.supervisor.maintenance import merge_backups, merge_offsite
@@ -71,6 +72,11 @@ KINDS: Final = {
     "mail": Kind(
         "mail is not being delivered",
         "Check [mail] in cartnet.ini, and your account at the mail provider.",
+    ),
+    "mail_backlog": Kind(
+        "mail is delayed",
+        "Nothing is lost. If this lasts, ask your mail provider about its limits.",
+        is_notice=True,
     ),
     "webhook": Kind(
         "a webhook is failing",
@@ -174,7 +180,16 @@ def find_problems(
         _check_certificates(findings, status, now)
         _check_deliveries(findings, status)
     _check_stripe(findings, statuses)
+    if (age := mail_backlog_seconds(statuses, now) or 0) >= MAIL_BACKLOG_SECONDS:
+        text = f"The oldest unsent mail has been waiting for {_format_duration(age)}."
+        findings.add("mail_backlog", "", text)
     return findings
+
+
+def mail_backlog_seconds(statuses: Iterable[Status], now: float) -> float | None:
+    """Return the age of the oldest waiting mail, or None if no process reports it."""
+    times = [s.mail_waiting_since for s in statuses if s.mail_waiting_since is not None]
+    return max((max(now - since, 0) if since else 0 for since in times), default=None)
 
 
 def _check_groups(findings: Findings, members: Iterable[Status]) -> None:

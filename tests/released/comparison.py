@@ -85,7 +85,7 @@ PATTERNS: Final = {
     r"\bcs_test_\w+": "STRIPE_SESSION",
     r"\bdu_\w+": "STRIPE_DISPUTE",
     r"(?:\b|(?<=wc_order_))[0-9a-f]{16}-\d+\b": "ORDER",
-    r"\b[a-z2-7]{4}(-[a-z2-7]{4}){3}$": "ONE_TIME_CODE",
+    r"\b[a-z2-7]{4}(-[a-z2-7]{4}){3,5}$": "ONE_TIME_CODE",
     r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d$": "WOOCOMMERCE_TIME",
     r"\b\d{4}-\d\d-\d\d \d\d:\d\d(:\d\d)?\b": "TIME",
     r"\bcartnet \d[\w.]*": "cartnet VERSION",

@@ -23,6 +23,7 @@ from cartnet.supervisor.alerts.disk_watchdog import DiskWatchdog
 from cartnet.supervisor.alerts.job import ALERT_MAIL, CHECK_SECONDS, AlertJob
 from cartnet.supervisor.alerts.mail import AlertMailer
 from cartnet.supervisor.alerts.shop_url import ShopUrlCheck
+from cartnet.supervisor.problems import find_problems
 from tests.shop.memory import MemoryGroup, counting_bytes, memory_seams
 
 BEGUN, ENDED = "Problem: a replica is not working", "Resolved: a replica is not working"
@@ -44,7 +45,7 @@ class AlertingShop:
             shards=SimpleNamespace(known=tuple),
         )
         self.health = health = SimpleNamespace(
-            cluster=cluster, deliveries=(), url_failure=None
+            cluster=cluster, deliveries=(), url_failure=None, mail_waiting_since=None
         )
         health.own_status = lambda: Status(
             "console",
@@ -53,6 +54,7 @@ class AlertingShop:
             "alive",
             deliveries=health.deliveries,
             url_failure=health.url_failure,
+            mail_waiting_since=health.mail_waiting_since,
         )
         self.job = None
         self.elect("it0")
@@ -167,6 +169,23 @@ def test_lasting_warning_is_mailed_once_and_lets_the_pings_continue(shop):
     shop.health.own_status = own_status
 
     assert shop.run(9) == (["Problem: there is a warning about the off-site backup"], 9)
+
+
+def test_backlog_survives_elections_and_never_stops_the_ping(shop):
+    def problems():
+        status, now = shop.health.own_status(), shop.store.now()
+        return [each.kind for each in find_problems([status], (), now).problems]
+
+    shop.mail_outcome = "hangs"
+    shop.store.propose(UpdateSubscriber(OWNER))
+    now = shop.store.now()
+    shop.store.propose(RecordMailFailure(OWNER, 1, "o", 1, "placed", now, "450", 0, 0))
+    assert (shop.run(4), problems()) == (([], 4), [])
+    shop.elect("it1")
+    assert (shop.run(1), problems()) == (([], 1), ["mail_backlog"])
+    shop.elect("it2")
+    assert problems() == ["mail_backlog"]
+    assert shop.run(9) == ([], 9)
 
 
 def test_rolling_restart_is_not_mailed(shop):

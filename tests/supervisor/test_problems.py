@@ -62,6 +62,10 @@ EXAMPLES = {
         {"deliveries": (DeliveryFailure("mail to customers", "refused"),)},
         "Mail to customers is not being delivered: refused.",
     ),
+    "mail_backlog": (
+        {"mail_waiting_since": NOW - 300},
+        "The oldest unsent mail has been waiting for 5 minutes.",
+    ),
     "webhook": (
         {"deliveries": (DeliveryFailure("webhook:ERP", "refused"),)},
         "The webhook ERP is not being delivered: refused.",

@@ -275,3 +275,11 @@ def test_roots_files_go_to_the_owner_of_their_folder(tmp_path):
     assert {path.stat().st_uid for path in data.glob("pictures/**/*")} == {4321}
     assert (data / "pictures").stat().st_uid == 4321
     assert outside.stat().st_uid == (outside / "file").stat().st_uid == 0
+
+
+def test_the_mail_section_limits_mails_for_each_client():
+    before, header, rest = NEW.partition("# [mail]")
+    section, _, after = (header + rest).partition("\n\n")
+    enabled = f"{before}{section.replace('# ', '')}\n{after}"
+
+    assert parse(enabled, "x").mail.unpaid_per_client == 30

@@ -149,6 +149,8 @@ class Status(msgspec.Struct, frozen=True):
     :ivar stripe_refusals: messages that describe how Stripe has refused this process's
         API key; None until Stripe has accepted or refused the key.
     :ivar url_failure: why ``[shop] url`` does not answer this replica's process.
+    :ivar mail_waiting_since: the Unix time since which the oldest mail has waited, or 0
+        if none waits; None unless this replica's process sends the mail.
     """
 
     name: str
@@ -189,6 +191,7 @@ class Status(msgspec.Struct, frozen=True):
     deliveries: tuple[DeliveryFailure, ...] = ()
     stripe_refusals: tuple[str, ...] | None = ()
     url_failure: str | None = None
+    mail_waiting_since: int | None = None
 
 
 class Heartbeat(msgspec.Struct, frozen=True):

@@ -122,6 +122,8 @@ def set_password(
         account = replace(account, password_hash=command.password_hash)
         tables.put(account)
         end_sessions(tables, command.username, command.session)
+        if not is_reset:  # Or a thief with the mailbox could guess codes for ever.
+            totp.forget_failures(tables, command.username)
     return to_response(tables, account, now)
 
 

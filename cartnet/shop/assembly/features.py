@@ -361,6 +361,7 @@ FEATURES: Final = (
     Feature(
         "orders",
         notifications_calls.CALLS,
+        shard=notifications_machine.SHARD,
         inventory=notifications_machine.INVENTORY,
         in_inventory=lambda i: (
             SubscriberHandlers(i.dispatcher),

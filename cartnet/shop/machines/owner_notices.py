@@ -1,4 +1,4 @@
-"""The inventory's queue of notices to be mailed to the shop's owner.
+"""The queues of notices for the shop's owner, in the inventory and in each shard.
 
 A rule queues a notice in the command that makes the change, so that no change can be
 stored without its notice. :mod:`cartnet.shop.notifications.notice_job` mails them.
@@ -6,7 +6,7 @@ stored without its notice. :mod:`cartnet.shop.notifications.notice_job` mails th
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, ClassVar
 
 import msgspec
 
@@ -45,9 +45,16 @@ class RemoveOwnerNotices(Command, frozen=True, tag="remove_owner_notices"):
     """Dequeue the notices with these kinds and keys."""
 
     since = versions.V9
-    locks = (Lock.ALL_SUBSCRIBERS,)
+    locks: ClassVar[tuple[Lock, ...]] = (Lock.ALL_SUBSCRIBERS,)
 
     notices: tuple[tuple[str, str], ...]
+
+
+class RemoveShardNotices(RemoveOwnerNotices, frozen=True, tag="remove_shard_notices"):
+    """Dequeue notices in a shard."""
+
+    since = versions.V10
+    locks = ()
 
 
 def can_queue(version: int) -> bool:
@@ -77,3 +84,9 @@ def remove(tables: Tables, index: int, now: int, command: RemoveOwnerNotices) ->
     for key in command.notices:
         if (notice := tables.get(OwnerNoticeRow, key)) is not None:
             tables.remove(notice)
+
+
+def remove_in_shard(
+    tables: Tables, index: int, now: int, command: RemoveShardNotices
+) -> None:
+    remove(tables, index, now, command)

@@ -14,6 +14,7 @@ Read in this order::
     document_rules.py   the queue of invoices and credit notes to be mailed
     subscriber_rules.py the subscribers' progress in the state machine
     mail_limit.py       the hourly limit on mails about unpaid orders
+    backlog.py          finds the oldest mail that is waiting
     alert_rules.py      the problems that the owner has been told about
     machine.py          lists the tables, and passes each command to its rule
     handlers.py         handles subscriber and mail calls in the inventory

@@ -11,6 +11,7 @@ from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Email, OrderId, SingleLine
 from cartnet.shop.api.marks import Logged, Trusted
+from cartnet.shop.machines import owner_notices
 from cartnet.shop.notifications import document_rules
 from cartnet.shop.notifications.results import (
     MailCheck,
@@ -42,6 +43,14 @@ class SendTestMailArgs(Arguments, frozen=True):
 
 class ReadRecipientArgs(Arguments, frozen=True):
     order: OrderId
+
+
+class ListNoticesArgs(Arguments, frozen=True):
+    limit: int
+
+
+class RemoveNoticesArgs(Arguments, frozen=True):
+    notices: tuple[tuple[str, str], ...]
 
 
 LIST_RECEIVERS: Final = Call(
@@ -129,6 +138,24 @@ READ_RECIPIENT: Final = Call(
     since=versions.V8,
 )
 
+LIST_SHARD_NOTICES: Final = Call(
+    "list_shard_notices",
+    ListNoticesArgs,
+    "replica",
+    response=list[owner_notices.OwnerNoticeRow],
+    group="shard",
+    query=lambda tables, args: owner_notices.oldest(tables, args.limit),
+    since=versions.V10,
+)
+
+REMOVE_SHARD_NOTICES: Final = Call(
+    "remove_shard_notices",
+    RemoveNoticesArgs,
+    "replica",
+    group="shard",
+    command=owner_notices.RemoveShardNotices,
+)
+
 CALLS: Final = (
     LIST_RECEIVERS,
     RESUME_RECEIVER,
@@ -137,4 +164,6 @@ CALLS: Final = (
     DISCARD_MAIL,
     SEND_TEST_MAIL,
     READ_RECIPIENT,
+    LIST_SHARD_NOTICES,
+    REMOVE_SHARD_NOTICES,
 )

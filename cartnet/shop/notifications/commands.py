@@ -25,6 +25,7 @@ class UpdateSubscriber(Command, frozen=True, tag="note_receiver"):
     failing_since: int | None = None
     why: str | None = None
     stopped: int = 0
+    waiting_since: Annotated[int | None, Since(versions.V10)] = None
 
 
 class PruneSubscribers(Command, frozen=True, tag="keep_receivers"):

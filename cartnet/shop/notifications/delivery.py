@@ -6,7 +6,7 @@ from collections import deque
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final, Protocol, TypeVar
 
-from msgspec.structs import astuple
+from msgspec.structs import astuple, replace
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.defer import TimeoutError as NoAnswer
 
@@ -27,7 +27,7 @@ from cartnet.shop.notifications.errors import (
     describe_error,
 )
 from cartnet.shop.notifications.sending.mail import MailSubscriber
-from cartnet.shop.notifications.sending.mail_queue import MailQueue
+from cartnet.shop.notifications.sending.mail_queue import MailQueue, event_time
 from cartnet.shop.notifications.tables import SubscriberRow
 
 if TYPE_CHECKING:
@@ -170,6 +170,10 @@ class SubscriberDelivery:
             progress = SubscriberRow(progress.name, offset)
             if has_recovered or self._clock.seconds() >= ends_at:
                 break
+        if self._mails and versions.MAIL_WARNINGS.is_available(self._store.version):
+            # If the next event has not been read yet, the last one stands in for it.
+            since = event_time(events[0] if events else event)
+            progress = replace(progress, waiting_since=since)
         return await self._record(progress)
 
     async def _deliver_event(

@@ -78,6 +78,11 @@ def deferred(tables: Tables) -> list[DocumentMailRow]:
     return _undelivered(tables, "failed = 0 ORDER BY queued_at, order_id, document")
 
 
+def unsent(tables: Tables, limit: int) -> list[DocumentMailRow]:
+    """Return the next mails to be sent, beginning with those that were never tried."""
+    return _select(tables, "failed = 0 ORDER BY due_at, queued_at LIMIT ?", limit)
+
+
 def count_failed(tables: Tables) -> int:
     """Count the failed mails without loading them, as there may be many."""
     if not _has_table(tables):

@@ -6,10 +6,12 @@ from functools import partial
 from heapq import merge
 from typing import TYPE_CHECKING, Final
 
+from msgspec import UNSET
+
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import ENTRIES_LOST_MAX
 from cartnet.config.notifications import CUSTOMERS
-from cartnet.shop.notifications import calls, document_rules
+from cartnet.replication.objects.group import to_wall_time
+from cartnet.shop.notifications import backlog, calls, document_rules
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.notifications.commands import (
     DiscardMail,
@@ -24,7 +26,6 @@ from cartnet.shop.notifications.results import (
     UndeliveredMails,
 )
 from cartnet.shop.notifications.subscriber_rules import all_subscribers
-from cartnet.shop.orders import feed_offsets
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -51,9 +52,11 @@ class SubscriberHandlers:
         dispatcher.serve(calls.DISCARD_MAIL, self._discard_mail)
 
     async def _list_subscribers(self, context: RequestContext) -> Receivers:
+        now = self._dispatcher.store.now()
+
         def query(tables: Tables) -> Receivers:
             subscribers = all_subscribers(tables)
-            return Receivers(tuple(_describe(tables, each) for each in subscribers))
+            return Receivers(tuple(_describe(tables, s, now) for s in subscribers))
 
         return await self._dispatcher.read_linearizable(context, query)
 
@@ -132,7 +135,7 @@ def _list_mails(tables: Tables, order: str | None, now: int) -> UndeliveredMails
     return UndeliveredMails(tuple(merged)[:MAILS_LISTED_MAX])
 
 
-def _describe(tables: Tables, subscriber: SubscriberRow) -> ReceiverState:
+def _describe(tables: Tables, subscriber: SubscriberRow, now: int) -> ReceiverState:
     """Describe a subscriber. It counts as failing if it has deferred mails."""
     name = subscriber.name
     deferred: list[tuple[int | None, str | None]] = [
@@ -145,15 +148,15 @@ def _describe(tables: Tables, subscriber: SubscriberRow) -> ReceiverState:
     since, why = subscriber.failing_since, subscriber.why
     if since is None and deferred:
         since, why = deferred[0]
+    oldest = backlog.waiting_since(tables, subscriber)
     return ReceiverState(
         name,
-        # A recovery makes the offsets jump by a multiple of ENTRIES_LOST_MAX. The
-        # modulo keeps that jump from being counted as waiting events.
-        (feed_offsets.last_offset(tables) - subscriber.place) % ENTRIES_LOST_MAX,
+        backlog.count_events(tables, subscriber),
         since,
         why,
         bool(subscriber.stopped),
         blocked=subscriber.failing_since is not None,
         deferred=len(deferred),
         failed=failed,
+        backlog_seconds=max(to_wall_time(tables, now) - oldest, 0) if oldest else UNSET,
     )

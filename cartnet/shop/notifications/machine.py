@@ -1,4 +1,4 @@
-"""The part of the inventory's state machine for order event subscribers and mails."""
+"""The parts of the state machines for order event subscribers and mails."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def _apply(
         case PruneSubscribers():
             return subscriber_rules.prune_subscribers(tables, command)
         case RecordMailFailure():
-            return rules.record(tables, command)
+            return rules.record(tables, now, command)
         case RemoveMailFailure():
             return rules.forget(tables, command)
         case RetryMail():
@@ -81,6 +81,8 @@ def _apply(
         case _:
             assert_never(command)
 
+
+SHARD: Final = Part((owner_notices.OwnerNoticeRow,), (owner_notices.remove_in_shard,))
 
 INVENTORY: Final = Part(
     (

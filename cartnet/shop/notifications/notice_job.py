@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from functools import partial
 from hashlib import sha256
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -11,9 +12,11 @@ from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.shop.api.sender import send
 from cartnet.shop.jobs.base import QUEUE_POLL_SECONDS, QueueJob
 from cartnet.shop.machines import owner_notices
 from cartnet.shop.machines.owner_notices import OwnerNoticeRow, RemoveOwnerNotices
+from cartnet.shop.notifications.calls import LIST_SHARD_NOTICES, REMOVE_SHARD_NOTICES
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.sending.mail_retries import after_failure
 
@@ -54,27 +57,36 @@ class NoticeJob(QueueJob):
     async def run(self) -> None:
         await self._settings.when_loaded()
         interval = QUEUE_POLL_SECONDS if self._owner else _DISCARD_SECONDS
+        self.start(self._poll_shards(interval))
+        read = partial(owner_notices.oldest, limit=_BATCH_SIZE)
         while True:
             await pause(self._clock, interval)
-            while notices := await self._next_batch():
-                if self._owner is None or not await self._deliver(self._owner, notices):
-                    self._logger.warn(
-                        "the owner got no mail about {count} notices of the kind"
-                        " {kind}: check [mail] owner",
-                        count=len(notices),
-                        kind=notices[0].kind,
-                    )
-                keys = tuple((each.kind, each.key) for each in notices)
-                await self.record(RemoveOwnerNotices(keys))
+            with suppress(ApiError):
+                while notices := await self.in_time(self._store.read(read)):
+                    await self.record(RemoveOwnerNotices(await self._mail(notices)))
 
-    async def _next_batch(self) -> list[OwnerNoticeRow]:
-        """Return the oldest notice, and some later ones of its kind."""
-        read = partial(owner_notices.oldest, limit=_BATCH_SIZE)
-        try:
-            notices = await self.in_time(self._store.read(read))
-        except ApiError:
-            return []
-        return [each for each in notices if each.kind == notices[0].kind]
+    async def _poll_shards(self, interval: float) -> None:
+        """Mail the shards' notices. A dead shard does not delay the inventory's."""
+        listing = LIST_SHARD_NOTICES(limit=_BATCH_SIZE)
+        while True:
+            await pause(self._clock, interval)
+            for shard in list(self._shards.values()):
+                with suppress(ApiError):
+                    while notices := await send(shard.call, listing, resend=True):
+                        done = REMOVE_SHARD_NOTICES(notices=await self._mail(notices))
+                        await send(shard.call, done, resend=True)
+
+    async def _mail(self, oldest: list[OwnerNoticeRow]) -> tuple[tuple[str, str], ...]:
+        """Mail the first notice with the others of its kind, and return their keys."""
+        notices = [each for each in oldest if each.kind == oldest[0].kind]
+        if self._owner is None or not await self._deliver(self._owner, notices):
+            self._logger.warn(
+                "the owner got no mail about {count} notices of the kind {kind}: check"
+                " [mail] owner",
+                count=len(notices),
+                kind=notices[0].kind,
+            )
+        return tuple((each.kind, each.key) for each in notices)
 
     async def _deliver(self, owner: Owner, notices: list[OwnerNoticeRow]) -> bool:
         """Retry a mail until it is accepted or refused for good, and return which.

@@ -19,6 +19,7 @@ class ReceiverState(msgspec.Struct):
     :ivar blocked: Whether it currently accepts nothing, so that all events wait.
     :ivar deferred: The number of its mails that will be retried.
     :ivar failed: The number of its mails that have failed in the last 30 days.
+    :ivar backlog_seconds: The age of its oldest waiting mail; absent if none waits.
     """
 
     name: str
@@ -29,6 +30,7 @@ class ReceiverState(msgspec.Struct):
     blocked: bool = False
     deferred: int = 0
     failed: int = 0
+    backlog_seconds: int | msgspec.UnsetType = msgspec.UNSET
 
 
 class Receivers(msgspec.Struct):

@@ -6,10 +6,13 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from cartnet.base import versions
+from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines import owner_notices
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.notifications.commands import DiscardMail
-from cartnet.shop.notifications.mail_limit import HELD_BACK_REASONS
+from cartnet.shop.notifications.mail_limit import BUSY_CLIENT, HELD_BACK_REASONS
 from cartnet.shop.notifications.tables import SubscriberRow, UndeliveredMailRow
 
 if TYPE_CHECKING:
@@ -23,7 +26,7 @@ DISCARDED_AT_ONCE_MAX: Final = 500
 """The most held-back mails that one log entry discards."""
 
 
-def record(tables: Tables, command: RecordMailFailure) -> NoResult:
+def record(tables: Tables, now: int, command: RecordMailFailure) -> NoResult:
     """Record an undelivered mail, and advance its subscriber in the order feed.
 
     The subscriber moves past the event that caused the mail. Both changes happen in one
@@ -32,10 +35,21 @@ def record(tables: Tables, command: RecordMailFailure) -> NoResult:
     """
     subscriber = tables.get(SubscriberRow, command.name)
     if subscriber is not None:
+        if command.why == BUSY_CLIENT:
+            _tell_owner_if_first(tables, now, command)
         tables.put(replace(subscriber, place=max(subscriber.place, command.place)))
         fields = UndeliveredMailRow.__struct_fields__
         tables.put(UndeliveredMailRow(*[getattr(command, name) for name in fields]))
     return NoResult()
+
+
+def _tell_owner_if_first(tables: Tables, now: int, mail: RecordMailFailure) -> None:
+    """Queue a notice, unless another mail is still held back for the same reason."""
+    if versions.MAIL_WARNINGS.is_available(group.version(tables)) and not tables.select(
+        UndeliveredMailRow, "why = ? ORDER BY name, place LIMIT 1", mail.why
+    ):
+        details = {"order": str(mail.number or mail.order_id)}
+        owner_notices.queue(tables, now, "mail_held_back", str(mail.place), details)
 
 
 def forget(tables: Tables, command: RemoveMailFailure) -> NoResult:

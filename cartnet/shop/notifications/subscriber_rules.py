@@ -25,13 +25,16 @@ def update_subscriber(tables: Tables, command: UpdateSubscriber) -> NoResult:
         if not command.name.startswith(STORED_PREFIX):
             tables.put(SubscriberRow(command.name, last_offset(tables)))
     else:
+        place = max(command.place, known.place)
+        since = command.waiting_since or known.waiting_since
         tables.put(
             SubscriberRow(
                 command.name,
-                max(command.place, known.place),
+                place,
                 command.failing_since,
                 command.why,
                 command.stopped,
+                since if since and place < last_offset(tables) else None,
             )
         )
     return NoResult()

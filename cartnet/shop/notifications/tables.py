@@ -19,6 +19,7 @@ class SubscriberRow(msgspec.Struct, frozen=True, gc=False):
         null.
     :ivar why: The error of the last attempt, or null.
     :ivar stopped: 1 if delivery was suspended after failing for too long.
+    :ivar waiting_since: The wall time of the next event, while a mail queue is behind.
     """
 
     name: str
@@ -26,6 +27,7 @@ class SubscriberRow(msgspec.Struct, frozen=True, gc=False):
     failing_since: int | None = None
     why: str | None = None
     stopped: int = 0
+    waiting_since: Annotated[int | None, Since(versions.V10)] = None
 
 
 @stored(

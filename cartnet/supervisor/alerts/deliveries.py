@@ -8,6 +8,7 @@ from cartnet.config.notifications import CUSTOMERS
 from cartnet.replication.replica.status import DeliveryFailure
 from cartnet.shop.notifications import document_rules
 from cartnet.shop.notifications import rules as undelivered
+from cartnet.shop.notifications.backlog import LATE_ORDERS_MIN
 from cartnet.shop.notifications.subscriber_rules import all_subscribers
 
 if TYPE_CHECKING:
@@ -17,11 +18,6 @@ MAIL_LATE_SECONDS: Final = 3600
 """A mail that the mail server keeps deferring counts as late after this time.
 
 Delays that are caused by greylisting are shorter than this.
-"""
-
-LATE_ORDERS_MIN: Final = 3
-"""Late mails to customers are a problem once they concern this many orders. Fewer are
-probably caused by the customers' own mailboxes.
 """
 
 

@@ -12,6 +12,7 @@ from cartnet.base.timeouts import observe, pause, with_timeout
 from cartnet.replication.replica.status import DeliveryFailure
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.notifications.alert_rules import all_alerts
+from cartnet.shop.notifications.backlog import oldest_waiting_since
 from cartnet.shop.notifications.commands import ReplaceAlerts
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.supervisor.alarm_state import AlarmState
@@ -100,9 +101,11 @@ class AlertJob:
         if loop is not None:
             loop.cancel()
             self._health.deliveries = ()
-            self._health.url_failure = None
+            self._health.url_failure = self._health.mail_waiting_since = None
 
     async def _run(self) -> None:
+        with suppress(ApiError):  # Or each election would hide a backlog for a while.
+            await self._read_mail_backlog()
         while True:
             await pause(self._environment.clock, CHECK_SECONDS)
             try:
@@ -159,6 +162,7 @@ class AlertJob:
         reading = self._store.read(lambda tables: failing_deliveries(tables, now))
         failures = await self._with_timeout(reading)
         health.deliveries = (*failures, *filter(None, [self._mail_failure]))
+        await self._read_mail_backlog()
         # Shield the query from cancellation with observe(). The query would otherwise
         # report a cancelled request as a replica that does not respond.
         querying = Deferred.fromCoroutine(cluster.statuses(cluster.topology.names))
@@ -168,7 +172,13 @@ class AlertJob:
         # A failure to send alert mails cannot itself be reported by mail. It stops the
         # pings instead.
         findings.present.pop(("mail", ALERT_MAIL), None)
+        # A backlog is not mailed: a refusal by the busy server would stop the pings.
+        findings.present.pop(("mail_backlog", ""), None)
         return findings
+
+    async def _read_mail_backlog(self) -> None:
+        reading = self._store.read(oldest_waiting_since)
+        self._health.mail_waiting_since = await self._with_timeout(reading)
 
     async def _mail(self, tracker: AlertTracker) -> None:
         alerts = tracker.unmailed()

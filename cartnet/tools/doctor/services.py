@@ -60,6 +60,12 @@ def check_mail(
             yield failed("mail", f"{result.advice} Details: {result.why}")
     if mail.owner is None:
         yield warning("mail", "Nobody is told of new orders. Set [mail] owner.")
+    if not mail.is_limit_chosen:
+        yield warning(
+            "mail",
+            "One client can mail many strangers by ordering in their names. Set [mail]"
+            " unpaid_per_client = 30, or 0 if your own server places the orders.",
+        )
 
 
 def check_stripe(configuration: Configuration, reactor: Any) -> Iterator[Finding]:

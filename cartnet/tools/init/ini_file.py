@@ -77,6 +77,7 @@ encryption_key = {encryption_key}
 # password = ...
 # from = shop@{domain}
 # owner = you@{domain}
+# unpaid_per_client = 30
 
 # Card payments (docs/payments.md).
 # [stripe]

@@ -128,6 +128,9 @@ class _ReportCollector:
         yield from self._console_gauges()
         yield from self._backup_gauges()
         yield from self._certificate_gauges()
+        if (age := self._report.mail_backlog_seconds) is not None:
+            text = "The age of the oldest mail that waits to be sent; 0 if none waits."
+            yield GaugeMetricFamily("cartnet_mail_backlog_seconds", text, age)
 
     def _problem_gauge(self) -> Metric:
         gauge = GaugeMetricFamily(

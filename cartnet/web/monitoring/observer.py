@@ -18,7 +18,7 @@ from cartnet.supervisor.maintenance import (
     merge_certificates,
     merge_offsite,
 )
-from cartnet.supervisor.problems import find_problems
+from cartnet.supervisor.problems import find_problems, mail_backlog_seconds
 from cartnet.web.monitoring.groups import (
     GroupSummariser,
     reasons_not_ready,
@@ -291,6 +291,7 @@ class ClusterObserver:
             ),
             shards=shards,
             problems=find_problems(statuses, shards, now).problems,
+            mail_backlog_seconds=mail_backlog_seconds(statuses, now),
             shop_differences=self._health.shop_differences() if self._health else None,
         )
 

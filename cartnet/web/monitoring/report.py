@@ -158,6 +158,7 @@ class ClusterReport(msgspec.Struct, frozen=True):
         console's. None if they agree, or once the owner has saved the shop's settings
         in the cluster.
     :ivar problems: everything that needs the operator's attention at this moment.
+    :ivar mail_backlog_seconds: the age of the oldest waiting mail, or None if unknown.
     """
 
     at: float
@@ -175,6 +176,7 @@ class ClusterReport(msgspec.Struct, frozen=True):
     shards: tuple[ShardSummary, ...] = ()
     shop_differences: FileDifferences | None = None
     problems: tuple[ShopProblem, ...] = ()
+    mail_backlog_seconds: float | None = None
 
 
 class ShardsReport(msgspec.Struct, frozen=True):

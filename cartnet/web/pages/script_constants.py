@@ -31,6 +31,7 @@ from cartnet.shop.catalogue.details import EXTRA_CATEGORIES_MAX
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
 from cartnet.shop.catalogue.view import LOW_STOCK_MAX
 from cartnet.shop.discounts.calls import DISCOUNT_CODE_CHARACTERS_MAX
+from cartnet.shop.notifications.backlog import MAIL_BACKLOG_SECONDS
 from cartnet.shop.notifications.handlers import MAILS_LISTED_MAX
 from cartnet.shop.orders.move_to_cart import MOVED_TO_CART_NOTE
 from cartnet.shop.overview.queries import ORDERS_COUNTED_MAX
@@ -111,6 +112,7 @@ CONSTANTS: Final[dict[str, object]] = {
     "UPLOADED_PICTURE_BYTES_MAX": limits.UPLOADED_PICTURE_BYTES_MAX,
     # Carts and orders
     "DISCOUNT_CODE_CHARACTERS_MAX": DISCOUNT_CODE_CHARACTERS_MAX,
+    "MAIL_BACKLOG_SECONDS": MAIL_BACKLOG_SECONDS,
     "MAILS_LISTED_MAX": MAILS_LISTED_MAX,
     "MOVED_TO_CART_NOTE": MOVED_TO_CART_NOTE,
     "ORDERS_COUNTED_MAX": ORDERS_COUNTED_MAX,

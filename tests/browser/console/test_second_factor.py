@@ -11,7 +11,7 @@ from playwright.sync_api import Page, expect
 from tests.browser.browsers import PASSWORD, Browsers, ShopHelper, violations
 from tests.browser.keyboard import press
 from tests.browser.operator_page import dialog, open_page
-from tests.system.second_factor import oathtool
+from tests.system.second_factor import EnrolledUser, oathtool
 
 
 def enter(page: Page, label: str, text: str) -> None:
@@ -77,3 +77,24 @@ def test_staff_set_up_a_required_factor(
     finally:
         shop.operator.call("require_totp", {"required": False})
         shop.operator.call("put_staff", {"user": user, "rights": []})
+
+
+def test_former_staff_turn_their_factor_off(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    browsers.allow_error("401")
+    user = shop.create_account("leaver")
+    shop.operator.call("put_staff", {"user": user, "rights": ["orders"]})
+    codes = EnrolledUser(shop.cluster, user, PASSWORD).recovery_codes
+    shop.operator.call("put_staff", {"user": user, "rights": []})
+    page = browsers.page(width=320)
+    start_login(page, "/operator", user)
+    enter(page, "Code", codes[1])
+    button = page.get_by_role("button", name="Turn off the second factor")
+
+    button.click()
+    page.get_by_label("Current password").fill(PASSWORD)
+    enter(page, "Code", codes[2])
+
+    expect(page.get_by_text("Your second factor is off.").first).to_be_visible()
+    expect(button).to_be_hidden()

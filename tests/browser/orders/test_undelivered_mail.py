@@ -136,6 +136,20 @@ def test_operator_sees_undelivered_email(
     assert smtp.recipients().count("bob@example.org") == 1
 
 
+def test_orders_warn_of_a_backlog(browsers: Browsers, shop: ShopHelper) -> None:
+    page = open_page(browsers, shop, "orders")
+    warning = page.get_by_text("has been waiting for 5 minutes")
+    receiver = {"name": "mail to customers", "backlog_seconds": 300}
+    page.route("**/receivers", lambda r: r.fulfill(json={"receivers": [receiver]}))
+    page.reload()
+    expect(warning).to_be_visible()
+    assert violations(page) == []
+
+    page.unroute("**/receivers")
+    order(shop, "ann@example.org")
+    expect(page.get_by_text("Emails are going out late")).to_be_hidden()
+
+
 def test_registration_prefills_a_guests_address(browsers: Browsers) -> None:
     page = browsers.page()
     api = page.context.request

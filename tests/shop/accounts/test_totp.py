@@ -14,6 +14,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.accounts.totp import codes
+from cartnet.shop.notifications.notice_job import NoticeJob, Owner
 from tests.shop.market import PASSWORD, Market
 from tests.shop.orders.cases import MarketCase
 
@@ -24,6 +25,11 @@ class CodeTests(SynchronousTestCase):
         code, step = codes.hash_code("081 804"), 1111111109 // 30
         found = [codes.find_step(secret, code, 30 * (step + n)) for n in range(-2, 3)]
         self.assertEqual(found, [None, step, step, step, None])
+
+    def test_the_uri_escapes_spaces_as_every_app_reads_them(self) -> None:
+        uri = codes.provisioning_uri("A" * 32, "a+b@c.test", "Tea + Co")
+        self.assertIn("issuer=Tea%20%2B%20Co", uri)
+        self.assertNotIn("+", uri)
 
     def test_before_the_upgrade_a_code_is_ignored(self) -> None:
         market = Market(version=versions.V8)
@@ -62,6 +68,10 @@ class FactorCase(MarketCase):
         with self.assertRaises(ApiError) as caught:
             self.log_in(**args)
         return dict(caught.exception.details)
+
+    def guess(self, times: int, **args: Any) -> None:
+        for _ in range(times):
+            self.refusal(code="000000", **args)
 
     def minimum_version(self) -> Any:
         store = self.market.groups["it"].members["it0"]
@@ -122,12 +132,42 @@ class StaffFactorTests(FactorCase):
         self.assertEqual(self.refusal(code=recovery), {"reason": "code_wrong"})
         self.assertEqual(self.ask("get_totp", self.session)["recovery_codes_left"], 9)
 
-    def test_a_password_reset_keeps_the_factor(self) -> None:
+    def test_recovery_codes_have_at_least_112_bits(self) -> None:
+        bits = [5 * len(code.replace("-", "")) for code in set(self.confirm())]
+        self.assertEqual(bits, [120] * 10)
+
+    def test_recovery_codes_from_before_the_upgrade_stay_valid(self) -> None:
+        self.market.groups[self.shard].version = versions.V9
+        old = self.confirm()[0]
+        self.market.groups[self.shard].version = versions.NEWEST
+        self.log_in(code=old)
+        self.assertEqual((len(old), self.market.acts[-1].reason), (19, "recovery_code"))
+
+    def test_former_staff_turn_the_factor_off_and_end_other_sessions(self) -> None:
+        first, second, *_ = self.confirm()
+        other = self.log_in(code=first)
+        self.ask("put_staff", self.operator, user="jess", rights=[])
+        self.refused("disable_totp", self.session, password=PASSWORD, code="1")
+        self.assertTrue(self.ask("get_account", other)["totp"])
+
+        self.ask("disable_totp", self.session, password=PASSWORD, code=second)
+
+        self.assertEqual(self.refused("get_account", other), "unauthenticated")
+        self.assertNotIn("totp", self.ask("get_account", self.session))
+
+    def test_a_guest_has_no_factor_to_turn_off(self) -> None:
+        guest = self.ask("create_guest")["session"]
+        error = self.refused("disable_totp", guest, password=PASSWORD, code="1")
+        self.assertEqual(error, "forbidden")
+
+    def test_a_password_reset_keeps_the_factor_and_the_wait(self) -> None:
         self.confirm()
+        self.guess(5)
         token = self.ask("create_reset", self.operator, user="jess")["token"]
         new = {"username": "jess", "password": "other words"}
         self.ask("reset_password", reset_token=token, **new)
         self.assertEqual(self.refusal(**new), {"reason": "code_required"})
+        self.assertEqual(self.refusal(code="1", **new)["reason"], "code_delayed")
 
     def test_replacing_the_factor_needs_the_password_and_a_code(self) -> None:
         recovery, session = self.confirm(), self.session
@@ -206,3 +246,52 @@ class OperatorFactorTests(FactorCase):
     def test_clients_cannot_make_the_admin_calls(self) -> None:
         for call in ("create_login_code", "remove_totp"):
             self.assertEqual(self.refused(call, self.operator), "bad_request")
+
+
+class WrongCodeTests(FactorCase):
+    def setUp(self) -> None:
+        super().setUp()
+        self.sent: list[str] = []
+
+    def mails(self) -> list[str]:
+        """Elect a new sender of notices, and return all mails about wrong codes."""
+
+        async def send(message: Any, message_id: str) -> None:
+            self.sent.append(message.text)
+
+        job = NoticeJob(self.market.job_context(), Owner("ann@shop.test", send))
+        job.on_elected()
+        self.market.run(5)
+        job.on_step_down()
+        return [text for text in self.sent if "wrong codes" in text]
+
+    def test_the_owner_is_told_once_of_a_series_of_wrong_codes(self) -> None:
+        for _ in range(3):
+            self.refused("confirm_totp", self.session, code="1")
+        self.confirm()
+        self.guess(3, password="wrong words")
+        self.guess(2)
+        self.assertEqual(self.mails(), [])
+        self.guess(1)
+        [mail] = self.mails()
+        self.guess(3)
+        self.assertEqual(self.mails(), [mail])
+        self.assertIn(f'"{self.user}"', mail)
+
+    def test_guesses_to_turn_the_factor_off_count_too(self) -> None:
+        self.confirm()
+        for _ in range(3):
+            self.refused("disable_totp", self.session, password=PASSWORD, code="1")
+        self.assertEqual(len(self.mails()), 1)
+
+    def test_changing_the_password_ends_the_wait(self) -> None:
+        self.confirm()
+        self.guess(5)
+        self.assertEqual(self.refusal(code=self.code(1))["reason"], "code_delayed")
+        new = "other words"
+        self.ask("change_password", self.session, password=PASSWORD, new_password=new)
+        self.log_in(password=new, code=self.code(1))
+
+
+class OperatorWrongCodeTests(WrongCodeTests):
+    user = "operator"

@@ -9,7 +9,9 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.assembly.definitions import downgrade_arguments
+from cartnet.shop.machines import owner_notices
 from cartnet.shop.notifications import rules
+from cartnet.shop.notifications.mails.notice_mail import notice_mail
 from tests.shop.api.groups_fixture import FakeConnection
 from tests.shop.market import PASSWORD
 from tests.shop.notifications.mail_queue_case import ANN, BOB, UNKNOWN, MailQueueCase
@@ -70,6 +72,27 @@ class ClientLimitTests(MailQueueCase):
         self.assertEqual(len(set(self.sent())), LIMIT + 2)
         for group in self.market.groups.values():
             self.assertNotIn(CLIENT.encode(), b"".join(group.entries))
+
+    def test_the_owner_is_told_of_the_first_mail_that_is_held_back(self) -> None:
+        def notices():
+            return self.market.groups["it"].query(lambda t: owner_notices.oldest(t, 9))
+
+        self.flood(*[CLIENT] * LIMIT)
+        self.assertEqual(notices(), [])
+        self.flood(CLIENT)
+        [first] = notices()
+        self.delivery.stop()
+        self.start_delivery()
+        self.flood(CLIENT, CLIENT)
+        self.assertEqual(notices(), [first])
+
+        self.call("discard_mail")
+        self.flood(CLIENT)
+
+        self.assertEqual(len(notices()), 2)
+        mail = notice_mail(self.market.settings, ANN, [first], is_brief=False)
+        self.assertIn(f"order {LIMIT + 1} ", mail.text)
+        self.assertIn("unpaid_per_client", mail.text)
 
     def test_ipv6_network_and_mapped_address_count_as_one(self) -> None:
         self.flood(*[f"2001:db8::{n}" for n in range(LIMIT + 1)], "2001:db8:0:1::1")

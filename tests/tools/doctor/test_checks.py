@@ -22,6 +22,7 @@ from cartnet.tools.doctor.command import (
 )
 from cartnet.tools.doctor.findings import failed, ok
 from cartnet.tools.doctor.runner import Check, run_checks
+from cartnet.tools.doctor.services import check_mail
 from tests.ops.backups.offsite.chains import OTHER_SHOP, Chains
 
 
@@ -62,6 +63,17 @@ def test_a_line_has_no_secret_and_no_control_character():
     assert line.isprintable()
     assert "550" in line
     assert not any(each in line for each in ("hunter", "p@ss", "p%40ss"))
+
+
+@pytest.mark.parametrize(("line", "advised"), [("", 1), ("unpaid_per_client = 0", 0)])
+def test_the_limit_for_each_client_is_advised_where_it_is_absent(line, advised):
+    text = f"[balancer]\nreplicas = 127.0.0.1:1\n[mail]\nserver = m\nfrom = a@b\n{line}"
+    configuration = parse(f"[cluster]\nengine = postgresql://db/shop\n{text}", "x")
+
+    found = [each.text for each in check_mail(configuration, None, None, skip=True)]
+
+    assert configuration.mail.unpaid_per_client == 0
+    assert sum("unpaid_per_client = 30" in each for each in found) == advised
 
 
 @pytest.mark.parametrize(

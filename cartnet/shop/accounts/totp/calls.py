@@ -110,7 +110,7 @@ DISABLE_TOTP: Final = Call(
     "disable_totp",
     DisableTotpArgs,
     "user",
-    "Turn the caller's second factor off",
+    "Turn the caller's second factor off. This ends the account's other sessions",
     http="POST /account/totp/disable",
     errors=("rate_limited",),
     group="session",

@@ -13,7 +13,8 @@ from cryptography.hazmat.primitives.twofactor.totp import TOTP
 from cartnet.shop.sessions.tokens import hash_token
 
 SECRET_BYTES: Final = 20
-ONE_TIME_CODE_BYTES: Final = 10
+RECOVERY_CODE_BYTES: Final = 15  # With a fast hash, NIST SP 800-63B requires 112 bits.
+SHORT_CODE_BYTES: Final = 10  # Login codes, and the recovery codes of release 0.8.0.
 RECOVERY_CODES: Final = 10
 STEP_SECONDS: Final = 30
 
@@ -29,7 +30,8 @@ def _generator(secret: str) -> TOTP:
 def provisioning_uri(secret: str, username: str, issuer: str) -> str:
     """Return the ``otpauth:`` URI from which an authenticator app reads a secret."""
     # A colon separates the issuer from the username, even if it is escaped.
-    return _generator(secret).get_provisioning_uri(username, issuer.replace(":", ""))
+    uri = _generator(secret).get_provisioning_uri(username, issuer.replace(":", ""))
+    return uri.replace("+", "%20")  # Apps show a "+" as it is. A real one is escaped.
 
 
 def hash_code(code: str) -> str:
@@ -39,7 +41,7 @@ def hash_code(code: str) -> str:
 
 def is_recovery_code(code: str) -> bool:
     """Return whether a code has a recovery code's length, which no other kind has."""
-    return len(_fold(code)) == ONE_TIME_CODE_BYTES * 8 // 5  # It is in base32.
+    return len(_fold(code)) * 5 / 8 in (RECOVERY_CODE_BYTES, SHORT_CODE_BYTES)  # base32
 
 
 def _fold(code: str) -> str:
@@ -59,12 +61,12 @@ def find_step(secret: str, code_hash: str, wall_time: int) -> int | None:
 
 def format_one_time_code(random_bytes: bytes) -> str:
     """Return a code such as ``abcd-efgh-ijkl-mnop``, which is too long to guess."""
-    text = base64.b32encode(random_bytes[:ONE_TIME_CODE_BYTES]).decode().lower()
+    text = base64.b32encode(random_bytes).decode().lower()
     return "-".join(text[at : at + 4] for at in range(0, len(text), 4))
 
 
-def derive_recovery_codes(secret: str, session: str) -> list[str]:
+def derive_recovery_codes(secret: str, session: str, size: int) -> list[str]:
     """Derive recovery codes from a session token, so that a retry gets the same."""
     messages = (f"{secret} {number}".encode() for number in range(RECOVERY_CODES))
     digests = (hmac.digest(session.encode(), each, "sha256") for each in messages)
-    return [format_one_time_code(digest) for digest in digests]
+    return [format_one_time_code(digest[:size]) for digest in digests]

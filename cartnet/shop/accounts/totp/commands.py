@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 
@@ -48,9 +51,13 @@ class ConfirmTotp(FactorCommand, frozen=True, tag="confirm_totp"):
 
 
 class DisableTotp(FactorCommand, frozen=True, tag="disable_totp"):
-    """Remove a factor if its user has entered a correct code."""
+    """Remove a factor if its user has entered a correct code.
+
+    :ivar session: If it is set, the account's other sessions end.
+    """
 
     code: CodeAttempt
+    session: Annotated[str | None, Since(versions.V10)] = None
 
 
 class RemoveTotp(FactorCommand, frozen=True, tag="remove_totp"):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 from typing import TYPE_CHECKING
 
+from cartnet.base import versions
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.totp import calls, codes, rules
 from cartnet.shop.accounts.totp.commands import (
@@ -40,6 +41,10 @@ class TotpHandlers:
         if dispatcher.store.group.kind == "inventory":
             dispatcher.serve(calls.CREATE_LOGIN_CODE, self._create_login_code)
 
+    @property
+    def _has_guards(self) -> bool:
+        return versions.FACTOR_GUARDS.is_available(self._dispatcher.store.version)
+
     async def _get(self, context: RequestContext) -> calls.TotpStatus:
         user = self._dispatcher.user_query(context)
 
@@ -69,7 +74,9 @@ class TotpHandlers:
             lambda tables: rules.find(tables, user(tables)) or NOT_BEGUN.raise_(),
         )
         token = str(context.request.session)
-        recovery_codes = codes.derive_recovery_codes(factor.secret, token)
+        # During an upgrade, a retry must get the codes that an older leader has stored.
+        size = codes.RECOVERY_CODE_BYTES if self._has_guards else codes.SHORT_CODE_BYTES
+        recovery_codes = codes.derive_recovery_codes(factor.secret, token, size)
         command = ConfirmTotp(
             factor.username,
             self._dispatcher.session_hash(context),
@@ -82,11 +89,12 @@ class TotpHandlers:
     async def _disable(self, context: RequestContext[calls.DisableTotpArgs]) -> object:
         username = await self._confirm_password(context)
         code = self._logins.make_code_attempt(context, context.args.code)
-        await self._propose(context, DisableTotp(username, code))
+        session = self._dispatcher.session_hash(context) if self._has_guards else None
+        await self._propose(context, DisableTotp(username, code, session))
         return {}
 
     async def _create_login_code(self, context: RequestContext) -> calls.OneTimeCode:
-        random_bytes = self._token_bytes(codes.ONE_TIME_CODE_BYTES)
+        random_bytes = self._token_bytes(codes.SHORT_CODE_BYTES)
         # The prefix keeps the audit log from taking this for a recovery code.
         code = f"admin-{codes.format_one_time_code(random_bytes)}"
         await self._propose(context, CreateLoginCode(OPERATOR, codes.hash_code(code)))

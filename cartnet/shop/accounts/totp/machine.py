@@ -96,6 +96,8 @@ def _remove(
         end_sessions(tables, username)
     elif refusal := rules.check_login(tables, now, username, command.code):
         return refusal
+    elif command.session is not None:
+        end_sessions(tables, username, command.session)
     rules.erase(tables, username)
     if username == OPERATOR:
         _tell_owner(tables, index, now, "removed")

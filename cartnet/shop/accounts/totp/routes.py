@@ -21,14 +21,14 @@ _ISSUER_CHARACTERS: Final = 32  # A longer name makes the QR code hard to scan.
 
 
 class TotpRoutes:
-    """Forwards these calls to the account's group, if the caller is on the staff."""
+    """Forwards these calls to the account's group. Only staff can set a factor up."""
 
     def __init__(self, routes: Routes, settings: SettingsCache) -> None:
         self._routes = routes
         self._settings = settings
         routes.add(calls.BEGIN_TOTP, self._begin)
-        routes.add(calls.CONFIRM_TOTP, self._change)
-        routes.add(calls.DISABLE_TOTP, self._change)
+        routes.add(calls.CONFIRM_TOTP, self._confirm)
+        routes.add(calls.DISABLE_TOTP, self._forward)
 
     async def _begin(self, context: RequestContext) -> calls.TotpSecret:
         username = await self._require_staff(context)
@@ -38,7 +38,7 @@ class TotpRoutes:
         rows = ["".join(map(str, row)) for row in segno.make_qr(uri).matrix]
         return calls.TotpSecret(secret, uri, rows)
 
-    async def _change(self, context: RequestContext) -> msgspec.Raw:
+    async def _confirm(self, context: RequestContext) -> msgspec.Raw:
         await self._require_staff(context)
         return await self._forward(context)
 
@@ -47,7 +47,7 @@ class TotpRoutes:
         session = context.request.session
         caller = await self._routes.rights.find(session, context.deadline)
         if not (caller.rights or caller.withheld):
-            raise ApiError("forbidden", "Only staff can manage a second factor.")
+            raise ApiError("forbidden", "Only staff can set up a second factor.")
         return caller.user
 
     async def _forward(self, context: RequestContext) -> msgspec.Raw:

@@ -12,6 +12,7 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.totp.codes import find_step
 from cartnet.shop.accounts.totp.tables import FactorRow, OneTimeCodeRow, RequirementRow
+from cartnet.shop.machines import owner_notices
 from cartnet.shop.sessions.users import is_guest
 
 if TYPE_CHECKING:
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.accounts.totp.commands import CodeAttempt
 
+FAILURES_BEFORE_NOTICE: Final = 3
 FAILURES_BEFORE_DELAY: Final = 5
 FIRST_DELAY_SECONDS: Final = 30
 
@@ -65,6 +67,10 @@ def _is_available(tables: Tables) -> bool:
     return versions.SECOND_FACTORS.is_available(group.version(tables))
 
 
+def _has_guards(tables: Tables) -> bool:
+    return versions.FACTOR_GUARDS.is_available(group.version(tables))
+
+
 def check_login(
     tables: Tables, now: int, username: str, code: CodeAttempt | None
 ) -> CodeRefused | CommandRejected | None:
@@ -102,6 +108,10 @@ def use_code(
     if step is None:
         failures = factor.failures + 1
         tables.put(replace(factor, failures=failures, failed_at=code.wall_time))
+        is_on = factor.last_step is not None
+        if is_on and failures == FAILURES_BEFORE_NOTICE and _has_guards(tables):
+            key, details = f"{now} {factor.username}", {"name": factor.username}
+            owner_notices.queue(tables, now, "wrong_codes", key, details)
         return CodeRefused("code_wrong")
     if factor.last_step is not None and step <= factor.last_step:
         return CodeRefused("code_used")
@@ -116,6 +126,12 @@ def _seconds_to_wait(factor: FactorRow, wall_time: int) -> int:
     delay = min(FIRST_DELAY_SECONDS << doublings, CODE_DELAY_SECONDS_MAX)
     # A failure that was recorded while the clock was far ahead causes no delay.
     return delay - abs(wall_time - factor.failed_at)
+
+
+def forget_failures(tables: Tables, username: str) -> None:
+    """Reset an account's count of wrong codes, which ends its wait."""
+    if (factor := find(tables, username)) is not None and _has_guards(tables):
+        tables.put(replace(factor, failures=0))
 
 
 def erase(tables: Tables, username: str) -> None:

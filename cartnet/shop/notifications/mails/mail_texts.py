@@ -59,7 +59,7 @@ def latest_change(order: Order) -> tuple[str, str]:
     return order.changes[-1].what if order.changes else order.status, order.status
 
 
-def _change_time(order: Order) -> int:
+def change_time(order: Order) -> int:
     return order.changes[-1].at if order.changes else order.placed_at or 0
 
 
@@ -84,7 +84,7 @@ def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
             *(_withdrawal_notice(shop) if announcement.has_address else ()),
         ]
         letterhead = customer_letterhead(shop, withdrawal_form=form)
-    return MailMessage(address, title, blocks, _change_time(order), letterhead)
+    return MailMessage(address, title, blocks, change_time(order), letterhead)
 
 
 class _Announcement(NamedTuple):
@@ -118,7 +118,7 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
                 [thanks],
                 has_address=True,
             )
-        case ("payment_failed", "unpaid") if (order.pay_by or 0) > _change_time(order):
+        case ("payment_failed", "unpaid") if (order.pay_by or 0) > change_time(order):
             request = _(
                 "Your payment has failed. You can pay again on your order's page. We "
                 "will keep your items until %(deadline)s."
@@ -450,7 +450,7 @@ def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | N
     if alert is not None:
         title, texts = alert
         link = shop_link(shop, "Open the order", f"/operator#/orders/{order.id}")
-        at = _change_time(order)
+        at = change_time(order)
         return MailMessage(owner, title, [*texts, *link], at, owner_letterhead(shop))
     if latest_change(order) not in (("placed", "placed"), ("paid", "placed")):
         return None
@@ -474,9 +474,7 @@ def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | N
             *shop_link(shop, "Open the order", f"/operator#/orders/{order.id}"),
         ]
     title = f"New order {_order_reference(order)}"
-    return MailMessage(
-        owner, title, blocks, _change_time(order), owner_letterhead(shop)
-    )
+    return MailMessage(owner, title, blocks, change_time(order), owner_letterhead(shop))
 
 
 def password_reset_mail(

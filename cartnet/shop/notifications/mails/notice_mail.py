@@ -111,6 +111,20 @@ def _describe_sale_price(shop: SettingsCache, details: _Details) -> Iterator[str
     )
 
 
+def _describe_held_mail(shop: SettingsCache, details: _Details) -> Iterator[str]:
+    yield (
+        f"An email about the order {details['order']} was not sent, because many unpaid"
+        " orders came from one network address. Further emails may be held back too."
+    )
+
+
+def _describe_wrong_codes(shop: SettingsCache, details: _Details) -> Iterator[str]:
+    yield (
+        f"Somebody entered the right password of {_quote(details['name'])}, but then"
+        " several wrong codes for the second factor."
+    )
+
+
 class _Kind(NamedTuple):
     """The texts for one kind of notice. ``describe`` yields a notice's paragraphs."""
 
@@ -127,6 +141,20 @@ _KINDS: Final = {
     "webhook": _Kind("Orders are sent to a new address", _describe_webhook),
     "password": _Kind("The operator's password has changed", _describe_change),
     "totp": _Kind("The second factor for logins has changed", _describe_change),
+    "wrong_codes": _Kind(
+        "A password may have been stolen",
+        _describe_wrong_codes,
+        "Unless the account's user mistyped the codes, they should change their"
+        " password at once. A recovery code lets them log in without waiting.",
+    ),
+    "mail_held_back": _Kind(
+        "Emails to customers were held back",
+        _describe_held_mail,
+        "If the orders are real, send the emails from each order's page, and have"
+        " [console] proxies and [mail] unpaid_per_client checked in cartnet.ini."
+        " Otherwise discard them. While any are listed, you are not told again.",
+        "/operator#/orders",
+    ),
     "unmatched_payment": _Kind(
         "A payment matches no order",
         _describe_payment,

@@ -25,6 +25,7 @@ from cartnet.replication.objects.group import group_id
 from cartnet.shop.addresses.mail_addresses import mailbox_key
 from cartnet.shop.notifications import mail_limit
 from cartnet.shop.notifications import rules as undelivered
+from cartnet.shop.notifications.backlog import UNANSWERED
 from cartnet.shop.notifications.calls import READ_RECIPIENT
 from cartnet.shop.notifications.commands import (
     CountMail,
@@ -32,7 +33,7 @@ from cartnet.shop.notifications.commands import (
     RemoveMailFailure,
 )
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mails.mail_texts import latest_change
+from cartnet.shop.notifications.mails.mail_texts import change_time, latest_change
 from cartnet.shop.notifications.sending.mail_retries import after_failure
 from cartnet.shop.notifications.tables import UndeliveredMailRow
 from cartnet.shop.orders.calls import GET_ORDER
@@ -132,7 +133,7 @@ class MailQueue:
             order.number,
             event=latest_change(order)[0],
             first_tried_at=now,
-            why="the server has not answered yet",
+            why=UNANSWERED,
             due_at=now,
             failed=0,
         )
@@ -369,6 +370,12 @@ class MailQueue:
         _finally(task, lambda: None if ended.called else ended.callback(True))
         ended.addTimeout(PATIENCE_SECONDS, self._clock, lambda *_: False)
         return await ended
+
+
+def event_time(event: FeedEvent) -> int | None:
+    """Return the wall time of an order event, or None if its shard is lost."""
+    order = _ORDER.decode(event.order)
+    return None if order is None else change_time(order)
 
 
 def _offset(cursor: str) -> int:

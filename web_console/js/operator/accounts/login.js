@@ -6,7 +6,7 @@ import { h, setText } from "../../lib/dom.js";
 import { normaliseText } from "../../lib/input.js";
 import { writeStored } from "../../lib/storage.js";
 import { icon } from "../icons.js";
-import { codeField, setUpSecondFactor } from "./second_factor.js";
+import { codeField, setUpSecondFactor, turnOffButton } from "./second_factor.js";
 
 /** End the session, and notify the browser's other tabs. */
 export async function logOut() {
@@ -161,6 +161,7 @@ export function noAccessView({ user, needsSecondFactor }, restart) {
             "Set up a second factor …",
           )
         : h("a", { class: "button primary large block", href: "/" }, "Back to the shop"),
+      turnOffButton(),
       h(
         "button",
         {

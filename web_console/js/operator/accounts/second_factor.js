@@ -18,7 +18,10 @@ export function secondFactorButton() {
   const onclick = async () => {
     try {
       const { enabled, recovery_codes_left: left } = await api("GET", "/account/totp");
-      if (enabled) turnOff(left);
+      const description =
+        `You have ${plural(left, "recovery code")} left. To move to a new phone or get new ` +
+        "recovery codes, turn it off and set it up again.";
+      if (enabled) turnOff(description);
       else setUpSecondFactor(() => toast("Your second factor is on."));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -149,18 +152,35 @@ function showRecoveryCodes(codes, onclose) {
   copy.focus();
 }
 
-function turnOff(codesLeft) {
+/** Create a button for former staff, which appears only while their second factor is on. */
+export function turnOffButton() {
+  const button = h(
+    "button",
+    { type: "button", class: "button large block", hidden: true },
+    "Turn off the second factor …",
+  );
+  const description = "You will log in with only your password.";
+  const refresh = async () => {
+    button.hidden = !(await api("GET", "/account/totp").catch(() => null))?.enabled;
+  };
+  button.addEventListener("click", () => turnOff(description, refresh));
+  refresh();
+  return button;
+}
+
+function turnOff(description, done) {
   const password = passwordField();
   openFormDialog({
     title: "Your second factor is on",
-    description:
-      `You have ${plural(codesLeft, "recovery code")} left. To move to a new phone or get new ` +
-      "recovery codes, turn it off and set it up again.",
+    description: `${description} Turning it off logs you out on your other devices.`,
     fields: [password, codeField()],
     confirmLabel: "Turn off",
     danger: true,
     send: ({ code }, { key }) =>
       api("POST", "/account/totp/disable", { body: { password: password.input.value, code }, key }),
-    done: () => toast("Your second factor is off."),
+    done: () => {
+      toast("Your second factor is off.");
+      done?.();
+    },
   });
 }

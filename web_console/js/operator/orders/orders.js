@@ -15,7 +15,7 @@ import { OrderPages } from "./order_pages.js";
 import { OrderRow } from "./order_row.js";
 import { OrderSelection } from "./order_selection.js";
 import { downloadAddresses } from "./shipments.js";
-import { heldBackNotice } from "./undelivered_mail.js";
+import { backlogNotice, heldBackNotice } from "./undelivered_mail.js";
 import { UnmatchedPayments } from "./unmatched_payments.js";
 import { openWithdrawalsNotice } from "./withdrawals.js";
 
@@ -78,6 +78,7 @@ export class Orders {
     this.problem = h("div", { role: "alert" });
     this.incomplete = h("div", { role: "status" });
     this.heldBack = heldBackNotice(shop);
+    this.backlog = backlogNotice();
     this.withdrawals = openWithdrawalsNotice();
     this.selection = new OrderSelection(slips, this.withdrawals, () => this.#load());
     this.#makeTable();
@@ -108,6 +109,7 @@ export class Orders {
       this.problem,
       this.incomplete,
       this.withdrawals.element,
+      this.backlog.element,
       this.heldBack.element,
       this.selection.errors,
       this.unmatched.element,
@@ -274,6 +276,7 @@ export class Orders {
     const { pages } = this;
     if (this.filter === REFUND_FILTER) this.unmatched.load();
     this.heldBack.load();
+    this.backlog.load();
     this.withdrawals.load().then(() => {
       for (const order of this.pages.orders) this.rows.get(order.id)?.update(order);
     });

@@ -1,6 +1,6 @@
 // The list of emails that are delayed or have failed, for one order or for all orders.
 
-import { MAILS_LISTED_MAX } from "../../../generated/constants.js";
+import { MAIL_BACKLOG_SECONDS, MAILS_LISTED_MAX } from "../../../generated/constants.js";
 import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { toast } from "../../lib/toast.js";
@@ -41,6 +41,22 @@ export function heldBackNotice(shop) {
     element.hidden = !mails.some((each) => each.held_back);
   };
   return { element, load: () => mail.load() };
+}
+
+/** Create a warning that appears while emails have been waiting for minutes. */
+export function backlogNotice() {
+  const element = h("div", { hidden: true });
+  const load = async () => {
+    const { receivers } = await api("GET", "/receivers").catch(() => ({}));
+    if (!receivers) return; // The page reports outages.
+    const seconds = Math.max(0, ...receivers.map((each) => each.backlog_seconds ?? 0));
+    const text =
+      `The oldest has been waiting for ${Math.floor(seconds / 60)} minutes. Nothing is lost, but ` +
+      "customers may not have their confirmations or payment details yet.";
+    element.hidden = seconds < MAIL_BACKLOG_SECONDS;
+    setChildren(element, warningNotice("Emails are going out late", text));
+  };
+  return { element, load };
 }
 
 /** A card that is hidden while all mail has been delivered. */
