@@ -232,8 +232,9 @@ def _check_set_aside(findings: Findings, members: Sequence[Status]) -> None:
         if recovery is None:  # The recovered replica may be down.
             findings.undecided.add(("recovery_warning", log.file))
         elif lost := log.count_lost(recovery):
+            group = describe_group(status.group, "the group ")
             text = (
-                f"The recovery of the group {status.group} made {status.name} at"
+                f"The recovery of {group} made {status.name} at"
                 f" {status.address} set aside {lost} committed log"
                 f" {'entry' if lost == 1 else 'entries'} that the group now lacks, in"
                 f" the file {log.file}."

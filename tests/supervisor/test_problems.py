@@ -51,7 +51,7 @@ EXAMPLES = {
             "recovery": Recovery(7, 100, 2),
             "set_aside": SetAsideLog(7, 125, ((1, 2),), "it1.db.set-aside-1"),
         },
-        "The recovery of the group it made it1 at 10.0.0.1:5000 set aside 25"
+        "The recovery of the inventory made it1 at 10.0.0.1:5000 set aside 25"
         " committed log entries that the group now lacks, in the file"
         " it1.db.set-aside-1.",
     ),

@@ -132,9 +132,8 @@ class _RetryBudget:
     async def wait_after(self, error: ApiError) -> None:
         """Wait until the next attempt is due, or raise ToolError."""
         if reason := await self._stopped_reason():
-            raise ToolError(
-                f"group {self._group} has stopped, and cannot be copied: {reason}"
-            )
+            group = describe_group(self._group, "group ")
+            raise ToolError(f"{group} has stopped, and cannot be copied: {reason}")
         if self._clock.seconds() > self._deadline:
             raise ToolError(
                 f"{describe_group(self._group)} cannot be copied: {error.message}"

@@ -15,7 +15,7 @@ from cartnet.base.escapes import one_line
 from cartnet.ops.admin.format import columns
 from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.errors import ToolError
-from cartnet.replication.cluster.topology import slot_of
+from cartnet.replication.cluster.topology import describe_group, slot_of
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import digest, join_marker, journal, owner
 from cartnet.replication.storage.database import choose_library
@@ -103,7 +103,8 @@ def run(
                 raise ToolError("nothing was changed")
             notes = _recover(group, candidates, chosen, now_ms)
     except (OSError, importlib.import_module(choose_library()[0]).Error) as error:
-        raise ToolError(f"{group.name} cannot be recovered: {error}") from None
+        name = describe_group(group.name)
+        raise ToolError(f"{name} cannot be recovered: {error}") from None
     yield from notes
     yield (
         f"recovered: start {chosen.replica} with {chosen.live_path}, then the "
@@ -172,8 +173,8 @@ def _describe_losses(
     group: Group, files: Sequence[SurvivingFile], chosen: SurvivingFile
 ) -> Iterator[str]:
     yield (
-        f"{group.name} would be recovered from {chosen.path.name}, with "
-        f"{chosen.replica} as its only voter. That file's whole log would be "
+        f"{describe_group(group.name)} would be recovered from {chosen.path.name}, "
+        f"with {chosen.replica} as its only voter. That file's whole log would be "
         f"committed, up to entry {chosen.last}."
     )
     for file in files:

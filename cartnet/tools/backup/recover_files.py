@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from cartnet.base.escapes import one_line
 from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.storage import owner
 from cartnet.replication.storage.lock import FileLock, LockHeldError
 from cartnet.replication.storage.owner import StartError
@@ -89,8 +90,8 @@ def lock_surviving_files(
                 files += [SurvivingFile(name, path) for path in paths]
         if not files:
             raise ToolError(
-                f"no replica of {group.name} has a file in {data}: run this as "
-                "the cluster's user, or name another folder with --data"
+                f"no replica of {describe_group(group.name)} has a file in {data}: run "
+                "this as the cluster's user, or name another folder with --data"
             )
         for file in files:
             _inspect(file, configuration, progress)

@@ -12,6 +12,7 @@ from cartnet.ops.replica_files import connect_read_only
 from cartnet.replication.client.discovery import Discovery
 from cartnet.replication.client.survey import NoAnswer, survey
 from cartnet.replication.cluster.membership_view import MembershipReport, MembershipView
+from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.replica.status import Status
 from cartnet.replication.storage import owner
@@ -60,7 +61,7 @@ def require_lost_majority(
         finally:
             clients.stop()
 
-    progress(f"asking the members of {group}, for up to {seconds} s")
+    progress(f"asking the members of {describe_group(group)}, for up to {seconds} s")
     replies = command_reactor.run_reactor(ask)
     progress("")
     lines = [
@@ -124,16 +125,17 @@ async def ask_members(
 
 def find_objection(group: str, voters: Sequence[str], replies: Replies) -> str | None:
     """Return why the replies forbid a recovery, or None if they allow one."""
+    name = describe_group(group, "group ")
     if leader := _find_leader(replies):
         return (
-            f"group {group} needs no recovery, because it has a leader "
+            f"{name} needs no recovery, because it has a leader "
             f"({leader}): replace lost members with cartnet ctl add-replica "
             "and remove-replica"
         )
-    running = [name for name in voters if _may_vote(replies.get(name, NoAnswer.ABSENT))]
+    running = [each for each in voters if _may_vote(replies.get(each, NoAnswer.ABSENT))]
     if len(running) >= majority(len(voters)):
         return (
-            f"a majority of {group} may still be running ({', '.join(running)}), and "
+            f"a majority of {name} may still be running ({', '.join(running)}), and "
             "a recovery would discard the writes that it has accepted. Wait for it, "
             "or stop it and collect its files. To recover anyway, use --force"
         )

@@ -101,7 +101,9 @@ def test_recover_does_not_overrule_a_slow_majority(cluster: ProcessCluster) -> N
         refused = cluster.tool("recover", "it", "--from=it0", "--yes")
 
     assert refused.returncode == 1
-    assert re.search("majority of it may still be running|has a leader", refused.stderr)
+    assert re.search(
+        "of the inventory may still be running|has a leader", refused.stderr
+    )
     assert f"it0 at {cluster.addresses['it0']} refuses connections" in refused.stderr
     assert re.search(r"it[12] at \S+ answers: ", refused.stderr)
     assert not [*cluster.folder.glob("db/*before-recovery*")]

@@ -122,7 +122,7 @@ class HealthyTests(CheckCase):
         self.successResultOf(new.open())
         self.successResultOf(new.close())
 
-        self.assert_violated("S1", "it has lost its majority")
+        self.assert_violated("S1", "the inventory has lost its majority")
 
     def test_empty_file_counts_as_missing(self) -> None:
         (self.data / "s1r0.db").write_bytes(b"")
