@@ -8,6 +8,7 @@ Read in this order::
     findings.py  the result of a check, and its line of output
     runner.py    runs the checks side by side, within a time limit
     command.py   lists the checks, and prints their findings without secrets
+    service_user.py  whether the service can read what root can
     http.py      makes requests to one address of a web server
     shop.py      the shop on this machine, and the problems that it reports
     groups.py    the reasons why its groups have stopped

@@ -19,6 +19,7 @@ from cartnet.server.command_reactor import run_reactor
 from cartnet.tools.doctor import address, bucket, services, shop, storage
 from cartnet.tools.doctor.findings import Finding, Level, failed, ok, skipped, warning
 from cartnet.tools.doctor.runner import Check, run_checks
+from cartnet.tools.doctor.service_user import explain_unreadable
 from cartnet.tools.rehearsal import is_rehearsal
 from cartnet.web.pages.theme import load_theme
 
@@ -115,13 +116,21 @@ def _check_configuration(configuration: Configuration) -> Iterator[Finding]:
     yield ok("config", f"{os.path.abspath(configuration.source)} is valid.")
     for line in configuration.warnings:
         yield warning("config", line.removeprefix(f"{configuration.source}: "))
-    if configuration.theme:
+    if folder := configuration.theme:
         try:
-            load_theme(configuration.theme)
+            theme = load_theme(folder)
         except StartError as error:
             yield failed("config", str(error))
+            return
+        names = [*theme.files, *(f"{slot}.html" for slot in theme.slots)]
+        # The theme ignores hidden folders.
+        found = folder.glob("static/**/")
+        folders = [each for each in found if "/." not in str(each.relative_to(folder))]
+        paths = [folder, *folders, *map(folder.joinpath, names)]
+        if advice := explain_unreadable(configuration, paths):
+            yield failed("config", f"[console] theme: {advice}")
         else:
-            yield ok("config", f"The theme in {configuration.theme} is valid.")
+            yield ok("config", f"The theme in {folder} is valid.")
 
 
 def list_secrets(configuration: Configuration) -> list[str]:
