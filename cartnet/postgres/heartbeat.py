@@ -31,6 +31,7 @@ _STALLED: Final = "the database is not committing; its synchronous standby may b
 
 async def commit_heartbeat(
     topology: Topology,
+    pool: ConnectionPool,
     logger: Logger,
     connection: DatabaseConnection,
     *,
@@ -41,7 +42,7 @@ async def commit_heartbeat(
     If the database may have lost recent writes, as after a restore, also skip the ids
     that those writes may have used.
     """
-    check = partial(restores.check, topology, lossless_failover=lossless_failover)
+    check = partial(restores.check, topology, pool, lossless_failover=lossless_failover)
     skipped = await Transaction(BEGIN_WRITE).run(connection, check)
     if skipped:
         logger.warn(
@@ -70,7 +71,11 @@ class DatabaseHeartbeat:
         lossless_failover: bool,
     ) -> None:
         self._beat = partial(
-            commit_heartbeat, topology, logger, lossless_failover=lossless_failover
+            commit_heartbeat,
+            topology,
+            pool,
+            logger,
+            lossless_failover=lossless_failover,
         )
         self._pool = pool
         self._clock = clock

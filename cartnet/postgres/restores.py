@@ -40,6 +40,7 @@ from cartnet.shop.restores import rules as reviews
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from cartnet.postgres.pool import ConnectionPool
     from cartnet.postgres.transaction import Transaction
     from cartnet.replication.cluster.topology import Topology
     from cartnet.shop.restores.tables import ReviewRow
@@ -75,7 +76,11 @@ def queue_next_index(cursor: GroupCursor, group: str) -> Callable[[], int]:
 
 
 def check(
-    topology: Topology, transaction: Transaction, *, lossless_failover: bool
+    topology: Topology,
+    pool: ConnectionPool,
+    transaction: Transaction,
+    *,
+    lossless_failover: bool,
 ) -> int:
     """Update the heartbeat row, and advance the id counters if commits may be lost.
 
@@ -90,10 +95,16 @@ def check(
     state = ServerState(*inventory.queue(SELECT_STATE)()[0])
     ((now,),) = fetch_now()
     inventory.execute("UPDATE heartbeat SET seen_at = ?", (int(now),))
+    seen, pool.checked_start = pool.checked_start, state.checked_start or 0
     if state.is_checked:
         return 0
+    if state.checked_start and state.checked_start < seen:
+        # This is a copy of the stopped server, which lacks a later run.
+        state, pool.checked_start = state._replace(same_file=False), seen
     for group in topology.groups:
-        _skip_indexes(GroupCursor(transaction, group.name), group.name, now)
+        # The ids of products and webhooks follow the inventory's index.
+        if group.name != name or state.suggests_loss() or state.idle_seconds is None:
+            _skip_indexes(GroupCursor(transaction, group.name), group.name, now)
     _skip_revisions(inventory, int(now))
     _skip_feed_positions(inventory, int(now))
     inventory.execute(mark_checked(name))
@@ -189,7 +200,7 @@ def _record_loss(
     inventory.cursor.execute(LOCK_BOOKS)
     if keeps_books(inventory):
         series.interrupt(inventory, now)
-    review = reviews.begin(inventory, review)
+    review = reviews.begin(inventory, review, is_certain=False)
     inventory.flush()
     for group in topology.shards:
         shard = _open_group(transaction, group.name)

@@ -58,8 +58,11 @@ def _succeed(earlier: ReviewRow | None, review: ReviewRow) -> ReviewRow:
 # --- The inventory -------------------------------------------------------------------
 
 
-def begin(tables: Tables, review: ReviewRow) -> ReviewRow:
-    """Begin the shop's review, queue the owner's mail, and return the stored review."""
+def begin(tables: Tables, review: ReviewRow, *, is_certain: bool = True) -> ReviewRow:
+    """Begin the shop's review, queue the owner's mail, and return the stored review.
+
+    :param is_certain: False if PostgreSQL shows only signs of a restore.
+    """
     if not is_supported(tables):
         return review
     now = group.time_at(tables, review.began_at)
@@ -72,6 +75,8 @@ def begin(tables: Tables, review: ReviewRow) -> ReviewRow:
     for unsent in tables.select(owner_notices.OwnerNoticeRow, "kind = ?", _NOTICE):
         tables.remove(unsent)
     details = {"ends_at": str(review.ends_at)}
+    if not is_certain:
+        details["cause"] = "database"
     owner_notices.queue(tables, now, _NOTICE, str(review.began_at), details)
     return review
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 from dataclasses import replace
 
 import pytest
@@ -17,6 +18,7 @@ from cartnet.shop.product_ids.commands import IndexProducts, MarkHidden
 from cartnet.shop.product_ids.job import next_step
 from cartnet.tools.backup import backup, restore
 from cartnet.verification.offline import check
+from tests.postgres.server_pair import ServerPairTestCase
 from tests.postgres.shop import DatabaseShop
 
 
@@ -105,3 +107,38 @@ class RestoreTests(TestCase):
         rows = await listed(store)
         assert rows["B"].id == 1
         assert rows["A"].id > 2_000_000 * 10_000
+
+
+class RestartTests(ServerPairTestCase):
+    async def new_id(self, store, sku):
+        await store.propose(PutItem(None, None, sku, sku, 5, 1))
+        return (await listed(store))[sku].id
+
+    async def test_a_clean_restart_leaves_no_gap(self):
+        _, store = await open_shop(self)
+        last = await self.new_id(store, "D")
+        self.first.control("restart")
+        self.assertEqual(await self.new_id(store, "E"), last + 1)
+
+    async def test_a_dump_from_before_a_restart(self):
+        _, store = await open_shop(self)
+        await self.new_id(store, "D")
+        self.dump()
+        self.first.control("restart")
+        lost = await self.new_id(store, "E")
+        self.restore_dump()
+        self.assertGreater(await self.new_id(store, "F"), lost)
+
+    async def test_a_recent_copy_of_a_stopped_server(self):
+        """It looks like a restart, except to a process that saw the run it lacks."""
+        shop, store = await open_shop(self)
+        await self.new_id(store, "D")
+        self.first.control("stop")
+        self.first.run(shutil.which("cp"), "-a", self.first.node, self.second.node)
+        self.second.configure(f"port = {self.second.port}\n")
+        self.first.control("start")
+        lost = await self.new_id(store, "E")
+        await shop.pool.run_unlimited(store._commit_heartbeat)
+        self.first.control("stop")
+        self.second.control("start")
+        self.assertGreater(await self.new_id(store, "F"), lost)

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from cartnet.config.shop import ShopConfig
 from cartnet.shop.machines.owner_notices import OwnerNoticeRow
+from cartnet.shop.notifications.mails.notice_mail import notice_mail
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.restores import queries, rules
 from cartnet.shop.restores.commands import FinishRestoreReview, FollowRestoreReview
+from cartnet.shop.settings.cache import SettingsCache
 from tests.postgres.server_pair import ServerPairTestCase, sell
 
 
@@ -39,3 +42,20 @@ class ReviewTests(ServerPairTestCase):
         await shard.clean_up()
         rows = await shard.read(lambda t: t.select(OrderRow, "TRUE ORDER BY number"))
         self.assertEqual([row.status for row in rows], ["cancelled", "unpaid"])
+
+    async def test_a_crash_is_not_mailed_as_a_restore(self) -> None:
+        shop = await self.shop()
+        inventory = shop.groups["it"]
+        await sell(shop)
+        self.first.control("stop", "-m", "immediate")
+        self.first.control("start")
+        await sell(shop)
+
+        notices = await inventory.read(lambda t: t.select(OwnerNoticeRow, "TRUE"))
+        settings = SettingsCache(ShopConfig())
+        mail = notice_mail(settings, "a@b.test", notices, is_brief=False)
+        self.assertNotIn("restored", mail.subject)
+        self.assertIn("crash", mail.text)
+        self.assertNotIn("went back", mail.text)
+        self.assertIn("review", mail.subject)
+        self.assertIsNotNone(await inventory.read(rules.latest))

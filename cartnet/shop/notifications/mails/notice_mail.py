@@ -94,9 +94,16 @@ def _describe_payment(shop: SettingsCache, details: _Details) -> Iterator[str]:
 
 
 def _describe_restore(shop: SettingsCache, details: _Details) -> Iterator[str]:
+    cause = "The shop went back to an earlier state, so its"
+    if details.get("cause") == "database":
+        cause = (
+            "The shop's database was interrupted: by a crash, a failover, a restore or"
+            " a long stop. A crash or a stop normally loses nothing, but the shop"
+            " cannot tell which it was, so its"
+        )
     yield (
-        "The shop went back to an earlier state, so its latest orders, payments and"
-        " shipments may be missing. Orders that it shows as unpaid may have been paid."
+        f"{cause} latest orders, payments and shipments may be missing. Orders that it"
+        " shows as unpaid may have been paid."
         " They do not expire until you finish the review, or until"
         f" {format_time(shop, int(details['ends_at']))}."
     )
@@ -170,9 +177,10 @@ _KINDS: Final = {
         " mail names only the first, and is sent at most once an hour.",
     ),
     "restore_review": _Kind(
-        "The shop was restored: please review its orders",
+        "Recent changes may be missing: please review the orders",
         _describe_restore,
-        "Compare the orders in the review with your bank statement and your parcels.",
+        "Compare the orders in the review with your bank statement and your parcels."
+        " The review also lists who has access, in case a removal was undone.",
         "/operator#/restore-review",
     ),
 }
