@@ -314,7 +314,7 @@ FEATURES: Final = (
         shard=restores_machine.SHARD,
         inventory=restores_machine.INVENTORY,
         in_shard=lambda s: ReviewFollower(s.dispatcher, s.coordinator),
-        in_inventory=lambda i: ReviewReader(i.dispatcher),
+        in_inventory=lambda i: ReviewReader(i.dispatcher, webhooks_machine.list_labels),
         in_router=lambda r: ReviewRoutes(r.routes),
         jobs=[ReviewJob],
     ),

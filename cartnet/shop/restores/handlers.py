@@ -6,11 +6,17 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from cartnet.base import versions
+from cartnet.replication.objects.group import time_at
+from cartnet.shop.accounts.apps.machine import list_apps
+from cartnet.shop.accounts.staff_rules import list_staff, list_tokens
 from cartnet.shop.restores import calls, rules
 from cartnet.shop.restores.commands import FollowRestoreReview
-from cartnet.shop.restores.results import StoredReview
+from cartnet.shop.restores.results import Access, StoredReview
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.checkout.coordinator import Coordinator
@@ -19,14 +25,28 @@ if TYPE_CHECKING:
 class ReviewReader:
     """Returns the inventory's review while it is open."""
 
-    def __init__(self, dispatcher: Dispatcher) -> None:
+    def __init__(
+        self, dispatcher: Dispatcher, list_webhooks: Callable[[Tables], list[str]]
+    ) -> None:
         self._dispatcher = dispatcher
+        self._list_webhooks = list_webhooks
         dispatcher.serve(calls.READ_RESTORE_REVIEW, self._read)
 
     async def _read(self, context: RequestContext) -> StoredReview:
-        review = await self._dispatcher.read_linearizable(context, rules.latest)
-        is_open = review is not None and review.is_open(self._dispatcher.store.now())
-        return StoredReview(review if is_open else None)
+        return await self._dispatcher.read_linearizable(context, self._find_open)
+
+    def _find_open(self, tables: Tables) -> StoredReview:
+        review, now = rules.latest(tables), self._dispatcher.store.now()
+        if review is None or not review.is_open(now):
+            return StoredReview(None)
+        tokens = list_tokens(tables, time_at(tables, now)).tokens
+        access = (
+            *(Access("staff", each.user) for each in list_staff(tables).staff),
+            *(Access("token", each.name) for each in tokens),
+            *(Access("app", each.name) for each in list_apps(tables).apps),
+            *(Access("webhook", each) for each in self._list_webhooks(tables)),
+        )
+        return StoredReview(review, access)
 
 
 class ReviewFollower:

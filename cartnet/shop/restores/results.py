@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Literal
+
 import msgspec
 
 from cartnet.shop.restores.tables import ReviewRow
@@ -28,7 +30,14 @@ class OrdersToReview(msgspec.Struct, frozen=True):
     count: int = 0
 
 
-class RestoreReview(msgspec.Struct, frozen=True):
+class Access(msgspec.Struct, frozen=True):
+    """A staff member, API token, app or stored webhook."""
+
+    kind: Literal["staff", "token", "app", "webhook"]
+    name: str
+
+
+class RestoreReview(msgspec.Struct, frozen=True, omit_defaults=True):
     """The things that staff should check after a restore. Times are in Unix seconds.
 
     :ivar began_at: The time of the restore.
@@ -39,6 +48,8 @@ class RestoreReview(msgspec.Struct, frozen=True):
     :ivar unpaid: The orders from before the restore that are kept from expiring.
     :ivar unshipped: The orders from before the restore that are waiting to be shipped.
     :ivar missing_shards: The shards that did not answer, whose orders are not listed.
+    :ivar access: For the operator only, everything that has access to the shop. The
+        restore has undone any removals since ``lost_since``.
     """
 
     began_at: int
@@ -49,6 +60,7 @@ class RestoreReview(msgspec.Struct, frozen=True):
     unpaid: OrdersToReview
     unshipped: OrdersToReview
     missing_shards: tuple[str, ...]
+    access: tuple[Access, ...] | None = None
 
 
 class OpenRestoreReview(msgspec.Struct, frozen=True):
@@ -60,8 +72,9 @@ class OpenRestoreReview(msgspec.Struct, frozen=True):
 # --- Internal ------------------------------------------------------------------------
 
 
-class StoredReview(msgspec.Struct, frozen=True):
+class StoredReview(msgspec.Struct, frozen=True, omit_defaults=True):
     review: ReviewRow | None
+    access: tuple[Access, ...] | None = None
 
 
 class ShardOrders(msgspec.Struct, frozen=True):

@@ -14,14 +14,15 @@ from cartnet.shop.restores.results import (
     OrdersToReview,
     RestoreReview,
     ShardOrders,
+    StoredReview,
 )
+from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.restores.tables import ReviewRow
     from cartnet.shop.routing.routes import Routes
 
 
@@ -39,8 +40,8 @@ class ReviewRoutes:
         staff = await routes.rights.find(context.request.session, deadline)
         if "orders" not in staff.rights:
             await routes.require_right(context)
-        row = await _read_review(routes.forwarder.inventory, deadline)
-        if row is None:
+        stored = await _read_review(routes.forwarder.inventory, deadline)
+        if (row := stored.review) is None:
             return OpenRestoreReview(None)
         shards: list[Client] = []
         if context.args.with_orders:
@@ -57,19 +58,19 @@ class ReviewRoutes:
                 _merge([each.unpaid for each in lists if each]),
                 _merge([each.unshipped for each in lists if each]),
                 tuple(shard.group.name for shard, found in answers if found is None),
+                stored.access if staff.user == OPERATOR else None,
             )
         )
 
 
-async def _read_review(inventory: Client, deadline: float) -> ReviewRow | None:
+async def _read_review(inventory: Client, deadline: float) -> StoredReview:
     call = calls.READ_RESTORE_REVIEW()
     try:
-        stored = await send(inventory.call, call, resend=True, deadline=deadline)
+        return await send(inventory.call, call, resend=True, deadline=deadline)
     except ApiError as error:
         if error.code != "bad_request":
             raise
-        return None  # An older release leads the inventory, and has no reviews.
-    return stored.review
+        return StoredReview(None)  # An older release leads, and has no reviews.
 
 
 async def _list_orders(shard: Client, deadline: float) -> ShardOrders | None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 from typing import Final
+from urllib.parse import urlsplit
 
 from msgspec.structs import replace
 
@@ -61,6 +62,12 @@ def find_all(tables: Tables) -> dict[int, WebhookRow | None]:
 
 def list_webhooks(tables: Tables, by: CallerId) -> Webhooks:
     return Webhooks(tuple(_describe(tables, row) for row in _managed_by(tables, by)))
+
+
+def list_labels(tables: Tables) -> list[str]:
+    """Return each webhook's id and host. The rest of a URL may be secret."""
+    rows = filter(None, find_all(tables).values())
+    return [f"#{row.id} to {urlsplit(row.url).hostname}" for row in rows]
 
 
 def _listed(tables: Tables) -> WebhookListRow:

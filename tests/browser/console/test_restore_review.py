@@ -41,15 +41,19 @@ def restored(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Restored]:
 
                 orders = [buy(), buy()]
                 pay(shop, orders[1])
-                assert not cluster.tool("backup", "kept").returncode
+                operator.call("create_token", {"name": "erp", "rights": ["orders"]})
+                backup = cluster.tool("backup", "--with-credentials", "kept")
+                assert not backup.returncode
+                operator.call("remove_token", {"name": "erp"})
                 orders.append(buy())
             pay(shop, orders[0])
             parcel = {"delivery": "shipped", "tracking": "T1"}
             operator.call("mark_order", {"order": orders[1]["id"], **parcel})
         assert not cluster.tool("backup", "latest").returncode
         cluster.stop("all")
-        shutil.rmtree(folder / "db")
+        (folder / "db").rename(folder / "old")
         assert "do not expire for 7 days" in cluster.tool("restore", "kept").stdout
+        shutil.copy(folder / "old/operator-password", folder / "db")
         cluster.start_all()
         with cluster.operator() as operator:
             yield ShopHelper(cluster, operator), orders, folder
@@ -85,7 +89,9 @@ def test_the_notice_leads_to_the_review(chromium: Browser, restored: Restored) -
         expect(page.get_by_role("table", name="Unmatched")).to_contain_text("bank 7")
         jump = re.compile(rf"jump from {unshipped['number']} to \d{{4,}}")
         expect(page.get_by_text(jump)).to_contain_text("does not mean")
-        expect(page.get_by_text("Any changes between")).to_contain_text("the restore")
+        expect(page.get_by_text("Any changes between")).to_contain_text("may be lost")
+        access = page.get_by_role("table", name="Access")
+        expect(access.get_by_role("row", name="erp")).to_contain_text("API token")
         assert violations(page) == []
 
         page.get_by_role("button", name="Finish the review").click()

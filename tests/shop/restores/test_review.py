@@ -223,3 +223,26 @@ def test_format_8_only_postpones_the_deadlines(stripe):
     shop.skip(DAY)
     assert shop.status(order) == "cancelled"
     shop.stop()
+
+
+def test_only_the_operator_sees_who_has_access_again(shop):
+    token = shop.staff("create_token", name="erp", rights=["orders"])["token"]
+    shop.staff("create_app_key", name="Parcels", scope="read")
+    login = {"username": "bob", "password": "correct horse"}
+    shop.ask("create_account", **login)
+    bob = shop.ask("login", **login)["session"]
+    shop.staff("put_staff", user="bob", rights=["orders"])
+    shop.staff("put_webhook", url="https://erp.test/orders")
+    shop.recover()
+
+    assert shop.review()["access"] == [
+        {"kind": "staff", "name": "bob"},
+        {"kind": "token", "name": "erp"},
+        {"kind": "app", "name": "Parcels"},
+        {"kind": "webhook", "name": "#1 to erp.test"},
+    ]
+    for session in (token, bob):
+        assert "access" not in shop.ask("get_restore_review", session)["review"]
+
+    shop.staff("remove_token", name="erp")
+    assert "token" not in [each["kind"] for each in shop.review()["access"]]

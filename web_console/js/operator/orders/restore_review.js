@@ -12,6 +12,14 @@ import { UnmatchedPayments } from "./unmatched_payments.js";
 
 const REFRESH_MS = 60_000;
 
+/** Each kind's label, and the view in which it can be removed. */
+const ACCESS_KINDS = {
+  staff: ["Staff member", "#people"],
+  token: ["API token", "#programs"],
+  app: ["App", "#apps"],
+  webhook: ["Webhook", "#programs"],
+};
+
 const isOnPage = () => /^#\/?restore-review/.test(location.hash);
 
 /** Show a notice above `anchor` while a review is open. Returns the function that removes it. */
@@ -20,7 +28,7 @@ export function watchRestoreReview(anchor) {
     "div",
     { id: "restore-notice", role: "status", hidden: true },
     warningNotice(
-      "This shop was restored, and may have lost its last changes",
+      "This shop may have lost its last changes",
       "Some orders may have been paid or shipped already. Check before you ship or cancel them.",
       h("a", { class: "button small", href: "#restore-review" }, "Open the review"),
     ),
@@ -99,7 +107,22 @@ export class RestoreReview {
         review.unshipped,
       ),
       unmatched.element,
+      this.#access(review),
     );
+  }
+
+  #access({ access, lost_since: since }) {
+    const title = "Access that may be valid again";
+    if (!access) return section("access", title, "Ask the operator to check this list.", null);
+    if (access.length === 0) return section("access", title, "There is none.", null);
+    const rows = access.map(({ kind, name }) => {
+      const [label, href] = ACCESS_KINDS[kind];
+      return [h("a", { href }, name), label];
+    });
+    const advice =
+      "All of these have access now. If you removed one or reduced its permissions after " +
+      `${this.shop.formatDateTime(since)}, do so again.`;
+    return section("access", title, advice, table(title, ["Name", "Kind"], rows));
   }
 
   #summary(review) {
@@ -108,7 +131,15 @@ export class RestoreReview {
     return h(
       "div",
       { class: "card card-pad stack-s" },
-      h("p", {}, "Any changes between ", time("lost_since"), " and the restore may be lost."),
+      h(
+        "p",
+        {},
+        "Any changes between ",
+        time("lost_since"),
+        " and ",
+        time("began_at"),
+        " may be lost.",
+      ),
       next !== null &&
         h(
           "p",
