@@ -26,7 +26,7 @@ from cartnet.base.logs.terminal import (
     print_error,
 )
 from cartnet.config.cli_options import CliOptions
-from cartnet.config.configuration import load
+from cartnet.config.configuration import JOINING, load
 from cartnet.config.placement import make_plan
 from cartnet.config.sections import ConfigurationError
 from cartnet.replication.rpc.resolver import find_local_hosts
@@ -110,6 +110,7 @@ class Options(usage.Options):
     ]
     optFlags = [  # noqa: N815, RUF012 # Twisted's own attribute
         ["processes", None, "Run each replica in its own process"],
+        ["rehearsal", None, "Run or join only a rehearsal, never the real shop"],
     ]
 
     plan: ProcessPlan
@@ -165,9 +166,15 @@ class Options(usage.Options):
         find = partial(find_local_hosts, wait=_wait_for_names)
         options = self._cli_options()
         configuration = _read_mark(configuration, options)
+        if is_joining := self["rehearsal"] and configuration.rehearsal is None:
+            configuration = replace(configuration, rehearsal=JOINING)
         self.plan = make_plan(options, configuration, find, _fetch_shards)
         if self.parent and self.parent["pidfile"]:
             _check_pidfile(Path(self.parent["pidfile"]), self.plan)
+        if is_joining:
+            from cartnet.server.rehearsal_lookup import join_rehearsal
+
+            self.plan = join_rehearsal(self.plan)
 
     def _cli_options(self) -> CliOptions:
         peers = self["peers"]

@@ -88,6 +88,9 @@ if TYPE_CHECKING:
 CONFIGURATION_BYTES_MAX: Final = 1024 * 1024
 """The largest configuration file."""
 
+JOINING: Final = "joining"
+"""Stands in for the id of a rehearsal while an empty host asks for that id."""
+
 TIMING_SECONDS_MAX: Final = 3600.0
 """The longest duration in ``[timing]``."""
 
@@ -262,7 +265,7 @@ class Configuration:
     :ivar backups: the settings for scheduled backups, or None.
     :ivar offsite: the settings for off-site backups, or None.
     :ivar listen: the replicas' bind addresses, or None to bind the advertised ones.
-    :ivar rehearsal: the id of the rehearsal in the data folder. It is no setting; see
+    :ivar rehearsal: the id of the rehearsal in the shop's data. It is no setting; see
         :mod:`cartnet.ops.rehearsal`.
     :ivar source: the file's name, for messages.
     :ivar warnings: one line for each setting that is valid but probably a mistake.
@@ -336,6 +339,11 @@ class Configuration:
             return tuple(given)
         label = f"rehearsal {self.rehearsal}".encode()
         return tuple(hmac.digest(each, label, "sha256") for each in given)
+
+    @property
+    def joining_secrets(self) -> tuple[bytes, ...]:
+        """The further secrets that a rehearsal accepts from hosts that lack its id."""
+        return replace(self, rehearsal=JOINING).secrets if self.rehearsal else ()
 
     @property
     def subscriber_names(self) -> tuple[str, ...]:

@@ -132,6 +132,7 @@ class ProcessPlan:
             *("--data", str(configuration.data), "--logs", str(configuration.logs)),
             *("--db", str(self.database(replica_name))),
             *self._placement_options(replica_name),
+            *(["--rehearsal"] if configuration.rehearsal else []),
         )
 
     def _placement_options(self, replica_name: str) -> tuple[str, ...]:

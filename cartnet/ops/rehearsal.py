@@ -1,4 +1,4 @@
-"""Finds out whether a data folder holds a rehearsal, before any replica runs.
+"""Finds out whether a shop is a rehearsal, before any replica runs.
 
 ``cartnet restore --rehearsal`` marks every group with one random id. The id is also
 kept in a file beside the databases. That file decides if no database does, as on a host
@@ -18,6 +18,7 @@ from cartnet.config.sections import ConfigurationError
 from cartnet.replication.cluster.topology import SHARD_NAME
 from cartnet.replication.storage import owner
 from cartnet.replication.storage.database import choose_library
+from cartnet.replication.storage.folders import make_folder
 from cartnet.replication.storage.journal import Damaged
 
 if TYPE_CHECKING:
@@ -40,15 +41,15 @@ _ID: Final = re.compile(f"[0-9a-f]{{{2 * ID_BYTES}}}")
 def with_rehearsal(
     configuration: Configuration, database: Path | None = None
 ) -> Configuration:
-    """Return the configuration with the id of the rehearsal in its data folder, if any.
+    """Return the configuration with the id of the rehearsal in its data, if any.
 
-    A configuration for PostgreSQL is returned as it is.
+    If PostgreSQL does not answer, no id is found. This blocks.
 
     :param database: a replica's file that may be outside the data folder.
     :raises ConfigurationError: if a rehearsal's files are mixed with other files.
     """
     if configuration.engine is not None:
-        return configuration
+        return replace(configuration, rehearsal=ask_database(configuration.engine)[0])
     files = [*_list_databases(configuration.data), *filter(None, [database])]
     marks, _ = read_marks(files)
     if len(marks) > 1:
@@ -59,6 +60,15 @@ def with_rehearsal(
         )
     found = next(iter(marks)) if marks else _read_marker(configuration.data)
     return replace(configuration, rehearsal=found)
+
+
+def ask_database(url: str) -> tuple[str | None, bool]:
+    """Return the id of the rehearsal in PostgreSQL, and whether reading it failed."""
+    try:
+        from cartnet.postgres.rehearsal import inspect_mark
+    except ImportError:  # The driver is optional.
+        return None, True
+    return inspect_mark(url)
 
 
 def is_unreadable(data: Path) -> bool:
@@ -115,6 +125,7 @@ def write_marker(data: Path, rehearsal: str | None) -> None:
     if rehearsal is None:
         (data / MARKER).unlink(missing_ok=True)
     else:
+        make_folder(data)
         (data / MARKER).write_text(f"{rehearsal}\n")
 
 

@@ -10,6 +10,7 @@ from twisted.python.failure import Failure
 
 from cartnet.postgres.connection import DatabaseLost
 from cartnet.postgres.pool import connect
+from cartnet.postgres.transaction import configure
 from cartnet.replication.cluster.topology import INVENTORY
 
 if TYPE_CHECKING:
@@ -21,24 +22,27 @@ if TYPE_CHECKING:
     from cartnet.postgres.connection import DatabaseConnection
     from cartnet.postgres.pool import ConnectionPool
 
-_SELECT: Final = f'SELECT count(rehearsal) FROM "{INVENTORY}".machine'.encode()
+_SELECT: Final = f'SELECT max(rehearsal) FROM "{INVENTORY}".machine'.encode()
 
 
-def is_rehearsal(connection: Connection[Any]) -> bool:
-    """Return whether the database is marked as a rehearsal. This blocks."""
+def read_mark(connection: Connection[Any]) -> str | None:
+    """Return the id of the rehearsal in the database, if any. This blocks."""
     try:
-        return connection.execute(_SELECT).fetchone() == (1,)
+        ((mark,),) = connection.execute(_SELECT).fetchall()
     except (errors.UndefinedTable, errors.UndefinedColumn):
-        return False  # It is empty, or an older release wrote it.
+        return None  # It is empty, or an older release wrote it.
+    return None if mark is None else str(mark)
 
 
-def inspect_mark(url: str) -> bool | None:
-    """Connect and call :func:`is_rehearsal`. Return None if that fails."""
+def inspect_mark(url: str) -> tuple[str | None, bool]:
+    """Connect and call :func:`read_mark`. Also return whether that failed."""
     try:
         with connect(url) as connection:
-            return is_rehearsal(connection)
+            connection.execute("BEGIN")
+            connection.execute(configure(local=True))  # It limits the wait for a lock.
+            return read_mark(connection), False
     except Error:
-        return None
+        return None, True
 
 
 class MarkWatcher:
@@ -46,8 +50,8 @@ class MarkWatcher:
 
     After an outage, the same address may lead to another database.
 
-    :param on_change: ends the process, because its jobs and cached pages are for the
-        other kind of shop.
+    :param on_change: ends the process, because its secret, jobs and cached pages are
+        for the other kind of shop.
     """
 
     def __init__(
@@ -59,16 +63,24 @@ class MarkWatcher:
         self._pool = pool
         self._outside = outside
         self._on_change = on_change
-        self._is_rehearsal = self._has_changed = False
+        self._is_rehearsal = outside.is_rehearsal
+        self._has_changed = False
 
     async def prepare(self, create: Callable[[Connection[Any]], None]) -> None:
-        """Create the tables, read the mark, and open the pool."""
+        """Create the tables, compare the mark, and open the pool."""
+        found = self._is_rehearsal
 
         def job(connection: Connection[Any]) -> None:
+            nonlocal found
             create(connection)
-            self._is_rehearsal = is_rehearsal(connection)
+            found = read_mark(connection) is not None
+            if found != self._is_rehearsal:
+                raise DatabaseLost  # Keep the pool closed.
 
-        await self._pool.prepare(job)
+        try:
+            await self._pool.prepare(job)
+        finally:
+            self._require_same(is_rehearsal=found)
         self._outside.decide(is_rehearsal=self._is_rehearsal)
         self._pool.on_connect = self._compare
 
@@ -79,13 +91,16 @@ class MarkWatcher:
 
     async def _compare(self, connection: DatabaseConnection) -> None:
         try:
-            (((count,),),) = await connection.execute([(_SELECT, ())])
+            (((mark,),),) = await connection.execute([(_SELECT, ())])
         except (errors.UndefinedTable, errors.UndefinedColumn):
             return
-        if bool(count) == self._is_rehearsal:
+        self._require_same(is_rehearsal=mark is not None)
+
+    def _require_same(self, *, is_rehearsal: bool) -> None:
+        if is_rehearsal == self._is_rehearsal:
             return
         self._outside.decide(is_rehearsal=True)
-        kind = "a rehearsal" if count else "a real shop"
+        kind = "a rehearsal" if is_rehearsal else "a real shop"
         error = DatabaseLost(f"The database now holds {kind}. Start cartnet again.")
         if not self._has_changed:
             self._has_changed = True

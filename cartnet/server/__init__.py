@@ -16,5 +16,6 @@ Read in this order::
     last_upload.py         has a stopping process wait for the off-site backup
     system_environment.py  the real clock, randomness, network, disk and threads
     shard_lookup.py        reads the shard map before a process starts
+    rehearsal_lookup.py    finds the rehearsal that an empty host joins
     command_reactor.py     runs a reactor for the length of one command
 """

@@ -11,8 +11,7 @@ from twisted.internet.task import LoopingCall, deferLater
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import DATABASE_RETRY_SECONDS
-from cartnet.base.logs.terminal import print_error, warn
-from cartnet.ops.rehearsal import NOTICE
+from cartnet.base.logs.terminal import print_error
 from cartnet.postgres.change_notifier import ChangeNotifier
 from cartnet.postgres.gateway.local_client import LocalClient
 from cartnet.postgres.heartbeat import DatabaseHeartbeat
@@ -93,8 +92,7 @@ class DatabaseGroups:
         self._pool = pool = ConnectionPool(
             reactor, self._in_thread, configuration.engine
         )
-        self._outside = environment.outside
-        self._mark = MarkWatcher(pool, self._outside, self._on_database_replaced)
+        self._mark = MarkWatcher(pool, environment.outside, self._on_database_replaced)
         self.pictures = DatabasePictureStore(pool, environment)
         self._notifier = ChangeNotifier(pool, clock, self._on_remote_change, logger)
         lossless = configuration.lossless_failover
@@ -250,8 +248,6 @@ class DatabaseGroups:
                     )
                 await deferLater(self._clock, 10 * DATABASE_RETRY_SECONDS)
         self._pool.not_ready_reason = None
-        if self._outside.is_rehearsal:
-            warn(self._logger, NOTICE)
         for calls in self._calls.values():
             calls.on_elected()
         self._was_reachable = True

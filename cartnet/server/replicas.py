@@ -154,7 +154,7 @@ class ReplicaFactory:
             cluster=configuration.topology.cluster,
             group=group,
             name=name,
-            secrets=configuration.secrets,
+            secrets=configuration.secrets + configuration.joining_secrets,
             ticks=Ticks.of(timing.heartbeat, timing.election_timeout, TICK_SECONDS),
             lexical=configuration.prefer == "lexical",
             request_timeout=timing.request_timeout,

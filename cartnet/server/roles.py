@@ -220,9 +220,10 @@ def make_service(
 
 def _make_outside_access(plan: ProcessPlan, logger: Logger) -> OutsideAccess:
     """Return the permission to reach the outside. PostgreSQL's groups give it later."""
-    configuration, outside = plan.configuration, OutsideAccess(is_open=False)
+    configuration = plan.configuration
+    outside = OutsideAccess(is_open=False, is_rehearsal=bool(configuration.rehearsal))
     if configuration.engine is None:
-        outside.decide(is_rehearsal=configuration.rehearsal is not None)
+        outside.decide(is_rehearsal=outside.is_rehearsal)
         with suppress(OSError):  # The replicas report a folder that is not writable.
             rehearsal.write_marker(configuration.data, configuration.rehearsal)
     if outside.is_rehearsal:

@@ -7,7 +7,7 @@ list.
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from twisted.internet.defer import Deferred
 from twisted.internet.selectreactor import SelectReactor
@@ -23,22 +23,49 @@ from cartnet.shop.api.sender import send
 from cartnet.shop.shards.calls import GET_SHARD_MAP
 
 if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
     from cartnet.config.configuration import Configuration
+    from cartnet.replication.client.group import GroupClient
     from cartnet.replication.cluster.topology import Group
+
+T = TypeVar("T")
 
 
 def fetch_shards(configuration: Configuration, name: str) -> list[Group]:
-    """Return the shards in the map, or none if no balancer responds. This blocks.
+    """Return the shards in the map, or none if no balancer responds. This blocks."""
+    return ask_group(configuration, name, configuration.topology.balancers, _fetch)
+
+
+def ask_group(
+    configuration: Configuration,
+    name: str,
+    group: Group,
+    ask: Callable[[GroupClient, Any], Awaitable[T]],
+) -> T:
+    """Call ``ask`` with a client and its reactor, before the main reactor runs.
 
     :param name: the replica, or ``console``, whose TLS certificate is used.
     :raises ConfigurationError: if that certificate cannot be loaded.
     """
     # A reactor cannot be restarted, so use a temporary one instead of the main reactor.
     reactor: Any = SelectReactor()
-    outcomes: list[list[Group] | Failure] = []
+    try:
+        environment = with_tls(configuration, system_environment(reactor), name)
+    except StartError as error:
+        raise ConfigurationError(str(error)) from None
+    outcomes: list[T | Failure] = []
+
+    async def run() -> T:
+        view = MembershipView(configuration.topology)
+        clients = group_clients(configuration, environment, "admin", membership=view)
+        try:
+            return await ask(clients[group.name], reactor)
+        finally:
+            clients.stop()
 
     def start() -> None:
-        fetched = Deferred.fromCoroutine(_fetch(configuration, name, reactor))
+        fetched = Deferred.fromCoroutine(run())
         fetched.addBoth(outcomes.append).addBoth(lambda _: reactor.stop())
 
     reactor.callWhenRunning(start)
@@ -49,21 +76,11 @@ def fetch_shards(configuration: Configuration, name: str) -> list[Group]:
     return outcome
 
 
-async def _fetch(configuration: Configuration, name: str, reactor: Any) -> list[Group]:
-    membership = MembershipView(configuration.topology)
-    try:
-        environment = with_tls(configuration, system_environment(reactor), name)
-    except StartError as error:
-        raise ConfigurationError(str(error)) from None
-    clients = group_clients(configuration, environment, "admin", membership=membership)
-    balancers = clients[configuration.topology.balancers.name]
-    try:
-        for stale in (False, True):  # Without a leader, any balancer's map will do.
-            with suppress(ApiError):
-                found = await send(
-                    balancers.call, GET_SHARD_MAP(), stale=stale, resend=True
-                )
-                return [row.group for row in found.shards if row.addresses]
-        return []
-    finally:
-        clients.stop()
+async def _fetch(balancers: GroupClient, reactor: Any) -> list[Group]:
+    for stale in (False, True):  # Without a leader, any balancer's map will do.
+        with suppress(ApiError):
+            found = await send(
+                balancers.call, GET_SHARD_MAP(), stale=stale, resend=True
+            )
+            return [row.group for row in found.shards if row.addresses]
+    return []

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from cartnet.config.sections import ConfigurationError
 from cartnet.ops.errors import ToolError
-from cartnet.ops.rehearsal import is_unreadable, with_rehearsal
+from cartnet.ops.rehearsal import ask_database, is_unreadable, with_rehearsal
 
 if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
@@ -18,7 +18,8 @@ def is_rehearsal(configuration: Configuration) -> bool | None:
     The shop need not be running. This blocks.
     """
     if configuration.engine is not None:
-        return _ask_database(configuration.engine)
+        rehearsal, has_failed = ask_database(configuration.engine)
+        return None if has_failed else rehearsal is not None
     try:
         if with_rehearsal(configuration).rehearsal is not None:
             return True
@@ -34,11 +35,3 @@ def refuse_in_rehearsal(configuration: Configuration, action: str) -> None:
             f"This shop is a rehearsal, so it does not {action}. Run the command for"
             " the real shop."
         )
-
-
-def _ask_database(url: str) -> bool | None:
-    try:
-        from cartnet.postgres.rehearsal import inspect_mark
-    except ImportError:  # The driver is optional.
-        return None
-    return inspect_mark(url)

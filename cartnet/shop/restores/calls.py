@@ -4,12 +4,18 @@ from __future__ import annotations
 
 from typing import Final
 
+from cartnet.replication.objects.group import rehearsal
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.restores import queries
 from cartnet.shop.restores.commands import FinishRestoreReview
-from cartnet.shop.restores.results import OpenRestoreReview, ShardOrders, StoredReview
+from cartnet.shop.restores.results import (
+    OpenRestoreReview,
+    Rehearsal,
+    ShardOrders,
+    StoredReview,
+)
 from cartnet.shop.restores.tables import ReviewRow
 
 
@@ -79,10 +85,21 @@ LIST_ORDERS_TO_REVIEW: Final = Call(
     query=queries.list_orders,
 )
 
+READ_REHEARSAL_ID: Final = Call(
+    "read_rehearsal_id",
+    NoArguments,
+    "replica",
+    response=Rehearsal,
+    is_read=True,
+    group="inventory",
+    query=lambda tables, _: Rehearsal(rehearsal(tables)),
+)
+
 CALLS: Final = (
     GET_RESTORE_REVIEW,
     FINISH_RESTORE_REVIEW,
     READ_RESTORE_REVIEW,
     FOLLOW_RESTORE_REVIEW,
     LIST_ORDERS_TO_REVIEW,
+    READ_REHEARSAL_ID,
 )

@@ -80,3 +80,7 @@ class StoredReview(msgspec.Struct, frozen=True, omit_defaults=True):
 class ShardOrders(msgspec.Struct, frozen=True):
     unpaid: OrdersToReview
     unshipped: OrdersToReview
+
+
+class Rehearsal(msgspec.Struct, frozen=True):
+    id: str | None

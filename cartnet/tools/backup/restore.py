@@ -54,9 +54,8 @@ STILL_REHEARSAL_NOTE: Final = """
 Warning: the backup was made from a rehearsal. To get the real shop back, restore one of
 the real shop's backups."""
 
-REHEARSAL_HOSTS_NOTE: Final = """
-On several hosts, also copy the file `rehearsal` to each data folder. A host with an
-empty data folder would join the real shop."""
+REHEARSAL_START_NOTE: Final = """
+Start every process with --rehearsal, so that none can join the real shop."""
 
 LOGGED_OUT_NOTE: Final = """
 Everybody is logged out. Guests cannot log in, so they see their orders only through the
@@ -148,8 +147,8 @@ def restore(
         report += REAL_SHOP_NOTE
     elif not as_rehearsal:
         report += STILL_REHEARSAL_NOTE
-    elif configuration.engine is None:
-        report += REHEARSAL_HOSTS_NOTE
+    else:
+        report += REHEARSAL_START_NOTE
     if now < contents.made_at - CLOCK_TOLERANCE_SECONDS:
         report += CLOCK_BEHIND_NOTE
     return report

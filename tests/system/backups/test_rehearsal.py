@@ -123,7 +123,7 @@ def test_beside_a_live_shop(tmp_path, request, engine, stripe, smtp, outside):
             assert NOTICE in succeed(copy, "restore", "--rehearsal", backup)
             assert NOTICE in succeed(copy, "doctor")
             copy.warnings.append(f"warning  {NOTICE}\n")
-            start(copy)
+            start(copy, "all", "--rehearsal")
             copy.wait_until_serving()
             practise(copy, paid, unpaid)
             url = f"http://127.0.0.1:{copy.console_port}"
@@ -205,6 +205,38 @@ def test_on_three_hosts_with_the_same_configuration(hosts):
     check_orders(hosts, orders)
 
 
+def test_an_empty_host_joins_only_a_rehearsal(hosts):
+    cluster = hosts.cluster
+    orders = sell(hosts, "ada")
+    hosts.tool("backup", "--with-credentials", BACKUP)
+    hosts.tool("restore", "--rehearsal", "--data=restored", BACKUP)
+    cluster.kill("c")
+    replicas = [f"--replica={name}" for name in hosts.replicas("c")]
+    options = *replicas, "--data=c", "--logs=c-logs", "--admin=none", "--rehearsal"
+    assert "not a rehearsal" in cluster.failed_start(*options)
+
+    shutil.rmtree(hosts.data("c"))
+    cluster.start("c", *options)
+    log = hosts.data("a") / "it0.log"
+    eventually(lambda: "different cluster secrets" in log.read_text(), "a refusal")
+    assert not cluster.heartbeat("lb2")
+    assert not hosts.data("c").exists()
+
+    cluster.kill("a", "b")
+    hosts.distribute_files("ab")
+    hosts.start("ab")
+    cluster.wait_until_serving()
+    for name in hosts.replicas("c"):
+        cluster.wait_until_listed(name, r"alive +(follower|leader)")
+    for group in ("lb", "s1", "it"):
+        cluster.wait_until_caught_up(group)
+    cluster.kill("a", "c")
+    hosts.start("c")  # The option is not needed again.
+    cluster.wait_until_serving()
+    check_orders(hosts, orders)
+    eventually(lambda: NOTICE in cluster.out("c"), "it is still a rehearsal")
+
+
 @pytest.fixture
 def cluster(tmp_path, engine):
     """A running shop with a backup."""
@@ -214,6 +246,65 @@ def cluster(tmp_path, engine):
         cluster.operator().close()
         succeed(cluster, "backup", BACKUP)
         yield cluster
+    finally:
+        cluster.kill_all()
+
+
+def test_the_option_refuses_other_data(cluster, request, engine):
+    assert "not a rehearsal" in cluster.failed_start("--rehearsal")
+    if engine:
+        empty = request.getfixturevalue("server").database("empty")
+        ini = cluster.folder / "cartnet.ini"
+        ini.write_text(ini.read_text().replace(engine, empty))
+    refusal = cluster.failed_start("--rehearsal", "--data=empty")
+    assert "cartnet restore --rehearsal" in refusal
+
+
+@pytest.mark.parametrize("options", [(), ("--rehearsal", "--processes")])
+def test_on_postgresql_it_cannot_kill_a_real_balancer(tmp_path, server, options):
+    real, other = (server.database(f"{each}_{len(options)}") for each in ("a", "b"))
+    cluster = ProcessCluster(tmp_path, {"lb": 2}, engine=real)
+    try:
+        cluster.start("real", "--replica=lb0", "--admin=none")
+        eventually(lambda: "serving after" in cluster.out("real"), "it serves")
+        succeed(cluster, "backup", BACKUP)
+        ini = tmp_path / "cartnet.ini"
+        ini.write_text(ini.read_text().replace(real, other))
+        succeed(cluster, "restore", "--rehearsal", BACKUP)
+        cluster.start("drill", "--replica=lb1", *options)
+        eventually(lambda: cluster.heartbeat("lb1"), "it listens")
+        cluster.wait_for_output("drill", "admin")
+
+        cluster.admin_command("kill lb0")
+
+        assert cluster.heartbeat("lb0")
+        log = tmp_path / "logs/lb0.log"
+        eventually(lambda: "different cluster secrets" in log.read_text(), "a refusal")
+    finally:
+        cluster.kill_all()
+
+
+def test_a_mark_that_is_read_late_ends_the_process(tmp_path, server):
+    """Until then, the process has had the real shop's secret."""
+    url = server.database("late")
+    cluster = ProcessCluster(tmp_path, {"lb": 1}, engine=url)
+    try:
+        cluster.start_all()
+        succeed(cluster, "backup", BACKUP)
+        cluster.stop()
+        server.sql("DROP SCHEMA IF EXISTS it, lb, s1, s2 CASCADE", "late")
+        succeed(cluster, "restore", "--rehearsal", BACKUP)
+        server.sql("ALTER DATABASE late ALLOW_CONNECTIONS false")
+        errors = tmp_path / "plain.err", tmp_path / "careful.err"
+        plain = cluster.start("plain")
+        cluster.start("careful", "--rehearsal", "--admin=none")
+        eventually(
+            lambda: all("waiting" in each.read_text() for each in errors), "waits"
+        )
+        cluster.kill("careful")
+        server.sql("ALTER DATABASE late ALLOW_CONNECTIONS true")
+        assert plain.wait(CONDITION_SECONDS_MAX) == 1
+        assert "now holds a rehearsal" in errors[0].read_text()
     finally:
         cluster.kill_all()
 
