@@ -68,7 +68,7 @@ def require_lost_majority(
         f"{name} at {membership.address_of(name)} {_describe(reply)}."
         for name, reply in replies.items()
     ]
-    voters = membership.topology.group(group).voters
+    voters = _voters(membership, group)
     if not force and (reason := find_objection(group, voters, replies)):
         raise ToolError("\n".join([*lines, reason]))
     return lines
@@ -90,7 +90,8 @@ def _read_members(
             report = MembershipReport(
                 dict(found.members), found.learners, found.places, found.index, epoch
             )
-            membership.update(group, report)
+            if found.voters:  # A new file lists none.
+                membership.update(group, report)
 
 
 async def ask_members(
@@ -113,7 +114,7 @@ async def ask_members(
         return status
 
     def is_settled(replies: Replies) -> bool:
-        voters = membership.topology.group(group).voters
+        voters = _voters(membership, group)
         found = [replies.get(name, NoAnswer.UNREACHABLE) for name in voters]
         running = sum(isinstance(each, Status) and _may_vote(each) for each in found)
         possible = sum(_may_vote(e) or e is NoAnswer.UNREACHABLE for e in found)
@@ -140,6 +141,12 @@ def find_objection(group: str, voters: Sequence[str], replies: Replies) -> str |
             "or stop it and collect its files. To recover anyway, use --force"
         )
     return None
+
+
+def _voters(membership: MembershipView, group: str) -> Sequence[str]:
+    """Return the voters, or the configured replicas if no voter's address is known."""
+    known = membership.topology.group(group).voters
+    return known or membership.configured.group(group).names
 
 
 def _may_vote(reply: Status | NoAnswer) -> bool:

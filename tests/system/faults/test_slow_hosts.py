@@ -19,6 +19,7 @@ from cartnet.replication.replica.status import Status
 from cartnet.supervisor.problems import find_problems
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
+from tests.system.customers import PASSWORD
 from tests.system.probes import request
 
 GROUPS = {"lb": 1, "s1": 1, "it": 3}
@@ -29,7 +30,10 @@ OTHERS = ("it1", "it2")
 def cluster(tmp_path: Path) -> Iterator[ProcessCluster]:
     """A shop whose inventory runs in three processes of its own."""
     folder = tmp_path / "shop"
-    with temporary_cluster(folder, GROUPS, console=True, secret="s" * 32) as cluster:
+    extra = f"[operator]\npassword = {PASSWORD}\n"
+    with temporary_cluster(
+        folder, GROUPS, console=True, secret="s" * 32, extra=extra
+    ) as cluster:
         for name in ("it0", "s1r0"):
             cluster.start_replica(name)
         for name in OTHERS:
@@ -149,9 +153,9 @@ def test_recover_from_the_newest_file(cluster: ProcessCluster) -> None:
 
 def test_list_waits_for_slow_hosts(cluster: ProcessCluster) -> None:
     url = f"--url=http://127.0.0.1:{cluster.console_port}"
-    cluster.operator_password()
+    (cluster.folder / "password").write_text(PASSWORD)
     # Logging in to the web server needs a majority of the inventory.
-    for options, slow in (((), OTHERS), ((url,), ("it2",))):
+    for options, slow in (((), OTHERS), ((url, "--password-file=password"), ("it2",))):
         with stuttering(cluster, *slow):
             listed = cluster.tool("ctl", *options, "list")
 
