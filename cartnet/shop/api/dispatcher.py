@@ -31,8 +31,8 @@ from cartnet.shop.api.request_context import (
     StaleResponse,
 )
 from cartnet.shop.api.session_cache import SessionUserCache
+from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.machines.stored_rejections import reword
-from cartnet.shop.sessions.callers import CallerId
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 from cartnet.shop.sessions.tokens import hash_token
 

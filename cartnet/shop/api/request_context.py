@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
     from cartnet.shop.api.call import AnyCall
-    from cartnet.shop.sessions.callers import CallerKind
+    from cartnet.shop.machines.callers import CallerKind
 
 A_co = TypeVar("A_co", covariant=True, default=object)
 A = TypeVar("A", default=Any)

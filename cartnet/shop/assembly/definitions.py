@@ -16,7 +16,7 @@ from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.marks import Omittable, marked_fields
 from cartnet.shop.assembly.feature import Topic
 from cartnet.shop.assembly.features import FEATURES
-from cartnet.shop.sessions.callers import CallerId
+from cartnet.shop.machines.callers import CallerId
 
 if TYPE_CHECKING:
     import msgspec

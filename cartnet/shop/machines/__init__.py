@@ -7,6 +7,7 @@ write, and return rejections instead of raising them.
 Read in this order::
 
     machine.py            a feature's part of a state machine, and the dispatch
+    callers.py            the identity of a staff member, API token or app
     commands.py           the base classes of the features' commands
     locks.py              the locks that commands declare for PostgreSQL
     results.py            the result of a command that returns nothing

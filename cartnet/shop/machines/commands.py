@@ -19,7 +19,7 @@ from typing_extensions import override
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.layout import Since
-from cartnet.shop.sessions.callers import CallerId, CallerKind
+from cartnet.shop.machines.callers import CallerId, CallerKind
 
 
 class _AttributedCommand(Command, frozen=True, kw_only=True):

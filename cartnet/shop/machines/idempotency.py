@@ -19,9 +19,8 @@ import msgspec
 
 from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.machines.callers import CALLER_KINDS, OPERATOR, CallerId
 from cartnet.shop.machines.tables import IdempotencyKeyRow
-from cartnet.shop.sessions.callers import CALLER_KINDS, CallerId
-from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection

@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from cartnet.shop.machines.callers import names_of
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.events import record
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX, CANCELLED, CHANGED_TOO_OFTEN
 from cartnet.shop.orders.results import HELD, RELEASED
-from cartnet.shop.sessions.callers import names_of
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.commands import CommandRejected

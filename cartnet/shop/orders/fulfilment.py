@@ -14,6 +14,7 @@ from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.config.shop import PAYMENT_MINUTES_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.machines.callers import CallerId, names_of
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import deadlines
 from cartnet.shop.orders import rules as orders
@@ -25,7 +26,6 @@ from cartnet.shop.payments.sessions import CLEARING, grace_seconds, is_clearing
 from cartnet.shop.refunds import rules as refunds
 from cartnet.shop.refunds import shipping_hold
 from cartnet.shop.refunds.history import CANCELLATION
-from cartnet.shop.sessions.callers import CallerId, names_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

@@ -12,6 +12,7 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import padded
 from cartnet.shop.documents import rules as documents
 from cartnet.shop.documents.tables import DocumentRow
+from cartnet.shop.machines.callers import names_of
 from cartnet.shop.orders import contacts, deadlines
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.results import DELETED_META, Order, Paid, ShownLine
@@ -22,7 +23,6 @@ from cartnet.shop.pricing.sale import decode_breakdown
 from cartnet.shop.pricing.tables import CurrencyRow
 from cartnet.shop.refunds import disputes, history, shipping_hold
 from cartnet.shop.refunds.rules import is_test_payment
-from cartnet.shop.sessions.callers import names_of
 from cartnet.shop.settings.model import Seller
 
 if TYPE_CHECKING:

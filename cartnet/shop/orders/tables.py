@@ -8,7 +8,7 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since, stored
-from cartnet.shop.sessions.callers import CallerId
+from cartnet.shop.machines.callers import CallerId
 
 
 class OrderLineRow(msgspec.Struct, frozen=True, gc=False):

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.sessions.callers import CallerId
+from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.sessions.users import OPERATOR
 from cartnet.shop.shards.clients import ShardClients
 from cartnet.shop.shards.probe import ShardProbe

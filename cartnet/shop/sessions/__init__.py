@@ -5,7 +5,6 @@ Logging in and out belongs to :mod:`cartnet.shop.accounts`.
 Read in this order::
 
     users.py     the kinds of user, and the rights of staff
-    callers.py   the identity of a staff member, API token or app
     tokens.py    creates and recognises session tokens
     tables.py    the stored sessions
     commands.py  the command that keeps a session alive

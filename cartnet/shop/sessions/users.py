@@ -7,11 +7,7 @@ from typing import Final, Literal, get_args
 import msgspec
 
 from cartnet.replication.objects.commands import CommandRejected
-
-OPERATOR: Final = "operator"
-"""The reserved username of the shop's administrator, whose account lives in the
-inventory group.
-"""
+from cartnet.shop.machines.callers import OPERATOR as OPERATOR
 
 GUEST_PREFIX: Final = "~"
 """The prefix of every guest's username, which no registered account may use.

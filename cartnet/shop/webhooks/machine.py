@@ -13,6 +13,7 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.tables import ApiTokenRow, StaffMemberRow
 from cartnet.shop.machines import owner_notices
+from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.machines.idempotency import apply_staff_command
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.stored_rejections import stored_rejection
@@ -20,7 +21,6 @@ from cartnet.shop.notifications.subscriber_rules import STORED_PREFIX
 from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.feed_offsets import last_offset
 from cartnet.shop.product_ids.machine import highest_lost_id
-from cartnet.shop.sessions.callers import CallerId
 from cartnet.shop.sessions.users import OPERATOR
 from cartnet.shop.webhooks import succession
 from cartnet.shop.webhooks.commands import PutWebhook, RemoveWebhook

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.field_types import NOTE_CHARACTERS_MAX
+from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.orders import calls
 from cartnet.shop.orders.statuses import status_of
-from cartnet.shop.sessions.callers import CallerId
 
 if TYPE_CHECKING:
     from cartnet.shop.orders.results import Order

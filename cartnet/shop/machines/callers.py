@@ -4,6 +4,11 @@ from __future__ import annotations
 
 from typing import Final, Literal, NamedTuple, get_args
 
+OPERATOR: Final = "operator"
+"""The reserved username of the shop's administrator, whose account lives in the
+inventory group.
+"""
+
 CallerKind = Literal["account", "token"]
 """A staff member has an ``account``. An API token or an app is a ``token``: an app's
 key is stored as an API token, so those two never have the same name at once.
