@@ -9,7 +9,7 @@ from twisted.internet.defer import execute
 
 from cartnet.importer.fields.cells import html_markdown
 from cartnet.shop.pages import markdown
-from cartnet.web.files import shipment_upload
+from cartnet.web.files import shipment_orders, shipment_upload
 from cartnet.web.woocommerce import orders, wire
 from tests.shop.memory import memory_seams
 from tests.web import http_harness
@@ -94,6 +94,11 @@ class CostlyInputTests(OrdersTestCase):
         wire = self.upload(f"{order},AB123456789\n" for order in (1, 2))
         self.assertEqual(wire.read_response().status, 200)
         self.assertEqual(places, ["thread"] * 4)
+
+    def test_order_numbers_of_a_file_are_read_in_a_thread(self):
+        places = self.watch(shipment_orders, "parse_name")
+        self.assertEqual(self.upload(["#2,AB123456789"]).read_response().status, 200)
+        self.assertEqual(places, ["thread"])
 
     def test_many_invalid_order_ids_take_several_turns(self):
         wire = self.upload(f"{'x y' * 30}{n},AB123456789\n" for n in range(120))

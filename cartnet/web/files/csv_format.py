@@ -58,7 +58,8 @@ class CsvFormat:
         if header is not None:
             text.write(_BYTE_ORDER_MARK)
             writer.writerow(header)
-        writer.writerows(rows)
+        for row in rows:  # `writerows` would hold the GIL until the last row.
+            writer.writerow(row)
         return text.getvalue().encode()
 
 

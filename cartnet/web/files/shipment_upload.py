@@ -73,12 +73,12 @@ class ShipmentUpload:
             )
         report.imported = not parse_flag(query, "check")
         parcels: dict[int | str, list[Parcel]] = defaultdict(list)
-        for parcel in report.rows:
-            parcels[shipment_orders.parse_name(parcel.order)].append(parcel)
-        names, shared = (
-            list(parcels),
-            await _find_shared(shop, parcels, self.environment),
-        )
+        parsed = (shipment_orders.parse_name(each.order) for each in report.rows)
+        named = await self.environment.in_thread(list, parsed)
+        for name, parcel in zip(named, report.rows, strict=True):
+            parcels[name].append(parcel)
+        names = list(parcels)
+        shared = await _find_shared(shop, parcels, self.environment)
         for start in range(0, len(names), _ORDERS_AT_ONCE):
             some = names[start : start + _ORDERS_AT_ONCE]
             found = await shipment_orders.look_up(shop, some)
