@@ -6,8 +6,9 @@ import math
 import os
 import re
 import signal
+import sqlite3
 import time
-from contextlib import suppress
+from contextlib import closing, suppress
 from datetime import UTC, datetime
 
 import pytest
@@ -344,3 +345,27 @@ def test_a_leader_without_the_bucket_is_a_problem(tmp_path):
 
         eventually(lambda: has_problem() and lag(shop) == math.inf, "the problem")
         assert shop.leader("it") == "it0"
+
+
+def test_an_upload_stays_due_across_a_restart(tmp_path):
+    _, extra = folder_settings(tmp_path)
+    (tmp_path / "bucket").rmdir()
+    with temporary_cluster(tmp_path / "shop", ONE_SERVER, extra=extra) as shop:
+
+        def due_at():
+            address = f"file:{shop.folder}/db/it0.db?mode=ro"
+            with closing(sqlite3.connect(address, uri=True)) as database:
+                query = "SELECT max(json_extract(state, '$.upload')) FROM alarms"
+                return database.execute(query).fetchone()[0]
+
+        shop.start_all()
+        eventually(lambda: "There is no folder" in shop.logs(), "a failed upload")
+        eventually(due_at, "the stored time")
+        first, failures = due_at(), shop.logs().count("There is no folder")
+        shop.kill("all")
+        shop.start_all()
+        eventually(lambda: shop.logs().count("There is no folder") > failures, "more")
+        assert due_at() == first
+
+        (tmp_path / "bucket").mkdir()
+        eventually(lambda: due_at() is None, "an upload")
