@@ -156,6 +156,7 @@ class ObserverTests(SynchronousTestCase):
                 "shards",
                 "shop_differences",
                 "problems",
+                "mail_backlog_seconds",
             ],
         )
         replica = event["replicas"][2]
