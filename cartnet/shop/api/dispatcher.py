@@ -32,6 +32,7 @@ from cartnet.shop.api.request_context import (
 )
 from cartnet.shop.api.session_cache import SessionUserCache
 from cartnet.shop.machines.callers import CallerId
+from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.stored_rejections import reword
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 from cartnet.shop.sessions.tokens import hash_token
@@ -50,7 +51,6 @@ if TYPE_CHECKING:
     from cartnet.replication.rpc.arguments import RequireVersion
     from cartnet.replication.rpc.requests import Request
     from cartnet.shop.api.call import Call
-    from cartnet.shop.machines.commands import KeyedCommand
 
 T = TypeVar("T")
 A = TypeVar("A", bound=Arguments)
@@ -275,7 +275,9 @@ class Dispatcher:
         """Build the command that the call's definition specifies."""
         key = context.request.key
         command: KeyedCommand = context.call.build_command(session, key, context.args)
-        return replace(command, by_kind=context.by_kind) if context.by_kind else command
+        if context.by_kind and isinstance(command, KeyedCommand):
+            return replace(command, by_kind=context.by_kind)
+        return command
 
     async def propose_command(self, context: RequestContext) -> Any:
         """Propose the call's command.
