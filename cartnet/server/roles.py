@@ -365,7 +365,9 @@ def _make_cluster_view(
         environment.network,
         membership,
         MembershipAdmin(plan, membership, clients, pictures),
-        ShardAdmin(plan, membership, clients, shard_map, environment.clock),
+        ShardAdmin(
+            plan, membership, clients, shard_map, environment.clock, environment.network
+        ),
         supervisor,
         clients,
         run_command,

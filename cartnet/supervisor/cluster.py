@@ -325,7 +325,7 @@ class Cluster:
         elif (
             status := await self._probe_status(name)
         ).state == "dead" and status.waits is None:
-            raise self._no_host_error(name)
+            await self.start(name)  # This also waits for a slow process that hosts it.
         else:
             await self._send_deferred_command("restart", name)
             await self._wait_for_state(name, alive=True)

@@ -11,10 +11,17 @@ from twisted.internet.task import deferLater
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
+from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
+from cartnet.replication.client.survey import (
+    NoAnswer,
+    has_answer_or_none_is_slow,
+    survey,
+)
 from cartnet.replication.cluster.address import PORT_MAX, join, split
 from cartnet.replication.cluster.topology import VACANT, shard_order
 from cartnet.shop.accounts.calls import LOCATE
 from cartnet.shop.api.call import BoundCall
+from cartnet.shop.api.calls import HEARTBEAT
 from cartnet.shop.api.errors import no_shard_map, still_upgrading
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.customers.calls import LIST_RELEASED_NAMES
@@ -35,6 +42,7 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
+    from cartnet.base.environment import Network
     from cartnet.config.placement import ProcessPlan
     from cartnet.replication.client.interfaces import GroupCalls
     from cartnet.replication.cluster.membership_view import MembershipView
@@ -108,12 +116,14 @@ class ShardAdmin:
         groups: Mapping[str, GroupCalls],
         shard_map: ShardMap | None,
         clock: IReactorTime,
+        network: Network,
     ) -> None:
         self._plan = plan
         self._membership = membership
         self._groups = groups
         self._shard_map = shard_map
         self._clock = clock
+        self._network = network
         self._users: dict[str, int | None] = {}
         self._recount_at: dict[str, float] = {}
 
@@ -244,6 +254,8 @@ class ShardAdmin:
             shard's state does not allow the command.
         """
         shard_map = self._require_map()
+        if verb == "lose" and shard_map.state(name) in ("open", "closed"):
+            await self._require_silence(name)
         await self._call_directory(_CHANGES[verb](name=name))
         may_have_taken = verb == "open" and shard_map.rows[name].epoch > 0
         brief_seconds = _RETURN_SECONDS_MAX if may_have_taken else 0
@@ -252,6 +264,30 @@ class ShardAdmin:
         )
         taken = await self._list_taken(shard) if may_have_taken else ()
         return ChangedShard(**msgspec.structs.asdict(shard), taken_usernames=taken)
+
+    async def _require_silence(self, name: str) -> None:
+        """Raise ``conflict`` if a replica of a shard answers. Wait for slow ones.
+
+        The balancers' leader has only part of one request's time for its own check.
+        """
+        if (client := self._groups.get(name)) is None:
+            return
+        members = self._membership.combined.group(name).members
+        replies = await survey(
+            self._network,
+            self._clock,
+            lambda: [(each.name, each.address) for each in members],
+            lambda each: client.call_member(each, HEARTBEAT.name, {}, timeout=1.0),
+            SLOW_HOST_SECONDS_MAX,
+            has_answer_or_none_is_slow,
+        )
+        if not all(isinstance(each, NoAnswer) for each in replies.values()):
+            raise ApiError(
+                "conflict",
+                f"shard {name} is responding, so it is not lost: use close-shard to "
+                "give it no new users, or recover it if it has no leader; to give it "
+                "up anyway, first stop all its replicas",
+            )
 
     async def _list_taken(self, shard: ShardSummary) -> tuple[str, ...] | None:
         """Return the usernames that were registered again while a shard was lost.

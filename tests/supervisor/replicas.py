@@ -301,7 +301,7 @@ def cluster_of(
         ports,
         membership,
         MembershipAdmin(plan, membership, groups),
-        ShardAdmin(plan, membership, groups, None, clock),
+        ShardAdmin(plan, membership, groups, None, clock, ports),
         process.supervisor,
         groups,
         run or (lambda name: f"twistd cartnet --replica {name}"),

@@ -178,3 +178,21 @@ def test_backup_asks_about_the_secret_only_if_rejected(cluster: ProcessCluster) 
     stopped = cluster.tool("backup", "a.backup").stderr
     assert "is the cluster running?" in stopped
     assert "secret" not in stopped
+
+
+def test_a_slow_shard_is_not_declared_lost(tmp_path: Path) -> None:
+    with temporary_cluster(
+        tmp_path / "shop", {"lb": 1, "s1": 1, "s2": 1, "it": 1}
+    ) as cluster:
+        for name in ("it0", "s1r0", "s2r0"):
+            cluster.start_replica(name)
+        cluster.start("lb0", "--role", "balancer")
+        cluster.wait_until_serving()
+        cluster.wait_until_upgraded()
+        eventually(lambda: cluster.admin_command("shards").count(" open ") == 2, "s2")
+
+        with stuttering(cluster, "s2r0"):
+            reply = cluster.admin_command("lose-shard s2")
+
+        assert "is responding" in reply
+        assert " lost " not in cluster.admin_command("shards")
