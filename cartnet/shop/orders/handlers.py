@@ -191,6 +191,7 @@ class OrderHandlers:
             found_by=contacts.search_text(contact),
             access_key=new_access_key(self._dispatcher.environment),
             by=args.by,
+            by_kind=context.by_kind,
         )
 
     async def _find_orders(

@@ -104,6 +104,14 @@ def test_each_has_idempotency_keys_of_its_own(shop):
     assert [each["by"] for each in refunded["changes"][-2:]] == ["cyd", "cyd"]
 
 
+def test_corrections_have_separate_keys_too(shop):
+    order = shop.pay(shop.buy())["id"]
+    for session, phone in (shop.token, "111 111"), (shop.member, "222 222"):
+        args = {"order": order, "contact": {"phone": phone}}
+        corrected = shop.ask("correct_order", session, key="1", **args)
+        assert corrected["contact"]["phone"] == phone
+
+
 def test_keys_of_the_inventory_are_separate_too(shop):
     for session, name in (shop.token, "a"), (shop.member, "b"):
         ask = partial(shop.ask, session=session)
