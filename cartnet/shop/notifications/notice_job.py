@@ -23,6 +23,7 @@ from cartnet.shop.notifications.sending.mail_retries import after_failure
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
+    from cartnet.replication.client.interfaces import Client
     from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.notifications.mails.mail_layout import MailMessage
 
@@ -68,13 +69,18 @@ class NoticeJob(QueueJob):
     async def _poll_shards(self, interval: float) -> None:
         """Mail the shards' notices. A dead shard does not delay the inventory's."""
         listing = LIST_SHARD_NOTICES(limit=_BATCH_SIZE)
+        # A shard that cannot write must not have its notices mailed at every poll.
+        mailed: dict[Client, tuple[tuple[str, str], ...]] = {}
         while True:
             await pause(self._clock, interval)
             for shard in list(self._shards.values()):
                 with suppress(ApiError):
                     while notices := await send(shard.call, listing, resend=True):
-                        done = REMOVE_SHARD_NOTICES(notices=await self._mail(notices))
+                        if shard not in mailed:
+                            mailed[shard] = await self._mail(notices)
+                        done = REMOVE_SHARD_NOTICES(notices=mailed[shard])
                         await send(shard.call, done, resend=True)
+                        del mailed[shard]
 
     async def _mail(self, oldest: list[OwnerNoticeRow]) -> tuple[tuple[str, str], ...]:
         """Mail the first notice with the others of its kind, and return their keys."""

@@ -8,6 +8,7 @@ from typing import Any
 import msgspec
 from cryptography.hazmat.primitives.hashes import SHA1
 from cryptography.hazmat.primitives.twofactor.totp import TOTP
+from twisted.internet.defer import fail
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
@@ -253,7 +254,7 @@ class WrongCodeTests(FactorCase):
         super().setUp()
         self.sent: list[str] = []
 
-    def mails(self) -> list[str]:
+    def mails(self, seconds: int = 5) -> list[str]:
         """Elect a new sender of notices, and return all mails about wrong codes."""
 
         async def send(message: Any, message_id: str) -> None:
@@ -261,7 +262,7 @@ class WrongCodeTests(FactorCase):
 
         job = NoticeJob(self.market.job_context(), Owner("ann@shop.test", send))
         job.on_elected()
-        self.market.run(5)
+        self.market.run(seconds)
         job.on_step_down()
         return [text for text in self.sent if "wrong codes" in text]
 
@@ -277,6 +278,13 @@ class WrongCodeTests(FactorCase):
         self.guess(3)
         self.assertEqual(self.mails(), [mail])
         self.assertIn(f'"{self.user}"', mail)
+
+    def test_a_shard_that_refuses_writes_does_not_repeat_the_mail(self) -> None:
+        self.confirm()
+        self.guess(3)
+        refusal = ApiError("unavailable", "The disk is full.")
+        self.patch(self.market.groups[self.shard], "propose", lambda *_: fail(refusal))
+        self.assertEqual(len(self.mails(60)), 1)
 
     def test_guesses_to_turn_the_factor_off_count_too(self) -> None:
         self.confirm()
