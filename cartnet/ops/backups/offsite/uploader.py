@@ -14,6 +14,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import Deferred, DeferredLock, FirstError, gatherResults
+from twisted.internet.task import LoopingCall
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import Backoff, pause
@@ -46,6 +47,7 @@ _FIRST_CHECK_SECONDS: Final = 4.0
 """The interval doubles from this, because most mistakes are made around a start."""
 
 _POLL_SECONDS: Final = 1.0
+_REPORT_SECONDS: Final = 60.0
 
 
 class Uploader:
@@ -108,8 +110,15 @@ class Uploader:
             if not each.called:
                 each.callback(None)
 
-    async def _pause(self, seconds: float) -> None:
-        """Wait for some seconds, or until :meth:`upload_now` is called."""
+    async def _pause(self, seconds: float, *, is_silent: bool = False) -> None:
+        """Wait for some seconds, or until :meth:`upload_now` is called.
+
+        Keep reporting unless ``is_silent``, or the server would take this for a hang.
+        """
+        reports = LoopingCall(self._report_progress)
+        reports.clock = self._clock
+        if seconds > _REPORT_SECONDS and not is_silent:
+            reports.start(_REPORT_SECONDS, now=False)
         ended: Deferred[None] = Deferred()
         timer = self._clock.callLater(seconds, ended.callback, None)
         self._pauses.append(ended)
@@ -119,6 +128,8 @@ class Uploader:
             self._pauses.remove(ended)
             if timer.active():
                 timer.cancel()
+            if reports.running:
+                reports.stop()
 
     # --- Chains ----------------------------------------------------------------------
 
@@ -264,7 +275,10 @@ class Uploader:
             async with self._one_round:
                 if self._chain is not None and not self._is_broken:
                     await self._add_round(self._chain)
-            await self._pause(max(0.0, due_at - self._clock.seconds()))
+            # Without a chain, reports would hide a full backup that hangs.
+            is_silent = self._chain is None or self._is_broken
+            seconds = max(0.0, due_at - self._clock.seconds())
+            await self._pause(seconds, is_silent=is_silent)
 
     async def _add_round(self, chain: Chain) -> None:
         try:
