@@ -19,7 +19,7 @@ CLOCK_SKEW_SECONDS_MAX: Final = 300
 """The clock skew that is tolerated between hosts that share the folder."""
 
 ABANDONED_SECONDS: Final = 24 * 3600
-"""A half-written backup of this age is assumed to come from a killed process."""
+"""Releases up to 0.8.0 leave half-written backups, which are deleted at this age."""
 
 _NAME: Final = "cartnet-%Y%m%d-%H%M%S.backup"
 

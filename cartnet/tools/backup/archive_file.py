@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import os
-from contextlib import ExitStack, contextmanager, suppress
+import shutil
+from contextlib import contextmanager, suppress
 from typing import IO, TYPE_CHECKING
 
 from cartnet.ops.backups.archive import archive_in
@@ -30,30 +31,48 @@ def create_archive(path: Path) -> Iterator[zipfile.ZipFile]:
                 "another name for the backup"
             )
         path.with_name(f".{path.name}.part").unlink(missing_ok=True)  # From 0.8.0.
-        with _draft(path) as file:
-            with archive_in(file) as archive:
-                yield archive
-            file.flush()
-            os.fsync(file.fileno())
+        with _unnamed_draft(path) as file, archive_in(file) as archive:
+            yield archive
         sync_folder(path.parent)
     except OSError as error:
         raise ToolError(f"cannot write {path}: {error.strerror or error}") from None
 
 
 @contextmanager
-def _draft(path: Path) -> Iterator[IO[bytes]]:
-    """Yield a file that has no name, or is in a workspace, until the block succeeds."""
-    with ExitStack() as stack:
-        descriptor = draft = None
-        with suppress(AttributeError, OSError):  # macOS and NFS lack O_TMPFILE.
-            os.stat("/proc/self/fd")
-            descriptor = os.open(path.parent, os.O_TMPFILE | os.O_RDWR, 0o600)
-        if descriptor is None:
-            draft = stack.enter_context(workspace(".", path.parent)) / path.name
-            descriptor = os.open(draft, os.O_CREAT | os.O_RDWR, 0o600)
-        yield stack.enter_context(open(descriptor, "w+b"))
-        if draft is None:
+def _unnamed_draft(path: Path) -> Iterator[IO[bytes]]:
+    """Yield a file that has no name until the block succeeds, if possible."""
+    descriptor = None
+    with suppress(AttributeError, OSError):  # macOS and NFS lack O_TMPFILE.
+        descriptor = os.open(path.parent, os.O_TMPFILE | os.O_RDWR, 0o600)
+    if descriptor is None:
+        with _hidden_draft(path) as draft:
+            yield draft
+        return
+    with open(descriptor, "w+b") as file:
+        yield file
+        _sync(file)
+        try:
             # Python follows the symbolic link only if it is also given a descriptor.
             os.link(f"/proc/self/fd/{descriptor}", path, src_dir_fd=descriptor)
-        else:
-            draft.rename(path)
+        except FileExistsError:
+            raise
+        except OSError:  # There is no /proc, or links are not allowed.
+            file.seek(0)
+            with _hidden_draft(path) as draft:
+                shutil.copyfileobj(file, draft)
+
+
+@contextmanager
+def _hidden_draft(path: Path) -> Iterator[IO[bytes]]:
+    """Yield a file that stays in a workspace until the block succeeds."""
+    with workspace(".", path.parent) as folder:
+        draft = folder / path.name
+        with open(os.open(draft, os.O_CREAT | os.O_RDWR, 0o600), "w+b") as file:
+            yield file
+            _sync(file)
+        draft.rename(path)  # Some file servers cannot rename an open file.
+
+
+def _sync(file: IO[bytes]) -> None:
+    file.flush()
+    os.fsync(file.fileno())

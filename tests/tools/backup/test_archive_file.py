@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import signal
 import subprocess
@@ -60,3 +61,18 @@ def test_failed_backup_leaves_nothing(tmp_path, is_unnamed):
         raise KeyboardInterrupt
 
     assert os.listdir(tmp_path) == []
+
+
+def test_backup_is_kept_where_links_are_refused(tmp_path, monkeypatch):
+    def refuse(*arguments, **options):
+        raise OSError(errno.EPERM, "Operation not permitted")
+
+    monkeypatch.setattr(os, "link", refuse)
+    path = tmp_path / "a.backup"
+
+    with create_archive(path) as archive:
+        archive.writestr("1.json", "[]")
+
+    with zipfile.ZipFile(path) as archive:
+        assert archive.read("1.json") == b"[]"
+    assert (os.listdir(tmp_path), path.stat().st_mode & 0o777) == ([path.name], 0o600)
