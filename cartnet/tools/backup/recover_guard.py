@@ -71,6 +71,8 @@ def require_lost_majority(
     voters = _voters(membership, group)
     if not force and (reason := find_objection(group, voters, replies)):
         raise ToolError("\n".join([*lines, reason]))
+    if warning := find_warning(voters, replies):
+        lines.append(warning)
     return lines
 
 
@@ -141,6 +143,19 @@ def find_objection(group: str, voters: Sequence[str], replies: Replies) -> str |
             "or stop it and collect its files. To recover anyway, use --force"
         )
     return None
+
+
+def find_warning(voters: Sequence[str], replies: Replies) -> str | None:
+    """Return a warning if a majority could be running beyond a network partition."""
+    silent = [each for each in voters if replies.get(each) is NoAnswer.UNREACHABLE]
+    running = sum(_may_vote(replies.get(each, NoAnswer.ABSENT)) for each in voters)
+    if not silent or running + len(silent) < majority(len(voters)):
+        return None
+    return (
+        f"Warning: this host may only be cut off from {', '.join(silent)}. If a "
+        "majority is still running, a recovery discards the writes that it has "
+        "accepted. Make sure that the silent hosts are switched off."
+    )
 
 
 def _voters(membership: MembershipView, group: str) -> Sequence[str]:

@@ -12,9 +12,10 @@ from twisted.internet.task import Clock
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.client.link import RejectedError
+from cartnet.replication.client.survey import NoAnswer
 from cartnet.replication.cluster.membership_view import MembershipReport, MembershipView
 from cartnet.replication.replica.status import Status
-from cartnet.tools.backup.recover_guard import ask_members, find_objection
+from cartnet.tools.backup.recover_guard import ask_members, find_objection, find_warning
 from tests.verification.offline.cluster_files import topology
 
 
@@ -102,3 +103,20 @@ def test_only_voters_count():
     hosts.membership.update("s1", MembershipReport(members, ("s1r0", "s1r1"), 3, 9, 1))
 
     assert hosts.decide() == (False, 60)
+
+
+@pytest.mark.parametrize(
+    ("found", "silent"),
+    [
+        ("ABSENT UNREACHABLE UNREACHABLE", "b, c"),
+        ("ABSENT SLOW UNREACHABLE", "c"),
+        ("ABSENT ABSENT UNREACHABLE", None),
+        ("ABSENT SLOW SLOW", None),
+    ],
+)
+def test_warning_of_a_majority_that_may_be_cut_off(found, silent):
+    replies = dict(zip("abc", (NoAnswer[each] for each in found.split()), strict=True))
+
+    warning = find_warning("abc", replies)
+
+    assert f"from {silent}." in warning if silent else warning is None
