@@ -31,7 +31,6 @@ _STALLED: Final = "the database is not committing; its synchronous standby may b
 
 async def commit_heartbeat(
     topology: Topology,
-    pool: ConnectionPool,
     logger: Logger,
     connection: DatabaseConnection,
     *,
@@ -42,7 +41,7 @@ async def commit_heartbeat(
     If the database may have lost recent writes, as after a restore, also skip the ids
     that those writes may have used.
     """
-    check = partial(restores.check, topology, pool, lossless_failover=lossless_failover)
+    check = partial(restores.check, topology, lossless_failover=lossless_failover)
     skipped = await Transaction(BEGIN_WRITE).run(connection, check)
     if skipped:
         logger.warn(
@@ -71,11 +70,7 @@ class DatabaseHeartbeat:
         lossless_failover: bool,
     ) -> None:
         self._beat = partial(
-            commit_heartbeat,
-            topology,
-            pool,
-            logger,
-            lossless_failover=lossless_failover,
+            commit_heartbeat, topology, logger, lossless_failover=lossless_failover
         )
         self._pool = pool
         self._clock = clock

@@ -42,7 +42,6 @@ class ConnectionPool:
     :ivar not_ready_reason: why the database does not accept writes, or None if it does.
         The heartbeat keeps it up to date.
     :ivar stopped: whether the pool has been closed for good.
-    :ivar checked_start: the server's start time, as the latest heartbeat has read it.
     :ivar on_connect: a job that runs on each new connection before any other.
     """
 
@@ -66,7 +65,6 @@ class ConnectionPool:
                 slots.acquire()  # Block all jobs until `prepare` has run.
         self._idle: list[DatabaseConnection] = []
         self._lent: set[DatabaseConnection] = set()
-        self.checked_start = 0.0
         self.on_connect: Job[None] | None = None
         self.reachable = False
         self.not_ready_reason: str | None = None

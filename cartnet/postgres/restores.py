@@ -35,12 +35,12 @@ from cartnet.replication.objects.group import GroupRow, group_id
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.books import series
 from cartnet.shop.documents.rules import keeps_books
+from cartnet.shop.product_ids import machine as product_ids
 from cartnet.shop.restores import rules as reviews
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from cartnet.postgres.pool import ConnectionPool
     from cartnet.postgres.transaction import Transaction
     from cartnet.replication.cluster.topology import Topology
     from cartnet.shop.restores.tables import ReviewRow
@@ -76,11 +76,7 @@ def queue_next_index(cursor: GroupCursor, group: str) -> Callable[[], int]:
 
 
 def check(
-    topology: Topology,
-    pool: ConnectionPool,
-    transaction: Transaction,
-    *,
-    lossless_failover: bool,
+    topology: Topology, transaction: Transaction, *, lossless_failover: bool
 ) -> int:
     """Update the heartbeat row, and advance the id counters if commits may be lost.
 
@@ -95,16 +91,13 @@ def check(
     state = ServerState(*inventory.queue(SELECT_STATE)()[0])
     ((now,),) = fetch_now()
     inventory.execute("UPDATE heartbeat SET seen_at = ?", (int(now),))
-    seen, pool.checked_start = pool.checked_start, state.checked_start or 0
     if state.is_checked:
         return 0
-    if state.checked_start and state.checked_start < seen:
-        # This is a copy of the stopped server, which lacks a later run.
-        state, pool.checked_start = state._replace(same_file=False), seen
     for group in topology.groups:
-        # The ids of products and webhooks follow the inventory's index.
-        if group.name != name or state.suggests_loss() or state.idle_seconds is None:
-            _skip_indexes(GroupCursor(transaction, group.name), group.name, now)
+        index = int(now * ENTRIES_PER_SECOND_MAX)
+        if group.name == name and not state.suggests_loss():
+            index = min(index, _index_after_restart(inventory, state) or index)
+        _skip_indexes(GroupCursor(transaction, group.name), group.name, index)
     _skip_revisions(inventory, int(now))
     _skip_feed_positions(inventory, int(now))
     inventory.execute(mark_checked(name))
@@ -122,14 +115,28 @@ def check(
     return gap
 
 
-def _skip_indexes(cursor: GroupCursor, group: str, now: float) -> None:
+def _index_after_restart(inventory: GroupCursor, state: ServerState) -> int | None:
+    """Return a log index that keeps the ids of products and webhooks short, if known.
+
+    A recent copy of a stopped server looks like a clean restart. So the index still
+    skips all that the original can have used since the last heartbeat.
+    """
+    if state.idle_seconds is None:
+        return None
+    last = max(
+        int(_fetch_value(inventory, "SELECT last_value FROM log_index")),
+        product_ids.index_of_last_id(Tables(inventory)),
+    )
+    return last + (1 + max(0, state.idle_seconds)) * ENTRIES_PER_SECOND_MAX
+
+
+def _skip_indexes(cursor: GroupCursor, group: str, index: int) -> None:
     """Advance a group's log index past any value that lost commits may have used.
 
-    Order ids contain the log index. The new index is derived from the current time,
+    Order ids contain the log index. The new ``index`` must grow with the time,
     because a fixed gap would repeat ids if the same backup were restored twice.
     """
     last = _fetch_value(cursor, "SELECT last_value FROM log_index")
-    index = int(now * ENTRIES_PER_SECOND_MAX)
     if index <= last:
         index = last + ENTRIES_LOST_MAX + index % ENTRIES_LOST_MAX
     cursor.execute(f"""SELECT setval('"{group}".log_index', ?)""", (index,))

@@ -40,7 +40,7 @@ It becomes true again once :func:`cartnet.postgres.restores.check` has run.
 
 SELECT_STATE: Final = (
     f"SELECT {NOW}::bigint - seen_at, started_at = {_STARTED},"
-    f" file = {_FILE.format(INVENTORY)}, date_part('epoch', started_at)"
+    f" file = {_FILE.format(INVENTORY)}"
     f' FROM "{INVENTORY}".heartbeat LEFT JOIN "{INVENTORY}".checked_server USING (one)'
 )
 """The query for a :class:`ServerState`."""
@@ -54,13 +54,11 @@ class ServerState(NamedTuple):
         None after a crash, a failover or the restore of a base backup.
     :ivar same_file: whether the tables are still in the same files. Restoring a dump
         creates new files.
-    :ivar checked_start: the server's start time at the last check, in Unix seconds.
     """
 
     idle_seconds: int | None
     same_start: bool | None
     same_file: bool | None
-    checked_start: float | None
 
     @property
     def is_checked(self) -> bool:

@@ -129,11 +129,7 @@ class DatabaseStore:
         self._on_change = on_change
         self._logger = logger
         self._commit_heartbeat = partial(
-            commit_heartbeat,
-            topology,
-            pool,
-            logger,
-            lossless_failover=lossless_failover,
+            commit_heartbeat, topology, logger, lossless_failover=lossless_failover
         )
         self._drains = SharedRead(self._clock, lambda _: self._drain_backlog())
 

@@ -44,6 +44,11 @@ def highest_lost_id(index: int) -> int:
     return index // ENTRIES_PER_SECOND_MAX * _IDS_PER_SECOND
 
 
+def index_of_last_id(tables: Tables) -> int:
+    """Return the log index at which :func:`highest_lost_id` reaches the last id."""
+    return scan_state(tables).last_id * ENTRIES_PER_SECOND_MAX // _IDS_PER_SECOND
+
+
 def scan_state(tables: Tables) -> ProductScanRow:
     return tables.get(ProductScanRow, 1) or ProductScanRow()
 

@@ -10,6 +10,7 @@ import pytest
 from twisted.internet.defer import gatherResults
 from twisted.trial.unittest import TestCase
 
+from cartnet.base.versions import NEWEST
 from cartnet.config.shop import Terms
 from cartnet.shop.catalogue.commands import PutItem
 from cartnet.shop.product_ids import machine, prices, queries
@@ -114,11 +115,14 @@ class RestartTests(ServerPairTestCase):
         await store.propose(PutItem(None, None, sku, sku, 5, 1))
         return (await listed(store))[sku].id
 
-    async def test_a_clean_restart_leaves_no_gap(self):
+    def edit(self, server, sql):
+        server.sql(f"SET cartnet.format_version = {NEWEST}; {sql}", "shop")
+
+    async def test_ids_stay_short_after_a_clean_restart(self):
         _, store = await open_shop(self)
         last = await self.new_id(store, "D")
         self.first.control("restart")
-        self.assertEqual(await self.new_id(store, "E"), last + 1)
+        self.assertTrue(last < await self.new_id(store, "E") < 10**7)
 
     async def test_a_dump_from_before_a_restart(self):
         _, store = await open_shop(self)
@@ -130,15 +134,17 @@ class RestartTests(ServerPairTestCase):
         self.assertGreater(await self.new_id(store, "F"), lost)
 
     async def test_a_recent_copy_of_a_stopped_server(self):
-        """It looks like a restart, except to a process that saw the run it lacks."""
-        shop, store = await open_shop(self)
+        """It looks like a clean restart, and the catalogue is large."""
+        _, store = await open_shop(self)
         await self.new_id(store, "D")
+        self.edit(self.first, "UPDATE it.product_scan SET last_id = 5000000")
         self.first.control("stop")
         self.first.run(shutil.which("cp"), "-a", self.first.node, self.second.node)
         self.second.configure(f"port = {self.second.port}\n")
         self.first.control("start")
         lost = await self.new_id(store, "E")
-        await shop.pool.run_unlimited(store._commit_heartbeat)
         self.first.control("stop")
         self.second.control("start")
-        self.assertGreater(await self.new_id(store, "F"), lost)
+        self.edit(self.second, "UPDATE it.heartbeat SET seen_at = seen_at - 60")
+        _, store = await open_shop(self)
+        self.assertGreater(await self.new_id(store, "F"), lost + 100_000)
