@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from socket import SHUT_RDWR, dup, socket
+from threading import Timer
 from typing import TYPE_CHECKING, Any, Final
 
 from psycopg import Error, errors
 from twisted.python.failure import Failure
 
+from cartnet.base.limits import DATABASE_SILENCE_SECONDS_MAX
 from cartnet.postgres.connection import DatabaseLost
 from cartnet.postgres.pool import connect
-from cartnet.postgres.transaction import configure
 from cartnet.replication.cluster.topology import INVENTORY
 
 if TYPE_CHECKING:
@@ -37,10 +39,15 @@ def read_mark(connection: Connection[Any]) -> str | None:
 def inspect_mark(url: str) -> tuple[str | None, bool]:
     """Connect and call :func:`read_mark`. Also return whether that failed."""
     try:
-        with connect(url) as connection:
-            connection.execute("BEGIN")
-            connection.execute(configure(local=True))  # It limits the wait for a lock.
-            return read_mark(connection), False
+        with connect(url) as connection, socket(fileno=dup(connection.fileno())) as raw:
+            # A pooler holds queries for minutes while its server is down.
+            timer = Timer(DATABASE_SILENCE_SECONDS_MAX, raw.shutdown, [SHUT_RDWR])
+            timer.start()
+            try:
+                return read_mark(connection), False
+            finally:
+                timer.cancel()
+                timer.join()
     except Error:
         return None, True
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shutil
+import signal
 import socket
 from contextlib import closing
 
@@ -24,6 +25,7 @@ from tests.system.hosts.loopback_hosts import (
     sell,
     wait_until_rejected,
 )
+from tests.system.https import REQUIRED
 from tests.system.line_clients import ErrorResponse
 from tests.system.mail import SMALL, engine, mail_section, place_orders, smtp
 from tests.system.minio import ENCRYPTION_KEY
@@ -235,6 +237,35 @@ def test_an_empty_host_joins_only_a_rehearsal(hosts):
     cluster.wait_until_serving()
     check_orders(hosts, orders)
     eventually(lambda: NOTICE in cluster.out("c"), "it is still a rehearsal")
+
+
+def test_an_empty_host_stops_at_ctrl_c_and_joins_over_tls(tmp_path):
+    cluster = ProcessCluster(tmp_path, {"lb": 1, "s1": 1, "it": 1})
+    cluster.tls = REQUIRED
+    cluster.configure()
+    try:
+        succeed(cluster, "certs", "certs")
+        cluster.start_all()
+        succeed(cluster, "backup", BACKUP)
+        cluster.stop()
+        succeed(cluster, "restore", "--rehearsal", "--data=drill", BACKUP)
+        web = f"--console=tcp:{cluster.console_port}:interface=127.0.0.1"
+        options = "--role=console", web, "--data=empty", "--logs=web", "--rehearsal"
+        process = cluster.start("early", *options)
+        errors = tmp_path / "early.err"
+        eventually(errors.read_text, "it prints")
+        assert "waiting to join" in errors.read_text()
+        process.send_signal(signal.SIGINT)
+        assert process.wait(CONDITION_SECONDS_MAX) == -signal.SIGINT
+        assert "Traceback" not in errors.read_text()
+
+        cluster.start("web", *options)
+        cluster.start("drill", "--data=drill", "--rehearsal")
+        marks = [tmp_path / each / "rehearsal" for each in ("drill", "empty")]
+        eventually(lambda: NOTICE in cluster.out("web"), "it joins")
+        assert marks[0].read_text() == marks[1].read_text()
+    finally:
+        cluster.kill_all()
 
 
 @pytest.fixture
