@@ -39,7 +39,6 @@ def spread(amount: int, weights: Sequence[int]) -> list[int]:
 
 
 @lru_cache(maxsize=256)
-@lru_cache(maxsize=256)
 def parse_percent(text: str) -> int:
     """Convert a validated percentage, such as ``8.875``, to millionths."""
     whole, _, decimals = text.replace(",", ".").partition(".")

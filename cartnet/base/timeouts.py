@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from twisted.internet.defer import (
@@ -103,6 +104,16 @@ class IterativeSemaphore(DeferredSemaphore):
             next_waiter: Deferred[Any] = self.waiting.pop(0)
             next_waiter.callback(self)
         self._is_releasing = False
+
+
+def limit_threads(
+    in_thread: Callable[..., Deferred[Any]], count: int
+) -> Callable[..., Deferred[Any]]:
+    """Return a version of ``in_thread`` that uses at most ``count`` threads at a time.
+
+    Logins and new database connections need the same small pool of threads.
+    """
+    return partial(IterativeSemaphore(count).run, in_thread)
 
 
 class Backoff:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from twisted.internet.defer import execute
+from twisted.internet.defer import Deferred, execute
 
 from cartnet.importer.fields.cells import html_markdown
 from cartnet.shop.pages import markdown
@@ -13,12 +13,14 @@ from cartnet.web.files import shipment_orders, shipment_upload
 from cartnet.web.woocommerce import orders, wire
 from tests.shop.memory import memory_seams
 from tests.web import http_harness
+from tests.web.woocommerce.app_fixture import basic
 from tests.web.woocommerce.orders_fixture import OrdersTestCase
 
 
 class CostlyInputTests(OrdersTestCase):
     def setUp(self):
         self.place = "reactor"
+        self.held = None
         self.patch(
             http_harness,
             "memory_seams",
@@ -28,6 +30,9 @@ class CostlyInputTests(OrdersTestCase):
         self.mug = f"products/{self.wc('GET', 'products?sku=mug').json[0]['id']}"
 
     def in_thread(self, function, *args):
+        if self.held is not None:
+            self.held.append(Deferred())
+            return self.held[-1].addCallback(lambda _: function(*args))
         self.place = "thread"
         result = execute(function, *args)
         self.place = "reactor"
@@ -50,6 +55,27 @@ class CostlyInputTests(OrdersTestCase):
         bearer = f"Bearer {self._session}"
         wire.send("POST", "/api/v1/shipments.csv", body, Authorization=bearer)
         return wire
+
+    def count_threads(self, paths, **headers):
+        """Request the paths at once, and return the most threads that they occupy."""
+        self.held, most = [], 0
+        wires = [self.console.connect(secure=True) for _ in paths]
+        for each, path in zip(wires, paths, strict=True):
+            each.send("GET", path, **headers)
+        while self.held:
+            most = max(most, len(self.held))
+            self.held.pop(0).callback(None)
+        self.assertEqual({each.read_response().status for each in wires}, {200})
+        return most
+
+    def test_visitors_share_one_thread(self):
+        for number in range(5):
+            self.put(f"cup{number}", description_markdown=f"*{number}*")
+        self.assertEqual(self.count_threads([f"/items/cup{n}" for n in range(5)]), 1)
+
+    def test_apps_leave_threads_for_logins(self):
+        paths = ["/wp-json/wc/v3/orders"] * 5
+        self.assertEqual(self.count_threads(paths, Authorization=basic(self.key)), 3)
 
     def test_description_is_converted_in_a_thread(self):
         places = self.watch(html_markdown, "to_markdown")

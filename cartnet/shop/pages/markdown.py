@@ -116,3 +116,7 @@ def _scheme(url: str) -> str | None:
     """Return the scheme of a percent-encoded URL, or None if the URL is relative."""
     found = _SCHEME.match(url)
     return found[1].lower() if found else None
+
+
+# mdurl fills its tables on first use, and another thread could read them half-filled.
+render("<https://a.example/%20>")

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from cartnet.base.timeouts import observe
+from cartnet.base.timeouts import limit_threads, observe
 from cartnet.shop.pages import calls
 from cartnet.shop.pages.results import ContentPage, PagePreview
 from cartnet.shop.pages.rules import OWN_PAGES_MAX
@@ -29,8 +29,9 @@ class MarkdownCache:
     """Renders texts in a thread, because a long one would stall the reactor."""
 
     def __init__(self, environment: Environment, size: int) -> None:
+        in_thread = limit_threads(environment.in_thread, 1)
         # This caches Deferreds, so visitors also share a rendering that is under way.
-        self._start = lru_cache(size)(partial(environment.in_thread, render_markdown))
+        self._start = lru_cache(size)(partial(in_thread, render_markdown))
 
     async def render(self, text: str) -> str:
         return await observe(self._start(text))

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import hmac
 import re
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from urllib.parse import parse_qsl, urlencode
 
 import msgspec
 
 from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import limit_threads
 from cartnet.shop.accounts.apps.calls import FIND_APP_KEYS
 from cartnet.shop.accounts.apps.keys import derive_token
 from cartnet.shop.api.sender import send
@@ -75,6 +77,10 @@ class _Login(NamedTuple):
     session: str
 
 
+_THREADS_MAX: Final = 3
+"""The most threads and child processes that convert data for apps at a time."""
+
+
 class WooCommerceApi:
     """Handles every request under ``/wp-json``."""
 
@@ -92,7 +98,8 @@ class WooCommerceApi:
         self._inventory = inventory
         self._settings = settings
         self._rate_limits = rate_limits
-        self._environment = environment
+        in_thread = limit_threads(environment.in_thread, _THREADS_MAX)
+        self._environment = replace(environment, in_thread=in_thread)
         self._usage = UsageRecorder(inventory, environment)
 
     def stop(self) -> None:
