@@ -47,7 +47,9 @@ if TYPE_CHECKING:
     from cartnet.supervisor.shard_admin import ShardAdmin
 
 STATUS_SECONDS_MAX: Final = 0.5
-"""The timeout for one attempt to get the status of a replica in another process."""
+"""The timeout of the first request for the status of a replica in another process."""
+
+_SLOW_STATUS_SECONDS_MAX: Final = 3.0
 
 SUPERVISE_SECONDS_MAX: Final = 10.0
 """The timeout of a supervision request to another process."""
@@ -177,13 +179,24 @@ class Cluster:
     async def _survey(
         self,
         names: Iterable[str],
-        ask: Callable[[str], Awaitable[Status]],
+        ask: Callable[[str, float], Awaitable[Status]],
         seconds: float,
         is_settled: Callable[[_Replies], bool] = none_is_slow,
     ) -> _Replies:
         addresses = [(name, self._membership.address_of(name)) for name in names]
+        deadline = self._clock.seconds() + seconds
+        asked: set[str] = set()
+
+        def ask_once(name: str) -> Awaitable[Status]:
+            """Allow later attempts more time, since every reply may be late."""
+            left = deadline - self._clock.seconds() if name in asked else 0
+            asked.add(name)
+            return ask(
+                name, max(STATUS_SECONDS_MAX, min(left, _SLOW_STATUS_SECONDS_MAX))
+            )
+
         return await survey(
-            self._network, self._clock, lambda: addresses, ask, seconds, is_settled
+            self._network, self._clock, lambda: addresses, ask_once, seconds, is_settled
         )
 
     async def group_statuses(self, group: str) -> list[Status]:
@@ -213,28 +226,28 @@ class Cluster:
         names = self.combined_topology.group(self._group(group).name).names
         return await self._gather_statuses(names, SLOW_HOST_SECONDS_MAX, is_settled)
 
-    async def _status(self, name: str) -> Status:
+    async def _status(self, name: str, timeout: float) -> Status:
         if name in self.local_names:
             local_status = self._supervisor.status(name)
             if local_status is not None:
                 return local_status
-        return await self._status_via(name, name)
+        return await self._status_of(name, name, timeout)
 
     async def _probe_status(self, name: str) -> Status:
         """Query a replica on its own port, or report it as dead or unreachable."""
-        topology, ask = self.combined_topology, partial(self._status_via, name)
+        topology, ask = self.combined_topology, partial(self._status_of, name)
         replies = await self._survey([name], ask, 0)
         return _as_status(topology, name, replies[name])
 
     async def _try_status(self, name: str) -> Status | None:
         """Query a replica on its own port, and return None if it never answers."""
-        ask = partial(self._status_via, name)
+        ask = partial(self._status_of, name)
         reply = (await self._survey([name], ask, SLOW_HOST_SECONDS_MAX))[name]
         return reply if isinstance(reply, Status) else None
 
-    async def _status_via(self, via: str, name: str) -> Status:
+    async def _status_of(self, name: str, via: str, timeout: float) -> Status:
         """Request the status of replica ``name`` from another replica, ``via``."""
-        response = await self._supervise(via, "status", name, STATUS_SECONDS_MAX)
+        response = await self._supervise(via, "status", name, timeout)
         try:
             return msgspec.json.decode(response, type=Status)
         except msgspec.MsgspecError:
@@ -460,7 +473,7 @@ class Cluster:
             if other != name and other not in self.local_names
         ]
         # The configuration does not say which process runs which replica, so try all.
-        ask = partial(self._status_via, name=name)
+        ask = partial(self._status_of, name)
         replies = await self._survey(others, ask, seconds, has_answer_or_none_is_slow)
         return next((via for via in others if isinstance(replies[via], Status)), None)
 

@@ -277,7 +277,7 @@ class ShardAdmin:
             self._network,
             self._clock,
             lambda: [(each.name, each.address) for each in members],
-            lambda each: client.call_member(each, HEARTBEAT.name, {}, timeout=1.0),
+            lambda each: client.call_member(each, HEARTBEAT.name, {}, timeout=3.0),
             SLOW_HOST_SECONDS_MAX,
             has_answer_or_none_is_slow,
         )

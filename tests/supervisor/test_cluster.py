@@ -6,7 +6,7 @@ from collections.abc import Coroutine
 from typing import Any
 
 from twisted.internet.defer import Deferred
-from twisted.internet.task import Clock
+from twisted.internet.task import Clock, deferLater
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
@@ -89,12 +89,27 @@ class ClusterTests(SynchronousTestCase):
         self.clock.pump([STATUS_SECONDS_MAX] * 8)
 
         self.there.hangs = False
-        self.clock.pump([STATUS_SECONDS_MAX] * 2)
+        self.clock.pump([STATUS_SECONDS_MAX] * 8)
 
         self.assertEqual(self.successResultOf(listing)[0].state, "alive")
         self.assertEqual(self.successResultOf(leader), "s1r0")
         self.successResultOf(starting)
         self.assertEqual(self.states()["s1r1"], "alive")
+
+    def test_process_whose_every_reply_is_late(self) -> None:
+        call_member = self.ports.call_member
+
+        async def call_late(*args: Any, timeout: float) -> object:
+            await deferLater(self.clock, 2)
+            return await call_member(*args, timeout=timeout)
+
+        self.patch(self.ports, "call_member", call_late)
+        listing = self.begin(self.cluster.wait_for_statuses("s1"))
+        self.clock.pump([STATUS_SECONDS_MAX] * 3 * SLOW_HOST_SECONDS_MAX)
+
+        self.assertEqual(
+            {each.state for each in self.successResultOf(listing)}, {"alive"}
+        )
 
     def test_leader_of_the_higher_term(self) -> None:
         """If two replicas claim to lead, the one with the higher term is reported."""
