@@ -217,6 +217,8 @@ def _check_pidfile(path: Path, plan: ProcessPlan) -> None:
     except (OSError, ValueError):
         return  # twistd deals with a file that is missing, stale or invalid.
     name = (*plan.replicas, "console")[0]
+    if path.name == f"{name}.pid":
+        return  # This role is already running, which twistd reports.
     raise SystemExit(
         f"Another twistd server is running, PID {pid}\n"
         f"To run another role beside it, put --pidfile={name}.pid before the word"

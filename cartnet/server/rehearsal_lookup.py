@@ -59,8 +59,13 @@ def _wait_for_database(url: str) -> str:
 def _wait_for_host(plan: ProcessPlan) -> str:
     configuration, inventory = plan.configuration, plan.configuration.topology.inventory
     files = [*configuration.data.glob("*.db"), *plan.databases.values()]
-    if any(each.exists() for each in files) or {*inventory.names} <= {*plan.replicas}:
+    if any(each.exists() for each in files):
         raise ConfigurationError(_REFUSAL.format(configuration.data))
+    if {*inventory.names} <= {*plan.replicas}:
+        raise ConfigurationError(
+            f"--rehearsal: The folder {configuration.data} has no data. Check --data,"
+            " or fill the folder with cartnet restore --rehearsal."
+        )
     print_error(f"cartnet: {configuration.data} is empty; waiting to join a rehearsal")
     return ask_group(configuration, (*plan.replicas, "console")[0], inventory, _ask)
 

@@ -55,8 +55,8 @@ class BackupSource:
             if self._copy_id:
                 raise ApiError(
                     "unavailable",
-                    "another backup is reading from this replica; wait for it to"
-                    " finish",
+                    "another backup is reading from this replica, or was interrupted"
+                    " in the last minute; wait for it to finish",
                 )
             self._copy_id = copy
             # Flush first: recent changes are only in memory and in the log.

@@ -200,7 +200,7 @@ class Logins:
                 call=context.request.call,
                 user=attempt.username,
                 address=attempt.address or "an unknown address",
-                outcome="ok" if is_correct else "wrong password",
+                outcome="right password" if is_correct else "wrong password",
             )
         return correct
 

@@ -112,9 +112,9 @@ def run(
         "cartnet ctl remove-replica"
     )
     yield (
-        "But first run cartnet check on the files of all groups: it lists the "
-        "orders and users that now exist in only one group. Resolve those "
-        "before the shop opens: see `Settling what was lost` in "
+        "Before you start them, stop the shop and run cartnet check on the files of "
+        "all groups: it lists the orders and users that now exist in only one group. "
+        "Resolve those before the shop opens: see `Settling what was lost` in "
         "docs/members.md"
     )
 

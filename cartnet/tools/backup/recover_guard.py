@@ -140,13 +140,19 @@ def find_objection(group: str, voters: Sequence[str], replies: Replies) -> str |
         return (
             f"a majority of {name} may still be running ({', '.join(running)}), and "
             "a recovery would discard the writes that it has accepted. Wait for it, "
-            "or stop it and collect its files. To recover anyway, use --force"
+            "or stop it and collect its files. To recover anyway, from files that no "
+            "process has open, use --force"
         )
     return None
 
 
 def find_warning(voters: Sequence[str], replies: Replies) -> str | None:
-    """Return a warning if a majority could be running beyond a network partition."""
+    """Return a warning if a majority is running, or could be beyond a partition."""
+    if leader := _find_leader(replies):
+        return (
+            f"Warning: the group is working, and {leader} leads it. A recovery "
+            "discards all its writes that the recovered file lacks."
+        )
     silent = [each for each in voters if replies.get(each) is NoAnswer.UNREACHABLE]
     running = sum(_may_vote(replies.get(each, NoAnswer.ABSENT)) for each in voters)
     if not silent or running + len(silent) < majority(len(voters)):

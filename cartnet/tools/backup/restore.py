@@ -55,7 +55,8 @@ Warning: the backup was made from a rehearsal. To get the real shop back, restor
 the real shop's backups."""
 
 REHEARSAL_START_NOTE: Final = """
-Start every process with --rehearsal, so that none can join the real shop."""
+Start every process with --rehearsal, so that none can join the real shop. Give it other
+ports too, or commands such as cartnet ctl reach the real shop on this machine."""
 
 LOGGED_OUT_NOTE: Final = """
 Everybody is logged out. Guests cannot log in, so they see their orders only through the

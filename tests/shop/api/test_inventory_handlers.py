@@ -337,7 +337,9 @@ class OperatorTests(InventoryTestCase):
         logins = [line for line in self.shop.logged() if "login as operator" in line]
         self.assertLessEqual(len(logins), 2 * UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX)
         self.assertEqual(logins[0], "login as operator from 192.0.2.0: wrong password")
-        self.assertEqual(logins[-1], "login as operator from 198.51.100.1: ok")
+        self.assertEqual(
+            logins[-1], "login as operator from 198.51.100.1: right password"
+        )
 
 
 class InitialisationTests(InventoryTestCase):

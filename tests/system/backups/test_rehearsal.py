@@ -289,6 +289,7 @@ def test_the_option_refuses_other_data(cluster, request, engine):
         ini.write_text(ini.read_text().replace(engine, empty))
     refusal = cluster.failed_start("--rehearsal", "--data=empty")
     assert "cartnet restore --rehearsal" in refusal
+    assert engine or "has no data" in refusal
 
 
 @pytest.mark.parametrize("options", [(), ("--rehearsal", "--processes")])

@@ -14,7 +14,7 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.client.link import RejectedError
 from cartnet.replication.client.survey import NoAnswer
 from cartnet.replication.cluster.membership_view import MembershipReport, MembershipView
-from cartnet.replication.replica.status import Status
+from cartnet.replication.replica.status import Status, not_alive
 from cartnet.tools.backup.recover_guard import ask_members, find_objection, find_warning
 from tests.verification.offline.cluster_files import topology
 
@@ -120,3 +120,11 @@ def test_warning_of_a_majority_that_may_be_cut_off(found, silent):
     warning = find_warning("abc", replies)
 
     assert f"from {silent}." in warning if silent else warning is None
+
+
+def test_warning_of_a_leader_that_force_would_overrule():
+    leader = msgspec.structs.replace(
+        not_alive(topology(), "s1r1", "dead"), role="leader"
+    )
+
+    assert "b leads it" in find_warning("abc", {"a": NoAnswer.ABSENT, "b": leader})
