@@ -121,6 +121,15 @@ def add_identifier_exists(feed: dict[str, Any]) -> dict[str, Any]:
     return {**feed, "body": feed["body"].replace(brand, added)}
 
 
+def lift_mail_limit(config: dict[str, Any]) -> dict[str, Any]:
+    """Return a release's configuration without the default limit that 0.8.0 added.
+
+    That limit held back the mails of storefronts that were written for 0.7.0.
+    """
+    limit = "unpaid_per_client = {}"
+    return {**config, "out": config["out"].replace(limit.format(30), limit.format(0))}
+
+
 def hide_staff(released: Any, today: Any, *, for_customer: bool = False) -> Any:
     """Return a release's response with "staff" for the names that customers lose.
 

@@ -9,6 +9,7 @@ from tests.released.corrections import (
     add_identifier_exists,
     add_ignored_weight,
     hide_staff,
+    lift_mail_limit,
 )
 from tests.released.player import Player, play_both
 
@@ -24,6 +25,8 @@ def compare(release: Player, today: Player, requests: list[Request]) -> None:
             corrected = add_ignored_weight(corrected)
         if request.text == "curl /feeds/google.xml":
             corrected = add_identifier_exists(corrected)
+        if "cartnet config" in request.text:
+            corrected = lift_mail_limit(corrected)
         found += differences(request.text, corrected, current[1])
     texts = {request.text for request in requests}
     expected = {each for each in CORRECTED[release.version] if each.request in texts}
