@@ -41,7 +41,9 @@ def test_release_each_hold(browsers, shop):
         assert browsers.page().request.post(path, data={}, headers=headers).ok
 
     page = open_page(browsers, shop, "orders")
-    expect(page.locator("#view")).to_contain_text("No orders to pack.")
+    to_pack = page.get_by_role("table", name="Orders")  # Other tests leave orders.
+    expect(to_pack.or_(page.get_by_text("No orders to pack."))).to_be_visible()
+    expect(order_row(page, order)).to_have_count(0)
     page.goto("/operator#sales")
     expect(page.get_by_text("1 order on hold")).to_be_visible()
     page.get_by_role("link", name="View held orders").click()
