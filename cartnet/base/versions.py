@@ -231,6 +231,15 @@ CALLER_KINDS: Final = Capability(V10)
 LINE_TAX_CLASSES: Final = Capability(V10)
 """An order records the tax class of each line."""
 
+STAFF_ORDERS: Final = Capability(V10)
+"""Staff can enter an order, at prices of their own, as paid and as handed over."""
+
+ORDER_LOOKUPS: Final = Capability(V10)
+"""A shard has a table in which an exact value finds its orders."""
+
+ONCE_PER_CUSTOMER: Final = Capability(V10)
+"""A discount code can be limited to one use for each email address."""
+
 HASHED_KEY_ARGUMENTS: Final = Capability(V9)
 """Anonymising an order replaces the arguments in its idempotency keys with a hash."""
 

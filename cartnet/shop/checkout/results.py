@@ -18,6 +18,7 @@ class CheckoutBegun(msgspec.Struct, frozen=True):
     :ivar itemised: Whether the shard can decode a breakdown of the order's amounts.
         That is so if the checkout began at format version 7 or later.
     :ivar postcode: The address's postcode, which the inventory must not log.
+    :ivar email: The email address, if there is a discount code. It is never logged.
     """
 
     order: str
@@ -27,6 +28,7 @@ class CheckoutBegun(msgspec.Struct, frozen=True):
     itemised: bool = False
     choice: Choice | None = None
     postcode: str | None = None
+    email: str | None = None
 
 
 class RestockBegun(msgspec.Struct, frozen=True):

@@ -7,7 +7,6 @@ and not by account.
 
 from __future__ import annotations
 
-import unicodedata
 from typing import TYPE_CHECKING, Final
 
 from cartnet.shop.customers import deletion, released_names
@@ -38,12 +37,7 @@ def is_guest_with(user: str | None, contact: Contact | None, email: str) -> bool
 
 def is_same_address(one: str, other: str) -> bool:
     """Return whether two e-mail addresses differ at most in letter case."""
-    return _fold(one) == _fold(other)
-
-
-def _fold(email: str) -> str:
-    # Not casefold, because straße.de and strasse.de are different domains.
-    return unicodedata.normalize("NFC", email.lower())
+    return contacts.fold_email(one) == contacts.fold_email(other)
 
 
 def find(tables: Tables, email: str) -> list[OrderRow]:

@@ -77,6 +77,15 @@ def search_text(contact: Contact) -> str:
     return normalise("\n".join(filter(None, texts)))
 
 
+def fold_email(email: str) -> str:
+    """Return the form of an email address that identifies a buyer.
+
+    State machines must not call this, because it depends on Python's Unicode version.
+    """
+    # Not casefold, because straße.de and strasse.de are different domains.
+    return unicodedata.normalize("NFC", email.lower())
+
+
 def normalise(text: str) -> str:
     """Remove case and accents, so that a search matches without them."""
     decomposed = unicodedata.normalize("NFKD", text.casefold())

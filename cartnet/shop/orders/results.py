@@ -96,6 +96,29 @@ class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
     test: bool = False
 
 
+class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
+    """How staff entered an order. Customers see only ``paid_by`` and ``handed_over``.
+
+    :ivar by: The staff member or API token. Customers see ``staff``.
+    :ivar paid_by: ``cash``, ``card``, ``transfer`` or ``other``, if paid at once.
+    :ivar handed_over: Whether the buyer got the goods at once.
+    :ivar notify: False if the buyer got no mail about the order's creation.
+    :ivar prices: The unit prices that staff changed, by item.
+    :ivar shipping_price: The shipping cost, if staff changed it.
+    :ivar copied_from: The id of the order that it was copied from.
+    :ivar reference: The payment's reference, only while the order is pending.
+    """
+
+    by: str
+    paid_by: str | None = None
+    handed_over: bool = False
+    notify: bool = True
+    prices: dict[str, int] | None = None
+    shipping_price: int | None = None
+    copied_from: str | None = None
+    reference: str | None = None
+
+
 class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     """An order. While it is ``pending``, ``total`` and ``placed_at`` are null.
 
@@ -142,6 +165,7 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
         creation. WooCommerce's ids follow from that order.
     :ivar held_by: The apps, API tokens and staff that have put it on hold. It cannot be
         packed or shipped until all are released. Only staff see them.
+    :ivar staff_entry: How staff entered it; null if a customer ordered it.
     """
 
     id: str
@@ -187,6 +211,24 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     meta: dict[str, str] | None = None
     meta_keys: tuple[str, ...] = ()
     held_by: tuple[str, ...] = ()
+    staff_entry: StaffEntry | None = None
+
+    def paid_at(self) -> int | None:
+        """Return the time at which its payment was recorded, if it has been."""
+        if self.staff_entry and self.staff_entry.paid_by:
+            return self.placed_at
+        return self._first_time("paid", "settled")
+
+    def first_shipped_at(self) -> int | None:
+        """Return the time at which it was first shipped or handed over, if it was."""
+        if self.staff_entry and self.staff_entry.handed_over:
+            return self.placed_at
+        return self._first_time("shipped")
+
+    def _first_time(self, *kinds: str) -> int | None:
+        return next(
+            (each.at for each in self.changes or () if each.what in kinds), None
+        )
 
     def currency_or(self, default: Currency) -> Currency:
         """Return the order's currency, or ``default`` if it has none recorded."""

@@ -216,15 +216,18 @@ def to_checkout_begun(order: OrderRow) -> CheckoutBegun:
     """Describe a pending order for the checkout coordinator."""
     assert order.placed_at is None
     lines = tuple([RequestedLine(line.item, line.quantity) for line in order.lines])
-    address = contacts.decode_stored(order.contact).postal_address
+    contact = contacts.decode_stored(order.contact)
+    address = contact.postal_address
+    choice = None if order.choice is None else _decode_choice(order.choice)
     return CheckoutBegun(
         order.order_id,
         order.log_index,
         lines,
         order.expected_total,
         itemised=order.decimals is not None,
-        choice=None if order.choice is None else _decode_choice(order.choice),
+        choice=choice,
         postcode=None if address is None else address.postcode,
+        email=contact.email if choice and choice.discount_code else None,
     )
 
 

@@ -2,13 +2,22 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Final
 
 import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since, stored
 from cartnet.shop.machines.callers import CallerId
+
+NOT_INDEXED: Final = (
+    "(lookup_revision <= changes + documents"
+    " OR buyer_email IS NOT NULL AND contact IS NULL)"
+)
+"""The SQL condition for an order whose ``buyer_email`` and lookups may be outdated.
+
+Every release counts changes and documents, so this also finds older releases' writes.
+"""
 
 
 class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
@@ -32,6 +41,15 @@ class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
         ("orders_by_number ON orders (number) WHERE number IS NOT NULL", Since(9)),
         (
             "orders_held ON orders (log_index) WHERE held_by IS NOT NULL",
+            Since(versions.V10),
+        ),
+        (
+            f"orders_to_index ON orders (placed_at, log_index) WHERE {NOT_INDEXED}",
+            Since(versions.V10),
+        ),
+        (
+            "orders_of_buyer ON orders (buyer_email, placed_at, log_index)"
+            " WHERE buyer_email IS NOT NULL",
             Since(versions.V10),
         ),
         "orders_by_time ON orders (placed_at)",
@@ -73,6 +91,9 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar meta: Other programs' metadata as JSON, or null.
     :ivar held_by: The ``CallerId`` of each caller who keeps it from being shipped, one
         on each line, or null.
+    :ivar staff_entry: Its ``StaffEntry`` as JSON, if staff entered it.
+    :ivar buyer_email: The email address in lower case, once the order is indexed.
+    :ivar lookup_revision: See :data:`NOT_INDEXED`.
     """
 
     log_index: int
@@ -105,6 +126,9 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     documents: Annotated[int, Since(8)] = 0
     meta: Annotated[str | None, Since(versions.V9)] = None
     held_by: Annotated[str | None, Since(versions.V10)] = None
+    staff_entry: Annotated[str | None, Since(versions.V10)] = None
+    buyer_email: Annotated[str | None, Since(versions.V10)] = None
+    lookup_revision: Annotated[int, Since(versions.V10)] = 0
     lines: tuple[OrderLineRow, ...] = ()
 
     @property

@@ -31,7 +31,14 @@ _FirstReason = Literal[
 ]
 # Saving a rule that leads to one of these shuts out the shards that cannot decode them.
 _RuleReason = Literal["region_not_served", "code_not_applicable"]
-Reason = _FirstReason | Annotated[_RuleReason, Since(versions.V9)]
+_BuyerReason = Literal[
+    "payment_missing", "payment_needs_mail", "code_already_used", "code_needs_email"
+]
+Reason = (
+    _FirstReason
+    | Annotated[_RuleReason, Since(versions.V9)]
+    | Annotated[_BuyerReason, Since(versions.V10)]
+)
 
 _ERRORS: Final[dict[Reason, tuple[Code, str | None, str]]] = {
     "address_missing": (
@@ -85,6 +92,26 @@ _ERRORS: Final[dict[Reason, tuple[Code, str | None, str]]] = {
         "conflict",
         "discount_code",
         "This discount code does not apply to any item in the cart.",
+    ),
+    "code_already_used": (
+        "conflict",
+        "discount_code",
+        "This discount code has already been used with this email address.",
+    ),
+    "code_needs_email": (
+        "bad_request",
+        "contact.email",
+        "This discount code needs an email address.",
+    ),
+    "payment_missing": (
+        "bad_request",
+        "paid",
+        "An order that is handed over must be paid.",
+    ),
+    "payment_needs_mail": (
+        "bad_request",
+        "contact.email",
+        "The buyer needs a mail with the link from which she can pay by card.",
     ),
     "payment_method_unavailable": (
         "bad_request",

@@ -12,6 +12,23 @@ from cartnet.replication.objects.layout import Since
 from cartnet.shop.settings.model import PaymentMethod, Seller
 
 
+class StaffChoice(msgspec.Struct, frozen=True, array_like=True):
+    """The terms of an order that staff enter, as far as they affect its price.
+
+    :ivar prices: The changed unit price or null for each line; empty if none changed.
+    :ivar shipping_price: Replaces the shipping method's price.
+    :ivar handed_over: If the buyer has the goods, the words for that in the shop's
+        language.
+    :ivar is_mailed: Whether the buyer gets a mail, from which she can pay.
+    """
+
+    prices: tuple[int | None, ...]
+    shipping_price: int | None
+    is_paid: bool
+    handed_over: str | None
+    is_mailed: bool
+
+
 class Choice(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
 ):
@@ -27,6 +44,7 @@ class Choice(
     shipping_method: str | None = None
     discount_code: str | None = None
     payment_method: str | None = None
+    staff: Annotated[StaffChoice | None, Since(versions.V10)] = None
 
 
 class Tax(msgspec.Struct, frozen=True, gc=False):

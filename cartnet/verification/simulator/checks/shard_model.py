@@ -57,6 +57,8 @@ class ShardModel(LogModel):
                 pass
             case "finish_documents" | "store_legacy_documents" | "erase_buyers":
                 pass  # Documents have checks of their own.
+            case "index_orders":
+                pass  # Lookups have checks of their own.
             case "store_withdrawal" | "finish_withdrawal_task":
                 pass  # Withdrawals have checks of their own.
             case "found":
