@@ -16,7 +16,7 @@ from cartnet.shop.notifications.commands import SaveAlarm
 from cartnet.supervisor.due_backups import DueBackupsJob
 from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.problems import find_problems
-from tests.ops.backups.offsite.uploading import Parent
+from tests.ops.backups.offsite.parent import Parent
 from tests.shop.memory import MemoryGroup
 
 

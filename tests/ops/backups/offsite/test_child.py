@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from twisted.internet.task import Clock
 
-from tests.ops.backups.offsite.uploading import Parent
+from tests.ops.backups.offsite.parent import Parent
 
 
 def lead(engine=None):
