@@ -207,8 +207,7 @@ def _ledger_rows(
     shard: ReplayedGroup, inventory: ReplayedGroup
 ) -> Iterator[tuple[_Entry, bool]]:
     """Yield each of a shard's ledger rows, and whether it is marked as lost."""
-    columns = [row[1] for row in inventory.rows("PRAGMA table_info(ledger)")]
-    place = "tax_place" if "tax_place" in columns else "NULL"  # New in version 9.
+    place = inventory.column_or_null("ledger", "tax_place")
     for (group_id,) in shard.rows("SELECT group_id FROM machine"):
         for *fields, test, taxes, lost in inventory.cursor.connection.execute(
             "SELECT log_index || '-' || part, number, series, day, kind, order_id,"  # noqa: S608

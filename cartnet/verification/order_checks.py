@@ -50,8 +50,8 @@ _ORDER_CHECKS: Final = (
         "was paid and cancelled, but is neither refunded nor due a refund",
         "SELECT p.log_index FROM payments p JOIN orders o ON o.log_index = p.log_index"
         " WHERE p.due = 0 AND o.status = 'cancelled' AND o.refunds = 0"
-        " AND NOT EXISTS (SELECT 1 FROM order_events e"
-        " WHERE e.order_index = p.log_index AND e.what = 'refunded')",
+        " AND NOT EXISTS (SELECT 1 FROM order_events WHERE order_index = p.log_index"
+        " AND what IN ('refunded', 'refund_moved'))",
     ),
     (
         "has a refund count that differs from its refunds",

@@ -44,6 +44,11 @@ class ReplayedGroup:
         rows: list[tuple[Any, ...]] = self.cursor.fetchall()
         return rows
 
+    def column_or_null(self, table: str, column: str) -> str:
+        """Return a column's name, or ``NULL`` if an older format version lacks it."""
+        columns = [row[1] for row in self.rows(f"PRAGMA table_info({table})")]
+        return column if column in columns else "NULL"
+
 
 # --- S6 ------------------------------------------------------------------------------
 
@@ -251,9 +256,9 @@ def _check_carts(shard: ReplayedGroup, section: ReportSection) -> None:
     frozen = set(
         shard.rows("SELECT username, pending FROM carts WHERE pending IS NOT NULL")
     )
-    orders = set(
-        shard.rows("SELECT username, order_id FROM orders WHERE placed_at IS NULL")
-    )
+    entry = shard.column_or_null("orders", "staff_entry")  # Staff use no cart.
+    pending = f"placed_at IS NULL AND {entry} IS NULL"
+    orders = set(shard.rows(f"SELECT username, order_id FROM orders WHERE {pending}"))  # noqa: S608
     for user, order in sorted(frozen - orders):
         section.problems.append(
             f"{shard.name}: the cart of {user} is frozen for order {order}, which is"
