@@ -159,7 +159,7 @@ class DocumentMailJob(QueueJob):
         # Ask for the order's current e-mail address. The one in the document may have
         # been corrected or erased since.
         to = await send(self._call_shard, READ_RECIPIENT(order=mail.order_id))
-        if not to.email:
+        if not to.email or to.unmailed == mail.document:
             return
         if self._send_mail is None:
             raise MailRejected("cartnet.ini has no [mail] section", permanent=True)

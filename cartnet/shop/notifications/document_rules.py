@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.checkout import clients
+from cartnet.shop.documents import rules as documents
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.notifications.results import Recipient
 from cartnet.shop.notifications.tables import DocumentMailRow
@@ -100,9 +101,14 @@ def recipient(shard: Tables, order_id: str) -> Recipient:
     order = orders.find(shard, None, order_id)
     if order is None or order.user == GUEST_PREFIX or order.contact is None:
         return Recipient()
-    origin = clients.find(shard, orders.parse_log_index(order_id))
+    index, unmailed = orders.parse_log_index(order_id), None
+    if order.staff_entry and not order.staff_entry.notify:
+        unmailed = next(
+            (each.id for each in documents.summaries(shard, index, 0)), None
+        )
+    origin = clients.find(shard, index)
     client = None if origin is None else origin.client
-    return Recipient(order.contact.email or "", order.access_key, client)
+    return Recipient(order.contact.email or "", order.access_key, client, unmailed)
 
 
 def _undelivered(

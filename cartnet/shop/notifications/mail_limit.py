@@ -44,10 +44,8 @@ HELD_BACK_REASONS: Final = (BUSY_MAILBOX, BUSY_CLIENT)
 
 
 def applies_to(order: Order) -> bool:
-    """Return whether an order has never been paid or shipped."""
-    return order.payment is None and all(
-        change.what != "shipped" for change in order.changes or ()
-    )
+    """Return whether a customer placed an order that was never paid or shipped."""
+    return not (order.staff_entry or order.payment) and order.first_shipped_at() is None
 
 
 def count(tables: Tables, now: int, command: CountMail) -> NoResult | CommandRejected:

@@ -85,8 +85,11 @@ class Recipient(msgspec.Struct, frozen=True, omit_defaults=True):
     """An order's current email address, if any, and the secret of its private link.
 
     :ivar client: A hash of the client address that placed the order, while it is kept.
+    :ivar unmailed: The id of the invoice that was written when staff entered the order,
+        if they chose to send no mail.
     """
 
     email: str = ""
     access_key: str | None = None
     client: int | None = None
+    unmailed: str | None = None

@@ -127,11 +127,12 @@ def _invoice_cells(order: Order, money: _MoneyFormat) -> tuple[str, ...]:
     subtotal = sum([(line.price or 0) * line.quantity for line in order.lines])
     is_priced = order.total is not None
     refunded_tax = sum([refund.tax or 0 for refund in refunds])
+    paid_by = order.staff_entry.paid_by if order.staff_entry else None
     return (
         place.country or "",
         escape_cell(place.region),
         escape_cell(order.shipping_method.name if order.shipping_method else None),
-        order.payment_method.id if order.payment_method else "",
+        order.payment_method.id if order.payment_method else paid_by or "",
         escape_cell(order.discount_code),
         money(subtotal if is_priced else None),
         money(order.discount),

@@ -29,12 +29,13 @@ _CONSTANT_FIELDS: Final = {
     "customer_id": 0,
     "customer_ip_address": "",
     "customer_user_agent": "",
-    "created_via": "checkout",
     "cart_hash": "",
     "payment_url": "",
     "is_editable": False,
     "needs_processing": True,
 }
+
+_PAID_BY: Final = {"cash": "Cash", "card": "Card", "transfer": "Bank transfer"}
 
 
 def gateway_id(method: str) -> str:
@@ -52,8 +53,16 @@ def order_body(
     billing = _address(order, order.billing_address or order.address)
     modified_at = max([order.placed_at or 0, *(c.at for c in order.changes or ())])
     is_sent = order.delivery in ("shipped", "returned")
+    gateway, title = (
+        gateway_id(method.id) if method else "",
+        payment_method_name(method),
+    )
+    if paid_by := order.staff_entry and order.staff_entry.paid_by:
+        gateway = "bacs" if paid_by == "transfer" else paid_by
+        title = _PAID_BY.get(paid_by, "Other")
     return {
         "id": number,
+        "created_via": "admin" if order.staff_entry else "checkout",
         "number": str(number),
         "order_key": f"wc_order_{order.id}",
         "status": status,
@@ -62,13 +71,13 @@ def order_body(
         "prices_include_tax": order.prices_include_tax,
         **dates("date_created", order.placed_at, site),
         **dates("date_modified", modified_at, site),
-        **dates("date_paid", _first(order, "paid", "settled"), site),
-        **dates("date_completed", _first(order, "shipped") if is_sent else None, site),
+        **dates("date_paid", order.paid_at(), site),
+        **dates("date_completed", order.first_shipped_at() if is_sent else None, site),
         **amounts.totals(),
         "billing": billing | {"email": contact.email or ""},
         "shipping": _address(order, order.address),
-        "payment_method": gateway_id(method.id) if method else "",
-        "payment_method_title": payment_method_name(method) or "",
+        "payment_method": gateway,
+        "payment_method_title": title or "",
         "transaction_id": order.payment.reference if order.payment else "",
         "needs_payment": status == "pending",
         "customer_note": contact.note or "",
@@ -112,11 +121,6 @@ def refund_body(
         **lines,
         **links(site, f"orders/{number}/refunds", own_id),
     }
-
-
-def _first(order: Order, *kinds: str) -> int | None:
-    """Return the time of an order's first change of one of some kinds."""
-    return next((c.at for c in order.changes or () if c.what in kinds), None)
 
 
 def _reason(order: Order, refund: Refund) -> str:

@@ -6,7 +6,7 @@ import msgspec
 import pytest
 from hypothesis import example, given
 
-from cartnet.shop.orders.results import Order, ShownLine
+from cartnet.shop.orders.results import Order, ShownLine, StaffEntry
 from cartnet.shop.product_ids.calls import ProductIds
 from cartnet.shop.refunds.results import Refund
 from cartnet.shop.settings.model import Settings
@@ -194,3 +194,24 @@ def test_worked_example():
         16.72,
     )
     assert line["meta_data"][0]["value"] == str(mug["id"])
+
+
+@pytest.mark.parametrize(
+    ("paid_by", "method"),
+    [
+        ("cash", ("cash", "Cash")),
+        ("transfer", ("bacs", "Bank transfer")),
+        ("other", ("other", "Other")),
+    ],
+)
+def test_an_order_by_staff_is_paid_and_completed_when_it_is_created(paid_by, method):
+    entry = StaffEntry("kim", paid_by, handed_over=True)
+    lines = (ShownLine("A", "Apple", 1, 150),)
+    order = Order("s1-3", "placed", lines, 150, 1_700_000_000, number=1, changes=())
+    assert order_body(order, {}, SITE)["created_via"] == "checkout"
+
+    order = msgspec.structs.replace(order, delivery="shipped", staff_entry=entry)
+    body = order_body(order, {}, SITE)
+    assert (body["created_via"], body["status"]) == ("admin", "completed")
+    assert body["date_paid"] == body["date_completed"] == body["date_created"]
+    assert (body["payment_method"], body["payment_method_title"]) == method

@@ -49,7 +49,8 @@ export function creditNoteFor(documents, refundId) {
 
 /** Mirrors `store_legacy` in cartnet/shop/orders/invoicing.py. */
 function deriveDocuments(order, shop) {
-  const { status, payment, refunds = [], changes = [] } = order;
+  const { status, payment, refunds = [] } = order;
+  const changes = historyOf(order);
   if (status === "pending" || (status === "cancelled" && !payment && refunds.length === 0))
     return [];
   const index = order.id.split("-").at(-1);
@@ -101,6 +102,12 @@ function deriveDocuments(order, shop) {
     supplied_at: suppliedAt(changes.filter(({ at }) => at <= refund.at)),
   }));
   return [invoice, ...creditNotes];
+}
+
+/** Return an order's changes, after the payment and the handover with which staff entered it. */
+function historyOf({ staff_entry: entry, placed_at: at, changes = [] }) {
+  const kinds = [entry?.paid_by && "paid", entry?.handed_over && "shipped"];
+  return [...kinds.filter(Boolean).map((what) => ({ at, what })), ...changes];
 }
 
 function buyerOf({ contact, address, vat_id, billing_address: billing, ...order }) {

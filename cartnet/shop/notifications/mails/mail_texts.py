@@ -71,20 +71,25 @@ def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
         if not address or announcement is None:
             return None
         title = announcement.title % {"number": _order_reference(order)}
-        page, form = f"/#/orders/{order.id}", f"/withdraw#order={order.id}"
+        form = f"/withdraw#order={order.id}"
         if order.access_key:
-            page += f"?key={order.access_key}"
             form += f"&key={order.access_key}"
         blocks: list[Block] = [
             *announcement.blocks,
             _order_summary(shop, order),
             *(_shipping_address(order) if announcement.has_address else ()),
             *(_contact_details(order) if announcement.has_address else ()),
-            *shop_link(shop, _("View your order"), page),
+            *shop_link(shop, _("View your order"), _page(order)),
             *(_withdrawal_notice(shop) if announcement.has_address else ()),
         ]
         letterhead = customer_letterhead(shop, withdrawal_form=form)
     return MailMessage(address, title, blocks, change_time(order), letterhead)
+
+
+def _page(order: Order) -> str:
+    """Return the path of an order's page, with the secret of its private link."""
+    key = f"?key={order.access_key}" if order.access_key else ""
+    return f"/#/orders/{order.id}{key}"
 
 
 class _Announcement(NamedTuple):
@@ -102,6 +107,8 @@ class _Announcement(NamedTuple):
 
 
 def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
+    if order.staff_entry and not (order.staff_entry.notify or order.changes):
+        return None
     is_pickup = order.shipping_method is not None and order.shipping_method.pickup
     match latest_change(order):
         case ("unpaid" | "extended", "unpaid") if not order.clearing:
@@ -127,13 +134,13 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
                 _("Your payment for order %(number)s has failed"),
                 [request % {"deadline": format_time(shop, order.pay_by or 0)}],
             )
-        case ("placed", "placed"):
+        case ("placed", "placed") if order.paid_at() is None:
             return _Announcement(
                 _("Your order %(number)s"),
                 [*_confirmation(shop, order)],
                 has_address=True,
             )
-        case ("paid", "placed"):
+        case ("placed" | "paid", "placed"):
             thanks = _("Thank you for your order. We have received your payment.")
             return _Announcement(
                 _("Your order %(number)s is paid and confirmed"),
@@ -203,12 +210,18 @@ def _payment_request(shop: SettingsCache, order: Order) -> _Announcement | None:
     }
     is_transfer = method is not None and method.id == "bank_transfer"
     is_card = method is not None and method.id == "stripe"
-    requests = []
+    requests: list[Block] = []
     if is_transfer or (instructions is not None and not is_card):
         request = _('Please pay %(total)s with the reference "order %(number)s".')
         requests.append(request % values)
         if instructions:
             requests.append(isolate_bidi(instructions))
+    if order.staff_entry and not is_transfer:
+        # This buyer has seen no checkout, so only the mail leads to the payment page.
+        requests = requests or [
+            _("Please pay %(total)s on your order's page.") % values
+        ]
+        requests += shop_link(shop, _("Pay now"), _page(order))
     if latest_change(order)[0] == "extended":
         extension = _(
             "You have more time to pay: we will keep your items until %(deadline)s."
@@ -454,7 +467,9 @@ def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | N
         return MailMessage(owner, title, [*texts, *link], at, owner_letterhead(shop))
     if latest_change(order) not in (("placed", "placed"), ("paid", "placed")):
         return None
-    contact = order.contact
+    contact, entry = order.contact, order.staff_entry
+    if entry and entry.handed_over:
+        return None  # Nothing is left to do.
     user = order.user or ""
     details = ["Guest" if is_guest(user) else user]
     if contact is not None:
@@ -462,6 +477,8 @@ def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | N
         details += [each for each in fields if each]
         labelled = [("Note", contact.note), *labelled_values(contact)]
         details += [f"{label}: {value}" for label, value in labelled if value]
+    if entry:
+        details.append(f"Entered by {entry.by}")
     if order.payment_method and order.payment_method.id == "on_delivery":
         details.append("Pays on delivery")
     if order.payment and order.payment.test:

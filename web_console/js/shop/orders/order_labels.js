@@ -57,6 +57,8 @@ export function statusBadge(order) {
       { class: "badge" },
       isExpired(order) ? gettext("Not paid in time") : CHANGE_LABELS.cancelled,
     );
+  if (order.staff_entry?.handed_over && order.delivery === "shipped")
+    return h("span", { class: "badge ok dot" }, gettext("Handed over"));
   const [className, label] = DELIVERY_BADGES[order.delivery] ?? DELIVERY_BADGES.open;
   return h("span", { class: `badge ${className}` }, label);
 }
@@ -96,7 +98,10 @@ export function orderHistory(order) {
           : note,
     };
   });
-  return [placement, ...changes];
+  const { paid_by: paidBy, handed_over: isHandedOver } = order.staff_entry ?? {};
+  const atOnce = [paidBy && CHANGE_LABELS.paid, isHandedOver && gettext("Handed over")];
+  const entered = atOnce.filter(Boolean).map((label) => ({ ...placement, label }));
+  return [placement, ...entered, ...changes];
 }
 
 /** Return the time left until a Unix timestamp in seconds, for example "28 minutes left". */
