@@ -232,16 +232,18 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
     shortages: list[Shortage] = []
     present = view.get_many(tables, [line.item for line in command.lines])
     items = {item.item: item for item in present}
+    choice = command.choice or NO_CHOICE
+    is_staff = choice.staff is not None
     for line in command.lines:
         item = items.get(line.item)
-        stock = 0 if item is None or item.hidden else item.stock
+        stock = 0 if item is None or (item.hidden and not is_staff) else item.stock
         if item is None or stock < line.quantity:
             shortages.append(Shortage(line.item, line.quantity, stock))
         else:
             found.append((item, line.quantity))
     if shortages:
         return OutOfStock(tuple(shortages))
-    found = sale.at_sale_prices(tables, now, found)
+    found = sale.at_order_prices(tables, now, found, choice)
     lines = tuple(
         [
             AllocatedLine(
@@ -257,7 +259,7 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
     terms = saved or sale.flat_settings(
         command.shipping, command.shipping_free_from, command.tax
     )
-    choice, for_books = command.choice or NO_CHOICE, keeps_books(tables)
+    for_books = keeps_books(tables)
     priced = sale.price_order(
         tables, now, found, terms, choice, command.place, for_books=for_books
     )
@@ -270,10 +272,10 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
         lines, total, group.to_wall_time(tables, now), None, shipping, tax
     )
     # Older shards cannot decode a breakdown, so send one only if that is safe. Settings
-    # and discount codes can only be saved once every shard can decode it. If the order
-    # uses neither, `itemised` says whether this shard can decode it.
+    # and discount codes can only be saved, and staff can only enter orders, once every
+    # shard can decode it. Otherwise `itemised` says whether this shard can decode it.
     is_needed = for_books or breakdown.taxes
-    if saved or breakdown.discount_code or (command.itemised and is_needed):
+    if saved or is_staff or breakdown.discount_code or (command.itemised and is_needed):
         return replace(allocated, breakdown=breakdown)
     return allocated
 

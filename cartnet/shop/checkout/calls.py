@@ -45,7 +45,7 @@ stock.
 """
 
 # A batch must fit in one request.
-assert 80 * BATCH_ORDERS_MAX + 12 * BATCH_LINES_MAX < JSON_DELIMITERS_MAX
+assert 96 * BATCH_ORDERS_MAX + 12 * BATCH_LINES_MAX < JSON_DELIMITERS_MAX
 
 
 class ContactArgs(Arguments, frozen=True):

@@ -18,7 +18,12 @@ from cartnet.base import versions
 from cartnet.base.arithmetic import percent_of, spread
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.results import Charge, Choice, Tax
-from cartnet.shop.pricing.shipping import Parcel, Shipping, choose_shipping
+from cartnet.shop.pricing.shipping import (
+    Parcel,
+    Shipping,
+    choose_shipping,
+    with_staff_choice,
+)
 from cartnet.shop.pricing.tax import LocalRates, apply_tax, home_of
 from cartnet.shop.settings.model import depends_on_region
 
@@ -110,6 +115,8 @@ def quote(
         )
         parcel = Parcel(sum(amounts) - sum(shares), weight, discount)
         shipping = choose_shipping(parcel, settings, choice, version)
+    if choice.staff is not None:
+        shipping = with_staff_choice(shipping, choice.staff, is_needed=bool(shipped))
     if isinstance(shipping, Declined):
         return shipping
 
@@ -138,13 +145,18 @@ def quote(
         taxes,
         shipping.missing or missing,
         rates,
-        discount is not None and _is_used(discount, shipping, version),
+        discount is not None and _is_used(discount, shipping, choice, version),
     )
 
 
-def _is_used(discount: Discount, shipping: Shipping, version: int) -> bool:
+def _is_used(
+    discount: Discount, shipping: Shipping, choice: Choice, version: int
+) -> bool:
     if not (discount.free_shipping and versions.UNUSED_CODES.is_available(version)):
         return True
+    staff = choice.staff
+    if staff is not None and (staff.handed_over, staff.shipping_price) != (None, None):
+        return False
     method = None if shipping.chosen is None else shipping.chosen.id
     return shipping.cost is not None and discount.covers_shipping(method)
 

@@ -78,6 +78,19 @@ def at_sale_prices(
     return [(sale_prices.reduced(item, schedule), count) for item, count in lines]
 
 
+def at_order_prices(
+    tables: Tables, now: int, lines: Iterable[tuple[ItemRow, int]], choice: Choice
+) -> list[tuple[ItemRow, int]]:
+    """Apply sales, and then the prices that staff have set, which are no reductions."""
+    priced = at_sale_prices(tables, now, lines)
+    prices = () if choice.staff is None else choice.staff.prices
+    for at, price in enumerate(prices[: len(priced)]):
+        if price is not None:
+            item, quantity = priced[at]
+            priced[at] = replace(item, price=price, compare_at_price=None), quantity
+    return priced
+
+
 def price_order(
     tables: Tables,
     now: int,
@@ -90,7 +103,7 @@ def price_order(
 ) -> Sale | Declined:
     """Price an order, and settle how it is to be paid. Nothing is written.
 
-    :param lines: A result of :func:`at_sale_prices`.
+    :param lines: A result of :func:`at_order_prices`.
     :param place: The tax table's rates for the customer's address.
     :param for_books: Whether to record what the order's invoice needs.
     """
@@ -99,9 +112,17 @@ def price_order(
         return prices
     if prices.missing is not None:
         return prices.missing
-    method = _choose_payment(prices, settings, choice.payment_method)
+    staff = choice.staff
+    is_due = prices.total > 0 and not (staff is not None and staff.is_paid)
+    if is_due and staff is not None and staff.handed_over is not None:
+        return Declined("payment_missing")
+    method = (
+        _choose_payment(prices, settings, choice.payment_method) if is_due else None
+    )
     if isinstance(method, Declined):
         return method
+    if staff is not None and method and method.id == "stripe" and not staff.is_mailed:
+        return Declined("payment_needs_mail")
     breakdown = Breakdown(
         prices.lines,
         prices.shipping_charges,
@@ -121,7 +142,7 @@ def price_order(
             seller=settings.seller,
             currency=settings.currency,
             decimals=settings.decimals,
-            payment_seconds=payment_seconds(settings, method) if prices.total else 0,
+            payment_seconds=payment_seconds(settings, method) if is_due else 0,
         )
     if for_books:
         rates = prices.rates
@@ -151,17 +172,21 @@ def quote_cart(
 ) -> Quote | Declined:
     """Return a price quote for a cart, given as (item id, quantity) pairs.
 
-    Items that are not for sale are left out.
+    Items that are not for sale are left out. Staff may sell hidden items.
 
     :param postcode: None if it is not known yet, and empty if the address has none.
-    :raises ApiError: if the code applies to no item because some are reduced.
+    :raises ApiError: if the code applies to no item because some are reduced, or
+        if staff name an item that does not exist.
     """
-    lines = [
-        (item, quantity)
-        for item_id, quantity in cart
-        if (item := view.get(tables, item_id)) and not (item.removed or item.hidden)
-    ]
-    lines = at_sale_prices(tables, now, lines)
+    lines, is_staff = [], choice.staff is not None
+    for item_id, quantity in cart:
+        item = view.get(tables, item_id)
+        if item is not None and not item.removed and (is_staff or not item.hidden):
+            lines.append((item, quantity))
+        elif is_staff:
+            message = f'There is no item "{item_id}". Remove it from the order.'
+            raise ApiError("not_found", message, {"item": item_id})
+    lines = at_order_prices(tables, now, lines, choice)
     place = tax_table.look_up(tables, choice.country, choice.region, postcode)
     prices = _price(tables, now, lines, settings, choice, place)
     if isinstance(prices, Declined):
@@ -315,7 +340,7 @@ def _choose_payment(
     choose the first usable method.
     """
     offered = {method.id: method for method in _offered(prices, settings)}
-    if prices.total == 0 or (wanted is None and not settings.payment_methods):
+    if wanted is None and not settings.payment_methods:
         return None
     if wanted is None and offered:
         usable = _payment_methods_for(prices, settings) or [*offered.values()]

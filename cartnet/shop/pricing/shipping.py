@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.shop.pricing.declines import Declined
@@ -13,8 +15,11 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from cartnet.shop.discounts.results import Discount
-    from cartnet.shop.pricing.results import Choice
+    from cartnet.shop.pricing.results import Choice, StaffChoice
     from cartnet.shop.settings.model import Settings, ShippingMethod
+
+HANDED_OVER: Final = "handed over"
+"""The shipping option of goods that staff handed over. No method's id has a space."""
 
 
 class Parcel(NamedTuple):
@@ -105,8 +110,27 @@ def choose_shipping(
     return Declined("too_heavy" if wanted is None else "shipping_method_unavailable")
 
 
+def with_staff_choice(
+    shipping: Shipping | Declined, staff: StaffChoice, *, is_needed: bool
+) -> Shipping | Declined:
+    """Replace an order's usual shipping if staff hand it over, or set its price.
+
+    :param is_needed: Whether any line has to be shipped or collected.
+    """
+    if staff.handed_over is not None:
+        return Shipping(0, ShippingOption(HANDED_OVER, staff.handed_over, 0, True))
+    if staff.shipping_price is None or isinstance(shipping, Declined):
+        return shipping
+    if not is_needed:
+        return Declined("shipping_method_unavailable")
+    chosen = shipping.chosen and replace(shipping.chosen, price=staff.shipping_price)
+    return shipping._replace(cost=staff.shipping_price, chosen=chosen)
+
+
 def wants_pickup(settings: Settings, choice: Choice) -> bool:
     """Return whether the chosen method is a pickup, or else whether all methods are."""
+    if choice.staff is not None and choice.staff.handed_over is not None:
+        return True
     wanted = choice.shipping_method
     return {
         each.pickup for each in settings.shipping_methods if wanted in (None, each.id)

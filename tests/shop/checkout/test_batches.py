@@ -19,7 +19,7 @@ from cartnet.shop.checkout.batches import (
 )
 from cartnet.shop.checkout.calls import BATCH_ORDERS_MAX
 from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
-from cartnet.shop.pricing.results import Choice
+from cartnet.shop.pricing.results import Choice, StaffChoice
 
 
 class BatcherTests(SynchronousTestCase):
@@ -45,7 +45,8 @@ class BatcherTests(SynchronousTestCase):
     def allocate_together(self, *indexes: int, lines: int = 1) -> None:
         # Every field is set, and the escape makes the decoder count the delimiters.
         wanted = tuple(RequestedLine(f"i{at}", 1) for at in range(lines))
-        choice = Choice("US", "NY", "post", "\\", "card")
+        staff = StaffChoice((1,) * lines, 1, True, "Handed over", True)
+        choice = Choice("US", "NY", "post", "\\", "card", staff)
         for index in indexes:
             take = AllocateStock("s", index, wanted, 1, 0, True, 1, 1, 1, True, choice)
             self.batcher.allocate(take).addCallbacks(
