@@ -102,7 +102,7 @@ def recipient(shard: Tables, order_id: str) -> Recipient:
     if order is None or order.user == GUEST_PREFIX or order.contact is None:
         return Recipient()
     index, unmailed = orders.parse_log_index(order_id), None
-    if order.staff_entry and not order.staff_entry.notify:
+    if index and order.staff_entry and not order.staff_entry.notify:
         unmailed = next(
             (each.id for each in documents.summaries(shard, index, 0)), None
         )

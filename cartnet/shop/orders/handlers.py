@@ -61,6 +61,7 @@ class OrderHandlers:
         dispatcher.serve(calls.FIND_ORDERS, self._find_orders)
         dispatcher.serve(calls.LIST_EVENTS, self._list_events)
         dispatcher.serve(refund_calls.REFUND_ORDER, self._change_order)
+        dispatcher.serve(refund_calls.MOVE_PAYMENT, self._change_order)
         dispatcher.serve(calls.MARK_ORDER, self._change_order)
         dispatcher.serve(calls.SHIP_ORDER, self._change_order)
         dispatcher.serve(calls.HOLD_ORDER, self._change_order)

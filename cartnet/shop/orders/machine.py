@@ -46,8 +46,9 @@ from cartnet.shop.orders.tables import (
     PaymentRow,
     ShardCountersRow,
 )
+from cartnet.shop.refunds import moves
 from cartnet.shop.refunds import rules as refunds
-from cartnet.shop.refunds.commands import RefundOrder
+from cartnet.shop.refunds.commands import MovePayment, RefundOrder
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 
 _KeyedStaffCommand = (
@@ -64,7 +65,7 @@ _KeyedStaffCommand = (
     | AnnotateOrder
 )
 
-OrderCommand = CancelOrder | ConfirmPayment | _KeyedStaffCommand
+OrderCommand = CancelOrder | ConfirmPayment | MovePayment | _KeyedStaffCommand
 """The commands by which staff or the customer change an existing order."""
 
 
@@ -86,6 +87,11 @@ def _apply_order_command(
             result = fulfilment.cancel(tables, index, now, order, command, user)
         case ConfirmPayment():
             result = fulfilment.confirm_payment(tables, now, order, command, user)
+        case MovePayment():
+            rejection = moves.move(tables, now, order, command)
+            result = rejection or orders.to_response(
+                tables, orders.reload(tables, order)
+            )
         case _:
             result = _apply_staff_command_once(tables, index, now, order, command)
     return invoicing.write_due(tables, index, now, order, result)

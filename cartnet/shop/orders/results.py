@@ -61,7 +61,7 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
         ``dispute_open``, ``dispute_won`` and ``dispute_lost``. Version 9 adds
         ``refunding``, ``refunding_ended``, ``refund_not_owed``, and ``tracked`` for a
         new tracking number alone. Version 10 adds ``held`` and ``released``, which
-        customers never see.
+        customers never see, and ``refund_moved`` for ``move_payment``.
     :ivar by: The user who made the change; null if the order expired. Customers see
         ``staff`` for all staff and API tokens.
     :ivar note: Text that the customer sees.

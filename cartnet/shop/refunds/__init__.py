@@ -11,6 +11,7 @@ Read in this order::
     failures.py         recognises disputes and server errors among Stripe's failures
     disputes.py         reads an order's disputes, and finds the money that they cover
     rules.py            creates and completes refunds in a shard's state machine
+    moves.py            closes a refund whose money pays for another order
     shipping_hold.py    holds an order while Stripe's dashboard refunds all of it
     dispute_reports.py  applies Stripe's reports about disputes
     stripe_reports.py   applies Stripe's reports about refunds

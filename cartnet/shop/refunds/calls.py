@@ -16,6 +16,7 @@ from cartnet.shop.api.field_types import (
     ItemId,
     Note,
     OrderId,
+    Positive,
     Quantity,
     SingleLine,
     Timestamp,
@@ -24,7 +25,12 @@ from cartnet.shop.api.field_types import (
 from cartnet.shop.api.marks import Logged, Needs, Omittable, Trusted
 from cartnet.shop.orders.calls import InternalNote
 from cartnet.shop.orders.results import PlacedOrder
-from cartnet.shop.refunds.commands import RefundOrder, UpdateDispute, UpdateShippingHold
+from cartnet.shop.refunds.commands import (
+    MovePayment,
+    RefundOrder,
+    UpdateDispute,
+    UpdateShippingHold,
+)
 
 DisputeStatus = Literal["open", "won", "lost"]
 RefundedShipping = Annotated[
@@ -76,6 +82,28 @@ REFUND_ORDER: Final = Call(
 )
 
 
+class MovePaymentArgs(Arguments, frozen=True):
+    order: Logged[OrderId]
+    to: Logged[Positive]
+    by: Trusted[SingleLine] | None = None
+
+
+MOVE_PAYMENT: Final = Call(
+    "move_payment",
+    MovePaymentArgs,
+    "staff",
+    "Close a cancelled order's refund without paying it, because staff have recorded"
+    " the same payment on the order with the number `to`. It is safe to repeat",
+    PlacedOrder,
+    http="POST /orders/{id=order}/move-payment",
+    errors=("not_found", "conflict"),
+    right="payments",
+    group="order",
+    command=MovePayment,
+    shuts_out_older=True,
+)
+
+
 class UpdateRefundArgs(Arguments, frozen=True):
     order: OrderId
     amount: Total
@@ -118,4 +146,10 @@ UPDATE_DISPUTE: Final = Call(
     "update_dispute", UpdateDisputeArgs, "replica", group="shard", command=UpdateDispute
 )
 
-CALLS: Final = (REFUND_ORDER, UPDATE_REFUND, UPDATE_SHIPPING_HOLD, UPDATE_DISPUTE)
+CALLS: Final = (
+    REFUND_ORDER,
+    MOVE_PAYMENT,
+    UPDATE_REFUND,
+    UPDATE_SHIPPING_HOLD,
+    UPDATE_DISPUTE,
+)

@@ -10,6 +10,7 @@ from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.orders.commands import CommandWithNotes
 
@@ -43,6 +44,18 @@ class RefundOrder(CommandWithNotes, frozen=True, tag="refund_order"):
     def key_arguments(self) -> list[Any]:
         arguments = super().key_arguments()
         return [*arguments, {"fee": self.fee}] if self.fee else arguments
+
+
+class MovePayment(KeyedCommand, frozen=True, tag="move_payment"):
+    """Record that a cancelled order's payment now pays for order number ``to``."""
+
+    since = versions.V10
+    call = "move_payment"
+    locks = (Lock.ORDER,)
+
+    order: str
+    to: int
+    by: str | None = None
 
 
 class UpdateRefund(Command, frozen=True, tag="update_refund"):

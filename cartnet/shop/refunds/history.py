@@ -30,6 +30,9 @@ them, it gets a row only if Stripe reports on it. That row's ``refund`` field is
 order's own log index.
 """
 
+MOVED: Final = "refund_moved"
+"""The change that closes that refund unpaid. Its note is the other order's number."""
+
 BY_ORDER: Final = "order_index = ? ORDER BY refund"
 """The SQL condition that selects all refunds of one order."""
 
@@ -147,7 +150,7 @@ def after_changes(
 def of_cancellation(order: OrderRow, changes: Sequence[Change]) -> Refund:
     """Describe the refund :data:`CANCELLATION` of a paid and cancelled order."""
     causes = ("cancelled", "paid", "settled")
-    is_done = any(change.what == "refunded" for change in changes)
+    is_done = any(change.what in ("refunded", MOVED) for change in changes)
     return Refund(
         **asdict(refundable(order, []).everything()),
         id=CANCELLATION,

@@ -59,6 +59,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "create_token": {"name": "x", "rights": ["orders"]},
     "remove_token": {"name": "x"},
     "resume_receiver": {"name": "x"},
+    "move_payment": {"order": "s1-1", "to": 2},
     "ship_order": {"order": "s1-1"},
     "hold_order": {"order": "s1-1"},
     "release_order": {"order": "s1-1"},

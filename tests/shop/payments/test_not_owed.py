@@ -58,3 +58,14 @@ def test_other_refunds_cannot_be_marked(shop, paid, case):
         mark(shop, order)
     with pytest.raises(ApiError, match="needs the refund's id"):
         shop.staff("confirm_refund", order=order, not_owed=True)
+
+
+def test_a_payment_through_stripe_cannot_be_moved_either(shop, paid):
+    order, _ = paid
+    shop.staff("cancel_order", order=order)
+    shop.run(3)
+    bank(shop, "fail_refund", *shop.account.refunds)
+    assert shop.due() == [order]
+
+    with pytest.raises(ApiError, match="through Stripe cannot be moved"):
+        shop.staff("move_payment", order=order, to=77)

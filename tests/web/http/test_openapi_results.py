@@ -221,6 +221,11 @@ def fulfil_order(call: Client, shop: Bookshop) -> None:
     call("export_journal")
     call("export_tax_report")
 
+    late = shop.buy()
+    shop.staff("cancel_order", order=late["id"])
+    shop.pay(late)
+    call("move_payment", id=late["id"], to=placed["number"])
+
 
 def handle_withdrawals(call: Client, shop: Bookshop) -> None:
     shop.change_settings(withdrawal=True)

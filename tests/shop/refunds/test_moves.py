@@ -1,0 +1,87 @@
+"""A late transfer moves from a cancelled order to its copy."""
+
+from __future__ import annotations
+
+import msgspec
+import pytest
+
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from cartnet.replication.objects.group import minimum_version
+from cartnet.shop.notifications.mails.mail_texts import customer_mail, owner_mail
+from cartnet.shop.orders.results import Order
+from tests.shop.books.bookshop import Bookshop
+
+pytestmark = pytest.mark.standard
+
+
+@pytest.fixture
+def shop():
+    shop = Bookshop()
+    yield shop
+    shop.stop()
+
+
+def paid_late(shop):
+    order = shop.buy()
+    shop.staff("cancel_order", order=order["id"])
+    return shop.pay(order)
+
+
+def move(shop, order, to=77):
+    return shop.staff("move_payment", order=order["id"], to=to)
+
+
+def test_the_refund_is_closed_once_and_without_a_mail(shop):
+    order = paid_late(shop)
+    assert order["payment"]["refund"] == "due"
+
+    moved = move(shop, order)
+
+    change = moved["changes"][-1]
+    assert (change["what"], change["note"]) == ("refund_moved", "77")
+    assert moved["payment"]["refund"] == moved["refunds"][0]["status"] == "done"
+    assert "access_key" not in moved
+    assert shop.staff("find_orders", any_refund=True)["orders"] == []
+    assert shop.journal() == []
+    assert shop.groups["s1"].query(minimum_version) == versions.V10
+    event = msgspec.convert(moved, Order)
+    assert customer_mail(shop.settings, event) is None
+    assert owner_mail(shop.settings, "o@example.org", event) is None
+
+    assert move(shop, order) == moved
+    assert shop.staff("confirm_refund", order=order["id"]) == moved
+    with pytest.raises(ApiError, match="while all of it is due"):
+        move(shop, order, 78)
+
+
+@pytest.mark.parametrize("case", ["unpaid", "placed", "refunded", "partly refunded"])
+def test_only_a_whole_payment_that_is_due_moves(shop, case):
+    order = shop.buy()
+    if case != "unpaid":
+        shop.pay(order)
+    if case == "partly refunded":
+        shop.refund(order, amount=100)
+    if case != "placed":
+        shop.staff("cancel_order", order=order["id"])
+    if case == "refunded":
+        shop.staff("confirm_refund", order=order["id"])
+
+    with pytest.raises(ApiError, match="while all of it is due"):
+        move(shop, order)
+
+
+def test_a_payment_does_not_move_to_its_own_order(shop):
+    order = paid_late(shop)
+    with pytest.raises(ApiError, match="own number"):
+        move(shop, order, order["number"])
+
+
+def test_it_needs_the_right_payments_which_shows_no_contact(shop):
+    order = paid_late(shop)
+    with pytest.raises(ApiError) as refusal:
+        shop.ask("move_payment", shop.ada, order=order["id"], to=77)
+    assert refusal.value.code == "forbidden"
+
+    token = shop.staff("create_token", name="bank", rights=["payments"])["token"]
+    assert "contact" not in shop.ask("move_payment", token, order=order["id"], to=77)

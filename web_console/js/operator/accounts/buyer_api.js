@@ -1,0 +1,21 @@
+// @ts-check
+// The API call that lists buyers, and the URL of a buyer's page.
+
+import { api } from "../../lib/api.js";
+
+/**
+ * Resolve to a page `{ buyers, next, incomplete }`, which is empty only if it is the last.
+ *
+ * @param {{ text?: string, before?: string, limit?: number }} filters
+ * @returns {Promise<any>}
+ */
+export async function findBuyers({ text, before, limit = 20 }) {
+  const query = { limit: String(limit), ...(text && { text }), ...(before && { before }) };
+  const page = await api("GET", `/buyers?${new URLSearchParams(query)}`);
+  return page.buyers.length || !page.next ? page : findBuyers({ text, before: page.next, limit });
+}
+
+/** @param {string} email */
+export function buyerUrl(email) {
+  return `#buyers/${encodeURIComponent(email)}`;
+}
