@@ -4,8 +4,9 @@ Two versions run the flash sale's shop under Valgrind, in the layout of "cartnet
 One guest sends one HTTP request at a time. An order is three additions and a checkout.
 
 The counts cover all threads of the server, but not the kernel. Its clock nearly stands
-still, so they leave out work that waits for a timer, such as background jobs. To see
-the remaining noise, compare this checkout with itself: --against .
+still, so they leave out work that waits for a timer, such as background jobs. With
+--jobs, the clock leaps after each batch, so that every job runs once and is counted. To
+see the remaining noise, compare this checkout with itself: --against .
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ from __future__ import annotations
 import argparse
 import itertools
 import json
+import os
 import re
 import shutil
 import signal
@@ -30,7 +32,7 @@ from tests.benchmark.sale.guests import ADDRESS, EMAIL
 from tests.benchmark.sale.shop import prepare
 from tests.benchmark.shop import HERE, HTTP_ROUTES, STEPS, add_against_option
 from tests.system.clusters import ProcessCluster
-from tests.system.conditions import CONDITION_SECONDS_MAX
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import RetryingClient
 
 TITLES: Final = {"add": "an addition to a cart", "order": "a whole order"}
@@ -80,6 +82,11 @@ class Callgrind:
         vgdb = ["vgdb", self._pipes, f"--pid={self._pid}"]
         subprocess.run([*vgdb, *words], check=True, capture_output=True)
 
+    def run_jobs(self) -> None:
+        """Move the server's clock forward, and wait until it is idle again."""
+        os.kill(self._pid, signal.SIGUSR2)
+        eventually(lambda: processes.cores([self._pid], 1) == 0, "the jobs have ended")
+
     def read(self) -> int:
         """Return the number of instructions since the last reading."""
         self.command("dump")
@@ -103,7 +110,7 @@ def requests(kind: str, session: str, items: Sequence[str]) -> load.Requests:
 
 
 def measure(
-    source: Path, count: int, repeats: int
+    source: Path, count: int, repeats: int, *, jobs: bool
 ) -> Iterator[tuple[str, list[Figure]]]:
     """Yield the title and the figures of each batch of ``count`` operations."""
     with layouts.one_server(source) as cluster:
@@ -121,6 +128,8 @@ def measure(
             with closing(guest):
                 for _ in range(count * STEPS[kind]):
                     guest.call(CONDITION_SECONDS_MAX)
+            if jobs:
+                callgrind.run_jobs()
 
         callgrind = Callgrind(cluster)
         cluster.processes["all"].send_signal(signal.SIGUSR2)
@@ -142,6 +151,7 @@ def main() -> None:
     add_against_option(parser)
     parser.add_argument("--count", type=int, default=9, help="operations in a batch")
     parser.add_argument("--repeats", type=int, default=5, help="the number of batches")
+    parser.add_argument("--jobs", action="store_true", help="count background jobs")
     options = parser.parse_args()
     if min(options.count, options.repeats) <= 0:
         parser.error("--count and --repeats must be more than 0")
@@ -151,7 +161,8 @@ def main() -> None:
     versions = [("cartnet", HERE), options.against]
     table = Table([name for name, _ in versions])
     for name, source in versions:
-        for title, figures in measure(source, options.count, options.repeats):
+        batches = measure(source, options.count, options.repeats, jobs=options.jobs)
+        for title, figures in batches:
             table.add(title, name, figures)
     print(f"\n{table.markdown()}")
 

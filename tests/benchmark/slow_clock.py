@@ -1,7 +1,8 @@
 """Nearly stops the clocks and timers of a server, once it receives SIGUSR2.
 
 ``instructions.py`` installs this as the server's ``sitecustomize``. Under Valgrind,
-timers would otherwise execute more instructions than the requests do.
+timers would otherwise execute more instructions than the requests do. Each further
+SIGUSR2 moves the clocks forward, so that every background job takes its turn.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from collections.abc import Callable
 from typing import Final
 
 SLOWDOWN: Final = 1000
+LEAP_SECONDS: Final = 31
 
 
 class Clock:
@@ -20,10 +22,11 @@ class Clock:
     def __init__(self, real: Callable[[], float]) -> None:
         self.real = real
         self.slow_since = float("inf")
+        self.ahead = 0
 
     def __call__(self) -> float:
         now, since = self.real(), self.slow_since
-        return now if now < since else since + (now - since) / SLOWDOWN
+        return now if now < since else since + (now - since) / SLOWDOWN + self.ahead
 
 
 def install() -> None:
@@ -37,6 +40,14 @@ def install() -> None:
             clock.slow_since = clock.real()
         timeout = reactor.timeout
         reactor.timeout = lambda: (seconds := timeout()) and seconds * SLOWDOWN
+        signal.signal(signal.SIGUSR2, leap)
+
+    def leap(*_: object) -> None:
+        from twisted.internet import reactor
+
+        for clock in clocks:
+            clock.ahead += LEAP_SECONDS
+        reactor.wakeUp()
 
     signal.signal(signal.SIGUSR2, slow_down)
 
