@@ -149,6 +149,12 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
                 "SELECT FROM orders WHERE log_index IN (SELECT log_index FROM holds)"
                 " ORDER BY log_index FOR UPDATE"
             )
+        case Lock.LISTED_ORDERS:
+            cursor.execute(
+                "SELECT FROM orders WHERE log_index = ANY(?::bigint[])"
+                " ORDER BY log_index FOR UPDATE",
+                (command.order_indexes,),
+            )
         case Lock.SETTINGS:
             cursor.execute(_LOCK_TERMS)
         case Lock.CATALOGUE:

@@ -171,6 +171,7 @@ class Table:
             names = [each.name for each in self.columns[:width]]
             rest = [name for name in names if name not in self.key]
             changes = ", ".join(f"{name} = excluded.{name}" for name in rest)
+            action = f"UPDATE SET {changes}" if rest else "NOTHING"
             # OR FAIL stops SQLite from journalling pages for a statement rollback. On
             # failure the whole transaction is rolled back anyway.
             verb = "INSERT" if rows == 1 else "INSERT OR FAIL"
@@ -178,7 +179,7 @@ class Table:
             known = self._upserts[width, rows] = (
                 f"{verb} INTO {self.name} ({', '.join(names)})"
                 f" VALUES {', '.join([marks] * rows)}"
-                f" ON CONFLICT ({', '.join(self.key)}) DO UPDATE SET {changes}"
+                f" ON CONFLICT ({', '.join(self.key)}) DO {action}"
             )
         return known
 

@@ -60,6 +60,9 @@ from cartnet.shop.notifications.jobs import (
     make_notification_job,
 )
 from cartnet.shop.notifications.sending.mail_check_handler import MailCheckHandler
+from cartnet.shop.order_index import indexer as order_indexer
+from cartnet.shop.order_index import machine as order_index_machine
+from cartnet.shop.order_index.job import OrderIndexJob
 from cartnet.shop.order_lists import calls as order_lists_calls
 from cartnet.shop.order_lists.routes import OrderListRoutes
 from cartnet.shop.orders import calls as orders_calls
@@ -308,6 +311,13 @@ FEATURES: Final = (
         outside_jobs=[make_stripe_job],
     ),
     Feature("orders", refunds_calls.CALLS, shard=refunds_machine.SHARD),
+    Feature(
+        "orders",
+        [order_indexer.INDEX_ORDERS],
+        shard=order_index_machine.SHARD,
+        in_shard=lambda s: order_indexer.serve(s.dispatcher),
+        jobs=[OrderIndexJob],
+    ),
     Feature(
         "orders",
         restores_calls.CALLS,

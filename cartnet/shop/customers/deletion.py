@@ -128,6 +128,7 @@ def anonymise(tables: Tables, orders: Sequence[OrderRow]) -> None:
             contact=None,
             found_by=None,
             meta=None,
+            buyer_email=None,
         )
         tables.put(replace(anonymised, access_key=None, country=country, region=region))
 

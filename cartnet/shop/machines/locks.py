@@ -50,6 +50,9 @@ class Lock(IntEnum):
     UNPAID_ORDERS = auto()
     """Lock all of a shard's unpaid orders, but not their customers' accounts."""
 
+    LISTED_ORDERS = auto()
+    """Lock the orders in the command's ``order_indexes``, but no accounts."""
+
     SETTINGS = auto()
     """Lock the shop's settings, which also makes checkouts and restocks wait."""
 

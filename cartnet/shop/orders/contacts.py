@@ -86,6 +86,12 @@ def fold_email(email: str) -> str:
     return unicodedata.normalize("NFC", email.lower())
 
 
+def buyer_email(encoded: str | None) -> str | None:
+    """Return the folded email address in a stored contact, if it has one."""
+    email = (decode(encoded) or NO_CONTACT).email
+    return fold_email(email) if email else None
+
+
 def normalise(text: str) -> str:
     """Remove case and accents, so that a search matches without them."""
     decomposed = unicodedata.normalize("NFKD", text.casefold())

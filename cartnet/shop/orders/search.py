@@ -221,6 +221,11 @@ def _text_conditions(typed: str) -> dict[str, object]:
     return conditions
 
 
+def fold_term(text: str) -> str:
+    """Put ASCII letters in lower case, as the databases' ``LOWER`` does."""
+    return text.encode().lower().decode()
+
+
 def containing(text: str) -> str:
     """Return the pattern for ``LIKE ? ESCAPE '~'`` that finds a text in another."""
     return "%" + "".join(f"~{c}" if c in "~%_" else c for c in text) + "%"

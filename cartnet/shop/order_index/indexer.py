@@ -1,0 +1,115 @@
+"""Indexes a shard's orders in batches, newest first.
+
+The shard's leader folds the addresses, because a state machine must not.
+"""
+
+# ruff: noqa: S608 (the SQL is made of constants)
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from cartnet.base import versions
+from cartnet.replication.objects.tables import padded
+from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.call import Call
+from cartnet.shop.api.errors import read_timed_out
+from cartnet.shop.documents.results import DocumentSummary
+from cartnet.shop.order_index.machine import IndexEntry, IndexOrders
+from cartnet.shop.orders.contacts import buyer_email
+from cartnet.shop.orders.search import fold_term
+from cartnet.shop.orders.tables import NOT_INDEXED
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
+
+BATCH_ORDERS_MAX: Final = 128
+
+_BATCH_BYTES: Final = 64 * 1024
+"""A batch is full once its terms have this size. Each counts as 64 bytes longer than it
+is, which also limits their number.
+"""
+
+
+class IndexProgress(msgspec.Struct, frozen=True):
+    has_more: bool
+
+
+INDEX_ORDERS: Final = Call(
+    "index_orders", NoArguments, "replica", response=IndexProgress, group="shard"
+)
+
+
+def serve(dispatcher: Dispatcher) -> None:
+    """Register a shard's handler of ``index_orders``."""
+
+    async def handle(context: RequestContext[NoArguments]) -> IndexProgress:
+        return IndexProgress(await index_batch(dispatcher, context.deadline))
+
+    dispatcher.serve(INDEX_ORDERS, handle)
+
+
+async def index_batch(dispatcher: Dispatcher, deadline: float) -> bool:
+    """Index one batch if the shard's version allows it. Return whether more wait."""
+    if not versions.ORDER_LOOKUPS.is_available(dispatcher.store.version):
+        return False
+    reading = dispatcher.store.read(read_batch)
+    command, has_more = await dispatcher.wait_until(deadline, reading, read_timed_out)
+    if command.entries:
+        await dispatcher.propose(command, deadline)
+    return has_more
+
+
+def read_batch(tables: Tables) -> tuple[IndexOrders, bool]:
+    """Return the command for the next batch, and whether another should follow."""
+    tables.cursor.execute(
+        "SELECT log_index, changes + documents, contact, lookup_revision, buyer_email"
+        f" FROM orders WHERE {NOT_INDEXED} AND placed_at IS NOT NULL"
+        " ORDER BY placed_at DESC, log_index DESC LIMIT ?",
+        (BATCH_ORDERS_MAX,),
+    )
+    if not (orders := tables.cursor.fetchall()):
+        return IndexOrders(()), False
+    terms, unnumbered = _read_terms(tables, padded([row[0] for row in orders]))
+    entries, size = [], 0
+    for index, seen, contact, *stored in orders:
+        # Numbering a document is no change, so its order must come up again.
+        revision, email = seen + 1 - unnumbered[index], buyer_email(contact)
+        if stored != [revision, email] and size < _BATCH_BYTES:
+            own = sorted(terms[index])
+            entries.append(IndexEntry(index, seen, revision, email, own))
+            size += sum([len(term.encode()) + 64 for term in own])
+    is_full = len(orders) == BATCH_ORDERS_MAX or size >= _BATCH_BYTES
+    return IndexOrders(tuple(entries)), is_full and bool(entries)
+
+
+def _read_terms(
+    tables: Tables, indexes: list[int]
+) -> tuple[dict[int, set[str]], Counter[int]]:
+    """Return each order's terms, and the count of its documents without a number."""
+    among, cursor = f"IN ({', '.join('?' * len(indexes))})", tables.cursor
+    terms: dict[int, set[str]] = defaultdict(set)
+    cursor.execute(
+        f"SELECT log_index, item FROM order_lines WHERE log_index {among} UNION ALL"
+        f" SELECT log_index, reference FROM payments WHERE log_index {among} UNION ALL"
+        f" SELECT order_index, tracking FROM order_events WHERE order_index {among}"
+        " AND tracking IS NOT NULL",
+        indexes * 3,
+    )
+    for index, term in cursor.fetchall():
+        terms[index].add(fold_term(term))
+    unnumbered: Counter[int] = Counter()
+    cursor.execute(
+        f"SELECT order_index, day, content FROM documents WHERE order_index {among}",
+        indexes,
+    )
+    for index, day, content in cursor.fetchall():
+        unnumbered[index] += day is None
+        if number := msgspec.json.decode(content, type=DocumentSummary).number:
+            terms[index].add(fold_term(number))
+    return terms, unnumbered

@@ -1,0 +1,35 @@
+"""The background job that has each shard index its new and changed orders."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from typing_extensions import override
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import pause
+from cartnet.shop.jobs.base import ShardJob
+from cartnet.shop.order_index.indexer import INDEX_ORDERS
+
+if TYPE_CHECKING:
+    from cartnet.replication.client.interfaces import Client
+
+INDEX_SECONDS: Final = 30.0
+"""The pause once a shard's index is complete. No search has to wait for the index."""
+
+_BATCH_PAUSE_SECONDS: Final = 0.05
+
+
+class OrderIndexJob(ShardJob):
+    action = "index the orders"
+
+    @override
+    async def serve(self, shard: Client) -> bool:
+        try:
+            has_more = (await self.send(shard, INDEX_ORDERS())).has_more
+        except ApiError as error:
+            if error.code != "bad_request":
+                raise
+            has_more = False  # An older release leads the shard.
+        await pause(self._clock, _BATCH_PAUSE_SECONDS if has_more else INDEX_SECONDS)
+        return True

@@ -1,0 +1,82 @@
+"""The table of lookups, and the command that indexes a batch of a shard's orders."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base import versions
+from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.layout import stored
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines.locks import Lock
+from cartnet.shop.machines.machine import Part
+from cartnet.shop.orders.tables import OrderRow
+
+
+@stored("order_lookups", "term", "placed_at", "order_index")
+class LookupRow(msgspec.Struct, frozen=True, gc=False):
+    """An order's SKU, tracking number, payment reference or document number.
+
+    :ivar term: That value, with its ASCII letters in lower case.
+    """
+
+    term: str
+    placed_at: int
+    order_index: int
+
+
+class IndexEntry(msgspec.Struct, frozen=True, array_like=True):
+    """The values that find an order.
+
+    :ivar seen: The order's ``changes`` plus its ``documents``, when it was read.
+    :ivar revision: Its new ``lookup_revision``.
+    """
+
+    order_index: int
+    seen: int
+    revision: int
+    email: str | None
+    terms: list[str]
+
+
+class IndexOrders(Command, frozen=True, tag="index_orders"):
+    """Index placed orders, except those that have changed since they were read."""
+
+    since = versions.V10
+    locks = (Lock.LISTED_ORDERS,)
+
+    entries: tuple[IndexEntry, ...]
+
+    @property
+    def order_indexes(self) -> list[int]:
+        return [entry.order_index for entry in self.entries]
+
+
+def _index(tables: Tables, index: int, now: int, command: IndexOrders) -> None:
+    tables.load(OrderRow, command.order_indexes)
+    rows = []
+    for entry in command.entries:
+        order = tables.get(OrderRow, entry.order_index)
+        if order is None or order.placed_at is None:
+            continue  # PostgreSQL has been restored since the read.
+        if order.changes + order.documents == entry.seen:
+            # An erasure does not count as a change.
+            email = None if order.contact is None else entry.email
+            tables.put(
+                replace(order, buyer_email=email, lookup_revision=entry.revision)
+            )
+            store = tables.put if order.lookup_revision else tables.add
+            key = order.placed_at, order.log_index
+            rows += [(store, (term, *key)) for term in entry.terms]
+    if tables.is_shared:
+        # This saves round trips. Besides, an order with the revision 0 may have lookups
+        # there, because deleting an account rewrites its orders without locking them.
+        tables.load(LookupRow, [columns for _, columns in rows])
+    for store, columns in rows:
+        store(LookupRow(*columns))
+
+
+SHARD: Final = Part((LookupRow,), (_index,))

@@ -1,0 +1,127 @@
+"""Filling the index of orders, and erasing addresses from it."""
+
+from __future__ import annotations
+
+import pytest
+
+from cartnet.base import versions
+from cartnet.shop.order_index import indexer
+from cartnet.shop.order_index.job import INDEX_SECONDS, OrderIndexJob
+from tests.shop.market import Market
+from tests.shop.order_index.indexed_shop import IndexedShop
+
+
+@pytest.fixture
+def shop():
+    shop = IndexedShop()
+    yield shop
+    shop.stop()
+
+
+def read_batch(shop):
+    return shop.wait(shop.store().read(indexer.read_batch))[0]
+
+
+def delete_ada(shop, order):
+    shop.staff("cancel_order", order=order["id"])
+    shop.ask("delete_account", shop.ada, password="correct horse")
+
+
+def test_order_is_indexed_again_after_each_change(shop):
+    order = shop.sell("Zoë@Example.ORG")
+    shop.index()
+    assert (shop.emails(), shop.terms()) == (["zoë@example.org"], ["mug"])
+
+    shop.pay(order)
+    (invoice,) = shop.documents(order)
+    for tracking in ("RR1", "RR2"):
+        shop.staff("ship_order", order=order["id"], tracking=tracking)
+        assert shop.waiting() == 1
+        shop.index()
+
+    terms = ["bank", "mug", "rr1", "rr2", invoice["number"].lower()]
+    assert (shop.waiting(), shop.terms()) == (0, sorted(terms))
+
+
+def test_order_waits_for_its_invoice_number_without_further_entries(shop):
+    shop.job.on_step_down()
+    order = shop.sell("ada@example.com", shop.ada)
+    shop.pay(order)
+    shop.index()
+    assert (shop.waiting(), read_batch(shop).entries) == (1, ())
+
+    shop.job.on_elected()
+    (invoice,) = shop.documents(order)
+    shop.index()
+
+    assert shop.waiting() == 0
+    assert invoice["number"].lower() in shop.terms()
+
+
+def test_erasure_clears_the_address(shop):
+    order = shop.sell("ada@example.com", shop.ada)
+    shop.index()
+    delete_ada(shop, order)
+    assert shop.emails() == [None]
+
+
+def test_erasure_after_the_read_is_not_undone(shop):
+    order = shop.sell("ada@example.com", shop.ada)
+    shop.staff("cancel_order", order=order["id"])
+    command = read_batch(shop)
+    shop.ask("delete_account", shop.ada, password="correct horse")
+
+    shop.wait(shop.store().propose(command))
+
+    assert (shop.emails(), shop.waiting()) == ([None], 0)
+
+
+def test_correction_after_the_read_is_not_missed(shop):
+    order = shop.sell("ada@example.com", shop.ada)
+    command = read_batch(shop)
+    shop.staff("correct_order", order=order["id"], contact={"email": "b@example.com"})
+
+    shop.wait(shop.store().propose(command))
+    assert (shop.emails(), shop.waiting()) == ([None], 1)
+    shop.index()
+    assert shop.emails() == ["b@example.com"]
+
+
+def test_repeated_command_changes_nothing(shop):
+    shop.sell("ada@example.com", shop.ada)
+    command = read_batch(shop)
+    for _ in range(2):
+        shop.wait(shop.store().propose(command))
+        assert (shop.terms(), shop.waiting()) == (["mug"], 0)
+
+
+@pytest.mark.parametrize("limit", ["BATCH_ORDERS_MAX", "_BATCH_BYTES"])
+def test_job_follows_a_full_batch_with_the_next_and_then_rests(
+    shop, monkeypatch, limit
+):
+    monkeypatch.setattr(indexer, limit, 1)
+    for _ in range(3):
+        shop.sell("ada@example.com", shop.ada)
+    assert len(read_batch(shop).entries) == 1
+    job = OrderIndexJob(shop.job_context(shop.logged))
+    job.on_elected()
+    shop.run(1)
+    assert shop.waiting() == 0
+
+    shop.sell("ada@example.com", shop.ada)
+    shop.run(2)
+    assert shop.waiting() == 1
+    shop.skip(INDEX_SECONDS)
+    assert shop.waiting() == 0
+    job.on_step_down()
+
+
+def test_job_is_quiet_before_the_upgrade():
+    market, logged = Market(version=versions.V9), []
+    market.order(market.log_in("s1", "ada"))
+    job = OrderIndexJob(market.job_context(logged))
+    job.on_elected()
+    market.run(1)
+    job.on_step_down()
+    market.stop()
+    assert logged == []
