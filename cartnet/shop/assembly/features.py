@@ -64,6 +64,7 @@ from cartnet.shop.order_index import indexer as order_indexer
 from cartnet.shop.order_index import machine as order_index_machine
 from cartnet.shop.order_index.job import OrderIndexJob
 from cartnet.shop.order_lists import calls as order_lists_calls
+from cartnet.shop.order_lists.key_cache import KeyCache
 from cartnet.shop.order_lists.routes import OrderListRoutes
 from cartnet.shop.orders import calls as orders_calls
 from cartnet.shop.orders import machine as orders_machine
@@ -359,7 +360,10 @@ FEATURES: Final = (
         in_router=lambda r: GuestRoutes(r.routes),
     ),
     Feature(
-        "orders", order_lists_calls.CALLS, in_router=lambda r: OrderListRoutes(r.routes)
+        "orders",
+        order_lists_calls.CALLS,
+        in_shard=lambda s: KeyCache(s.dispatcher),
+        in_router=lambda r: OrderListRoutes(r.routes),
     ),
     Feature(
         "orders",

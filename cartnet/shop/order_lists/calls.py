@@ -71,7 +71,6 @@ LIST_ORDER_KEYS: Final = Call(
     response=queries.OrderKeys,
     is_large=True,
     group="shard",
-    query=queries.list_keys,
     since=versions.V9,
 )
 

@@ -13,13 +13,23 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import padded
 from cartnet.shop.orders import search
 from cartnet.shop.orders.rules import INDEX_MAX
 from cartnet.shop.orders.statuses import status_sql
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.order_lists.calls import OrderKeysArgs
+
+Key = tuple[int, int]
+
+Event = tuple[int, int, int]
+"""An order event's number, its time, and the log index of its order."""
+
+ORDERS_PER_READ: Final = 1024
 
 _SORTED_MAX: Final = 2000
 """Matches are sorted if they are this few, or if a quarter of them are wanted.
@@ -39,6 +49,10 @@ _BY_LAST_EVENTS: Final = """(
     WHERE order_index = e.order_index AND at < ?)
 ) AS latest CROSS JOIN orders WHERE log_index = modified AND"""
 
+_MODIFIED_AT: Final = """(
+  SELECT at FROM order_events WHERE order_index = orders.log_index
+  AND at + 0 >= ? AND at + 0 < ? ORDER BY number + 0 DESC LIMIT 1)"""
+
 
 class OrderKeys(msgspec.Struct, frozen=True):
     """Some sort keys of a shard's orders. A key is a value and the order's number.
@@ -49,16 +63,15 @@ class OrderKeys(msgspec.Struct, frozen=True):
 
     total: int
     skipped: int
-    keys: list[tuple[int, int]]
+    keys: list[Key]
 
 
 def list_keys(tables: Tables, args: OrderKeysArgs) -> OrderKeys:
     """Count the matching orders, and return the requested sort keys."""
     where, values = _condition(args, group.version(tables))
     counted = walked = "orders WHERE"
-    since, until = args.modified_since, args.modified_until
-    if (since, until) != (None, None) or args.sort == "modified_at":
-        values = [since or 0, INDEX_MAX if until is None else until, *values]
+    if period := _period(args):
+        values = [*period, *values]
         counted, walked = _BY_EVENTS, _BY_ORDERS
 
     def select(sql: str, *more: int) -> list[Any]:
@@ -82,6 +95,59 @@ def list_keys(tables: Tables, args: OrderKeysArgs) -> OrderKeys:
         min(args.count, left),
     )
     return OrderKeys(total, total - left, keys[args.stride - 1 :: args.stride])
+
+
+def read_keys(
+    tables: Tables, args: OrderKeysArgs, among: Sequence[int] = (), after: int = 0
+) -> list[tuple[int, Key | None]]:
+    """Return the log indexes of some orders, each with its key if the order matches.
+
+    The orders are those in ``among``, or else the next few that follow ``after``.
+    """
+    where, values = _condition(args, group.version(tables))
+    period = _period(args)
+    scope, bounds = "> ? ORDER BY log_index LIMIT ?", [after, ORDERS_PER_READ]
+    if among:
+        bounds = padded(among)
+        scope = f"IN ({', '.join('?' * len(bounds))})"
+    tables.cursor.execute(
+        f"SELECT log_index, number, placed_at, CASE WHEN {where}"
+        f" THEN {_MODIFIED_AT if period else 0} END"
+        f" FROM orders WHERE log_index {scope}",
+        [*values, *period, *bounds],
+    )
+    column = ("number", "placed_at", "modified_at").index(args.sort) + 1
+    return [
+        (row[0], None if row[3] is None else (row[column], row[1]))
+        for row in tables.cursor.fetchall()
+    ]
+
+
+def read_events(
+    tables: Tables, settled_at: int, first: int | None
+) -> tuple[int, set[Event]]:
+    """Return the number of the last event before a time, and the recent events.
+
+    :param first: The number that the previous call returned. The events start there.
+    """
+    tables.cursor.execute(
+        "SELECT number FROM order_events WHERE at < ? ORDER BY at DESC LIMIT 1",
+        (settled_at,),
+    )
+    (settled,) = tables.cursor.fetchone() or (0,)
+    first = settled if first is None else first
+    tables.cursor.execute(
+        "SELECT number, at, order_index FROM order_events WHERE number >= ?", (first,)
+    )
+    return max(settled, first), set(tables.cursor.fetchall())
+
+
+def _period(args: OrderKeysArgs) -> tuple[int, ...]:
+    """Return the bounds of the time of modification, unless that does not matter."""
+    since, until = args.modified_since, args.modified_until
+    if (since, until) == (None, None) and args.sort != "modified_at":
+        return ()
+    return since or 0, INDEX_MAX if until is None else until
 
 
 def _condition(args: OrderKeysArgs, version: int) -> tuple[str, list[Any]]:

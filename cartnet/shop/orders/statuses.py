@@ -16,6 +16,12 @@ Status = Literal[
     "pending", "on-hold", "processing", "completed", "cancelled", "refunded"
 ]
 
+IS_TEST_PAYMENT: Final = """livemode = 0
+OR livemode IS NULL AND provider = 'stripe' AND EXISTS (
+  SELECT 1 FROM payment_sessions AS s
+  WHERE s.log_index = p.log_index AND session_id LIKE 'cs_test_%')"""
+"""The SQL condition that Stripe took the payment ``p`` in test mode."""
+
 _STATUS_SQL: Final = """CASE
 WHEN status = 'cancelled' OR delivery = 'returned' THEN CASE
   WHEN total > 0 AND (
@@ -35,11 +41,8 @@ WHEN total > 0
     AND total <= (SELECT SUM(amount) FROM refunds WHERE order_index = orders.log_index)
   OR log_index IN (SELECT order_index FROM disputes WHERE status <> 'won')
   OR EXISTS (SELECT 1 FROM payments AS p WHERE p.log_index = orders.log_index AND (
-    is_refunding = 1 OR livemode = 0
-    OR livemode IS NULL AND provider = 'stripe' AND EXISTS (
-      SELECT 1 FROM payment_sessions AS s
-      WHERE s.log_index = p.log_index AND session_id LIKE 'cs_test_%')))
-THEN 'on-hold' ELSE 'processing' END"""
+    is_refunding = 1 OR {test}))
+THEN 'on-hold' ELSE 'processing' END""".replace("{test}", IS_TEST_PAYMENT)
 
 
 def status_sql(version: int) -> str:

@@ -1,0 +1,131 @@
+"""Keeps the sort keys of the lists that clients are paging through.
+
+Without this, every page of a full sync would count all orders, and skip all earlier
+ones. A cached list is brought up to date before each use, from the order events.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right, insort
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+from twisted.internet.defer import DeferredLock
+
+from cartnet.shop.order_lists import calls, queries
+
+if TYPE_CHECKING:
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
+
+_LISTS_MAX: Final = 4
+_LIST_SECONDS_MAX: Final = 600
+
+_COMMIT_SECONDS_MAX: Final = 60
+"""On PostgreSQL, an event can commit this long after one with a higher number."""
+
+
+class KeyCache:
+    """Serves a shard's sort keys. The first pages of a list come from plain queries."""
+
+    def __init__(self, dispatcher: Dispatcher) -> None:
+        self._dispatcher = dispatcher
+        self._lists: dict[calls.OrderKeysArgs, _KeyList] = {}
+        dispatcher.serve(calls.LIST_ORDER_KEYS, self._list_keys)
+
+    async def _list_keys(
+        self, context: RequestContext[calls.OrderKeysArgs]
+    ) -> queries.OrderKeys:
+        args, now = context.args, self._dispatcher.environment.clock.seconds()
+        lists = self._lists = {
+            key: each for key, each in self._lists.items() if now < each.expires_at
+        }
+        criteria = replace(args, offset=0, limit=1, count=0, stride=1, after=None)
+        if criteria not in lists and (args.text, args.after, args.stride) == (
+            None,
+            None,
+            1,
+        ):
+            query = partial(queries.list_keys, args=args)
+            return await self._dispatcher.read_linearizable(context, query)
+        keys = lists.pop(criteria, None) or _KeyList(now + _LIST_SECONDS_MAX)
+        # A search is read in slices too. It is not kept, because erasing a customer's
+        # data or numbering a document changes its result without an event.
+        if args.text is None:
+            lists[criteria] = keys
+            if len(lists) > _LISTS_MAX:
+                del lists[next(iter(lists))]
+        async with keys.lock:
+            await keys.update(self._dispatcher, context)
+            return keys.select(args)
+
+
+class _KeyList:
+    """The sorted keys of the orders that match one filter.
+
+    If an update runs out of time, the next one continues it. Events up to the number
+    ``_settled`` are too old to have gaps that may still be filled. ``_events`` holds
+    that event, and the later ones that the keys already reflect.
+    """
+
+    def __init__(self, expires_at: float) -> None:
+        self.expires_at = expires_at
+        self.lock = DeferredLock()
+        self._clear()
+
+    def _clear(self) -> None:
+        self._settled: int | None = None
+        self._sorted: list[queries.Key] = []
+        self._by_order: dict[int, queries.Key] = {}
+        self._scanned_through = 0
+        self._events: set[queries.Event] = set()
+
+    async def update(
+        self, dispatcher: Dispatcher, context: RequestContext[calls.OrderKeysArgs]
+    ) -> None:
+        """Read the keys of the orders that are new, or have had an event."""
+        read, args = partial(dispatcher.read_linearizable, context), context.args
+        settled_at = dispatcher.store.now() - _COMMIT_SECONDS_MAX
+        settled, events = await read(
+            partial(queries.read_events, settled_at=settled_at, first=self._settled)
+        )
+        if not self._events <= events:  # The database has lost recent writes.
+            self._clear()
+            await self.update(dispatcher, context)
+            return
+        scanned = self._scanned_through
+        changed = sorted(
+            {index for *_, index in events - self._events if index <= scanned}
+        )
+        for start in range(0, len(changed), queries.ORDERS_PER_READ):
+            among = changed[start : start + queries.ORDERS_PER_READ]
+            self._store(await read(partial(queries.read_keys, args=args, among=among)))
+        self._settled = settled
+        self._events = {event for event in events if event[0] >= settled}
+        while rows := await read(
+            partial(queries.read_keys, args=args, after=self._scanned_through)
+        ):
+            self._store(rows)
+            self._scanned_through = rows[-1][0]
+            if len(rows) < queries.ORDERS_PER_READ:
+                break
+
+    def _store(self, rows: list[tuple[int, queries.Key | None]]) -> None:
+        for order_index, key in rows:
+            if (old := self._by_order.pop(order_index, None)) is not None:
+                del self._sorted[bisect_left(self._sorted, old)]
+            if key is not None:
+                self._by_order[order_index] = key
+                insort(self._sorted, key)
+
+    def select(self, args: calls.OrderKeysArgs) -> queries.OrderKeys:
+        """Return what :func:`queries.list_keys` would."""
+        keys, skipped = self._sorted, 0
+        ranks = range(len(keys))[:: -1 if args.descending else 1]
+        if args.after is not None and args.descending:
+            skipped = len(keys) - bisect_left(keys, args.after)
+        elif args.after is not None:
+            skipped = bisect_right(keys, args.after)
+        wanted = ranks[skipped + args.stride - 1 : skipped + args.count : args.stride]
+        return queries.OrderKeys(len(keys), skipped, [keys[rank] for rank in wanted])
