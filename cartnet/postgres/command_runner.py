@@ -24,6 +24,7 @@ from cartnet.postgres.locks import (
     prefetch,
 )
 from cartnet.postgres.objects import NEXT_EVENT_NUMBER, TransactionObjects
+from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.replication.objects.commands import (
     CommandRejected,
     InitGroup,
@@ -39,6 +40,7 @@ from cartnet.shop.checkout import allocation, messages
 from cartnet.shop.checkout.commands import Decision, FinishRestock
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.machines.locks import Lock
+from cartnet.shop.order_numbers.machine import SetNextOrderNumber
 from cartnet.shop.orders.tables import InventoryCountersRow, ShardCountersRow
 
 if TYPE_CHECKING:
@@ -70,6 +72,11 @@ drained AS (
   WHERE follows_drain)
 INSERT INTO places (place, group_id, event, count)
 SELECT places, group_id, event, 1 FROM "new" WHERE NOT follows_drain
+"""
+_SET_ORDER_NUMBER: Final = f"""
+INSERT INTO order_counts (id, numbers, places)
+VALUES (1, setval('"{INVENTORY}".order_number', ?, false) - 1, 0)
+ON CONFLICT (id) DO UPDATE SET numbers = excluded.numbers
 """
 
 _encode = msgspec.json.encode
@@ -146,7 +153,10 @@ class CommandRunner:
             objects.entry, event = backlog.Entry(), base[0][0] + index
         objects.cache(ShardCountersRow(events=event - 1))
         participant = _Participant(self._machine, objects, index, now)
-        result = participant.apply(command)
+        if isinstance(command, SetNextOrderNumber):
+            result = _set_next_order_number(command, participant)
+        else:
+            result = participant.apply(command)
         if isinstance(result, CheckoutBegun | RestockBegun):
             result = self._complete_saga(result, participant, transaction)
         objects.flush()
@@ -209,9 +219,7 @@ class CommandRunner:
         assert shard_id is not None, (
             "a shard must have an id before it begins a checkout"
         )
-        fetch_number = stock.cursor.queue_nextval("order_number")
         lock_for_checkout(stock, begun)
-        stock.cache(InventoryCountersRow(numbers=fetch_number() - 1))
         allocation.cache_no_decisions(stock, shard_id)
         command = messages.allocate_command(shard_id, begun, 0, self._terms)
         decision = inventory.apply(
@@ -245,6 +253,22 @@ class CommandRunner:
         if not changes_group_row:
             group_row = replace(group_row, log_time=now + group_row.ahead)
         return TransactionObjects(tables, group_row)
+
+
+def _set_next_order_number(
+    command: SetNextOrderNumber, inventory: _Participant
+) -> CommandResult:
+    """Apply the command to the sequence, and to the row from which backups restore it.
+
+    The command holds the lock on the terms of sale, so no checkout draws a number.
+    """
+    objects = inventory.objects
+    before = InventoryCountersRow(numbers=restores.last_order_number(objects.cursor))
+    objects.cache(before)
+    result = inventory.apply(command)
+    after = objects.get(InventoryCountersRow, 1) or before
+    objects.cursor.execute(_SET_ORDER_NUMBER, (after.numbers + 1,))
+    return result
 
 
 def _restock(

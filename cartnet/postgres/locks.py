@@ -37,6 +37,7 @@ from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.rules import parse_log_index
 from cartnet.shop.orders.tables import (
     HoldRow,
+    InventoryCountersRow,
     OrderEventRow,
     OrderRow,
     PaymentRow,
@@ -191,8 +192,13 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
 
 
 def lock_for_checkout(inventory: TransactionObjects, begun: CheckoutBegun) -> None:
-    """Lock and cache the terms of sale and the items, in one round trip."""
+    """Lock and cache the terms of sale and the items, and draw an order number.
+
+    It takes one round trip.
+    """
     inventory.cursor.execute(_SHARE_TERMS)
+    # Draw after the lock, which staff hold while they set the next number.
+    fetch_number = inventory.cursor.queue_nextval("order_number")
     kinds: list[type[Any]] = [SettingsRow, SalesRow, TaxTableRow]
     if not versions.BOOKS.is_available(group.first_version(inventory)):
         kinds.append(BooksRow)
@@ -201,6 +207,7 @@ def lock_for_checkout(inventory: TransactionObjects, begun: CheckoutBegun) -> No
     _lock_code_and_items(inventory, code, [line.item for line in begun.lines])
     for fetch in fetches:
         fetch()
+    inventory.cache(InventoryCountersRow(numbers=fetch_number() - 1))
 
 
 def lock_for_restock(inventory: TransactionObjects, command: Restock) -> None:

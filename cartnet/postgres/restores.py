@@ -181,10 +181,15 @@ def _skip_feed_positions(inventory: GroupCursor, now: int) -> None:
     inventory.execute("UPDATE order_counts SET places = ?", (offset,))
 
 
+def last_order_number(inventory: GroupCursor) -> int:
+    """Return the number before the one that the next order will get."""
+    query = "SELECT last_value - (NOT is_called)::int FROM order_number"
+    return int(_fetch_value(inventory, query))
+
+
 def _skip_order_numbers(inventory: GroupCursor, name: str, gap: int) -> int:
     """Leave a gap in the order numbers, and return the last number before it."""
-    query = "SELECT last_value - (NOT is_called)::int FROM order_number"
-    last = int(_fetch_value(inventory, query))
+    last = last_order_number(inventory)
     inventory.execute(
         f"""SELECT setval('"{name}".order_number', last_value + ?, is_called)"""
         " FROM order_number",

@@ -30,6 +30,7 @@ A package imports only those above it in this list, except that ``checkout``,
     refunds/        partial refunds
     customers/      changes to an account that also concern its orders
     order_index/    the index in which an exact value finds its orders
+    order_numbers/  lets staff raise the next order number
     order_lists/    numbered pages of all shards' orders, for programs that poll
     overview/       the owner's overview of sales, open orders and low stock
     notifications/  webhooks and mail

@@ -66,6 +66,8 @@ from cartnet.shop.order_index.job import OrderIndexJob
 from cartnet.shop.order_lists import calls as order_lists_calls
 from cartnet.shop.order_lists.key_cache import KeyCache
 from cartnet.shop.order_lists.routes import OrderListRoutes
+from cartnet.shop.order_numbers import calls as numbers_calls
+from cartnet.shop.order_numbers import machine as numbers_machine
 from cartnet.shop.orders import calls as orders_calls
 from cartnet.shop.orders import machine as orders_machine
 from cartnet.shop.orders.feed_handlers import OffsetHandlers
@@ -329,6 +331,7 @@ FEATURES: Final = (
         in_router=lambda r: ReviewRoutes(r.routes),
         jobs=[ReviewJob],
     ),
+    Feature("orders", numbers_calls.CALLS, inventory=numbers_machine.INVENTORY),
     Feature(
         "orders",
         books_calls.CALLS,

@@ -71,6 +71,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "erase_guest": {"email": "ann@example.com"},
     "resolve_withdrawal": {"withdrawal": "0" * 16},
     "discard_withdrawals": {"withdrawals": ["0" * 16]},
+    "set_next_order_number": {"number": 1000},
     "issue_invoice": {"order": "s1-1"},
     "start_invoice_series": {"prefix": "R-", "first": 1},
 }

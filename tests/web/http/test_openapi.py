@@ -71,6 +71,7 @@ BODIES: dict[str, Any] = {
         "picture": f"{'0' * 32}.jpg",
         "items": ["A"],
     },
+    "set_next_order_number": {"number": 1000},
     "refund_order": {"amount": 1},
     "start_invoice_series": {"prefix": "R-", "first": 1},
     "correct_order": {"vat_id": "DE123456789"},

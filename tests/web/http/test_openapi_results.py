@@ -186,6 +186,7 @@ def buy_as_guest(call: Client, shop: Bookshop) -> None:
 
 
 def fulfil_order(call: Client, shop: Bookshop) -> None:
+    call("set_next_order_number", number=1000)
     call("start_invoice_series", prefix="R-", first=1)
     placed = shop.buy()
     order = placed["id"]
