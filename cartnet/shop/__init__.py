@@ -28,6 +28,7 @@ A package imports only those above it in this list, except that ``checkout``,
     orders/         orders, fulfilment and the order feed
     payments/       card payments, and payments that match no order
     refunds/        partial refunds
+    staff_orders/   orders that staff enter
     customers/      changes to an account that also concern its orders
     order_index/    the index in which an exact value finds its orders
     order_numbers/  lets staff raise the next order number

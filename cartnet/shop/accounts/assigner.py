@@ -45,6 +45,7 @@ class ShardAssigner:
         self._log_limit = LogRateLimit(dispatcher.logger, clock)
         dispatcher.serve(calls.LOCATE, self._locate)
         dispatcher.serve(calls.ASSIGN, self._assign)
+        dispatcher.serve(calls.ASSIGN_GUEST, self._assign_guest)
 
     async def _locate(self, context: RequestContext[calls.LocateArgs]) -> Location:
         key = directory_key(context.args.username)
@@ -64,25 +65,44 @@ class ShardAssigner:
                 "contain a-z 0-9 . _ -",
             )
         names, preferred = self._candidates(context.args.preferred_shard)
-        found, is_lost = await self._read_assignment(context)
+        key = directory_key(username)
+        found, is_lost = await self._read_assignment(context, key)
         if found is not None and not is_lost:
             return found
-        # Choose a shard that responds. A username that is assigned to an unreachable
-        # shard cannot be used until the shard is back.
-        probe = self._probe
-        shard = await probe.choose(names, context.deadline) if probe else names[0]
+        shard = await self._choose(names, context.deadline)
         if is_lost:
-            await self._prepare_reassignment(context)
+            await self._prepare_reassignment(context, key)
         # The result may name a different shard: the username may have been assigned one
         # meanwhile, or the proposed shard may not be open.
         command = (ReassignShard if is_lost else AssignShard)(
-            directory_key(username),
+            key,
             shard,
             preferred and versions.GUEST_ORDERS_MOVE.is_available(version),
         )
         result = await self._dispatcher.propose(command, context.deadline)
         assert isinstance(result, ShardAssigned)
         return result
+
+    async def _assign_guest(
+        self, context: RequestContext[calls.AssignGuestArgs]
+    ) -> ShardAssigned:
+        guest, deadline = context.args.guest, context.deadline
+        found, is_lost = await self._read_assignment(context, guest)
+        if is_lost:
+            raise ApiError(
+                "conflict", "This order's shard is lost. Enter it again with a new key."
+            )
+        if found is not None:
+            return found
+        shard = await self._choose(self._candidates(None)[0], deadline)
+        result = await self._dispatcher.propose(AssignShard(guest, shard), deadline)
+        assert isinstance(result, ShardAssigned)
+        return result
+
+    async def _choose(self, names: list[str], deadline: float) -> str:
+        # Choose a shard that responds. A username that is assigned to an unreachable
+        # shard cannot be used until the shard is back.
+        return await self._probe.choose(names, deadline) if self._probe else names[0]
 
     def _candidates(self, preferred: str | None) -> tuple[list[str], bool]:
         """Return the shards to try, and whether the preferred shard was chosen.
@@ -100,10 +120,9 @@ class ShardAssigner:
         return names, False
 
     async def _read_assignment(
-        self, context: RequestContext[calls.AssignArgs]
+        self, context: RequestContext, key: str
     ) -> tuple[ShardAssigned | None, bool]:
         """Return the username's assignment, and whether its shard is lost."""
-        key = directory_key(context.args.username)
 
         def query(tables: Tables) -> tuple[ShardAssigned | None, bool]:
             found = directory.find(tables, key)
@@ -112,7 +131,7 @@ class ShardAssigner:
         return await self._dispatcher.read_linearizable(context, query)
 
     async def _prepare_reassignment(
-        self, context: RequestContext[calls.AssignArgs]
+        self, context: RequestContext[calls.AssignArgs], key: str
     ) -> None:
         """Prepare to move a username away from its lost shard.
 
@@ -147,7 +166,7 @@ class ShardAssigner:
         for account in staff.accounts:
             # Check that the username is still on the lost shard. If it has been
             # registered again meanwhile, the rights may belong to its new owner.
-            if (await self._read_assignment(context))[1]:
+            if (await self._read_assignment(context, key))[1]:
                 await send(
                     inventory,
                     calls.REMOVE_STAFF(

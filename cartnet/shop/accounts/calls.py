@@ -228,6 +228,12 @@ class AssignArgs(LocateArgs, frozen=True):
     preferred_shard: Annotated[GroupName, Omittable(versions.V7)] | None = None
 
 
+class AssignGuestArgs(Arguments, frozen=True):
+    """Assigns a shard to the guest of an order that staff enter, if she has none."""
+
+    guest: SingleLine
+
+
 class RevokeResetsArgs(Arguments, frozen=True):
     username: Username
 
@@ -445,6 +451,15 @@ ASSIGN: Final = Call(
     "assign", AssignArgs, "replica", response=ShardAssigned, group="directory"
 )
 
+ASSIGN_GUEST: Final = Call(
+    "assign_guest",
+    AssignGuestArgs,
+    "replica",
+    response=ShardAssigned,
+    group="directory",
+    since=versions.STAFF_ORDERS.since,
+)
+
 
 IDENTIFY_STAFF: Final = Call(
     "identify_staff",
@@ -492,6 +507,7 @@ CALLS: Final = (
     LIST_STAFF,
     LOCATE,
     ASSIGN,
+    ASSIGN_GUEST,
     FIND_STAFF,
     IDENTIFY_STAFF,
     REMOVE_STAFF,

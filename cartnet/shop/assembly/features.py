@@ -127,6 +127,10 @@ from cartnet.shop.settings.rules import shipping_method_ids
 from cartnet.shop.shards import calls as shards_calls
 from cartnet.shop.shards import machine as shards_machine
 from cartnet.shop.shards.handlers import ShardMapHandlers
+from cartnet.shop.staff_orders import calls as staff_orders_calls
+from cartnet.shop.staff_orders import machine as staff_orders_machine
+from cartnet.shop.staff_orders.handlers import StaffOrderHandlers
+from cartnet.shop.staff_orders.routes import StaffOrderRoutes
 from cartnet.shop.tax_table import calls as tax_table_calls
 from cartnet.shop.tax_table import machine as tax_table_machine
 from cartnet.shop.tax_table.handlers import TaxTableHandlers
@@ -300,6 +304,15 @@ FEATURES: Final = (
         in_router=lambda r: OrderRoutes(
             r.routes, r.shard_ids, r.order_feed, r.environment.clock, r.logger
         ),
+    ),
+    Feature(
+        "orders",
+        staff_orders_calls.CALLS,
+        shard=staff_orders_machine.SHARD,
+        in_shard=lambda s: StaffOrderHandlers(
+            s.dispatcher, s.coordinator, s.settings, s.currency
+        ),
+        in_router=lambda r: StaffOrderRoutes(r.routes, r.settings),
     ),
     Feature(
         "orders",

@@ -45,7 +45,7 @@ from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.machines.stored_rejections import stored_rejection
-from cartnet.shop.orders import contacts, fulfilment
+from cartnet.shop.orders import contacts, fulfilment, invoicing
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.tables import OrderRow
@@ -74,10 +74,10 @@ def known_result(
     if username is None:
         return UNAUTHENTICATED
     keyed = idempotency.keyed_call(username, command)
-    return None if keyed is None else _stored_result(tables, keyed, now)
+    return None if keyed is None else stored_result(tables, keyed, now)
 
 
-def _stored_result(
+def stored_result(
     tables: Tables, keyed: idempotency.KeyedCall, now: int
 ) -> CommandResult | None:
     """Return the stored result for an idempotency key, or None if the key is new."""
@@ -105,7 +105,7 @@ def _begin_once(
     keyed = idempotency.keyed_call(username, command)
     if keyed is None:
         return _begin(tables, index, now, username, command)
-    stored = _stored_result(tables, keyed, now)
+    stored = stored_result(tables, keyed, now)
     if stored is not None:
         return stored
     result = _begin(tables, index, now, username, command)
@@ -156,15 +156,22 @@ def _begin(
 
 def _finish(
     tables: Tables, index: int, now: int, command: FinishCheckout
-) -> Order | CommandRejected | NoResult:
+) -> CommandResult:
     """Apply the inventory's decision to an order, if the order is still pending."""
     order = orders.by_id(tables, command.order)
     if order is None:
         return NoResult()
     if order.placed_at is not None:
         return orders.to_response(tables, order)
+    if order.staff_entry is not None:  # Its guest has no cart.
+        decided = _apply_decision(tables, now, order, command)
+        if isinstance(decided, CommandRejected):
+            return decided
+        return invoicing.write_due(tables, index, now, order, decided)
     is_abandoned = carts.find(tables, order.username).version == carts.ABANDONED_VERSION
     result = _apply_decision(tables, now, order, command)
+    update_cart = carts.unfreeze if isinstance(result, CommandRejected) else carts.empty
+    update_cart(tables, order.username)
     if is_abandoned:
         erase_user(tables, order.username)
     return result
@@ -176,7 +183,6 @@ def _apply_decision(
     decision = command.decision
     match decision:
         case Allocated():
-            carts.empty(tables, order.username)
             return orders.place(tables, now, order, decision, command.payment_seconds)
         case OutOfStock():
             rejection = out_of_stock(decision)
@@ -193,7 +199,6 @@ def _apply_decision(
             assert_never(decision)
     tables.remove(order)
     clients.forget(tables, order.log_index)
-    carts.unfreeze(tables, order.username)
     if order.key is not None:
         idempotency.store_checkout_rejection(
             tables, order.username, order.key, order.log_index, rejection

@@ -40,7 +40,6 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.commands import IssueInvoice, StoreLegacyDocuments
-    from cartnet.shop.orders.results import Change
     from cartnet.shop.orders.tables import OrderRow
 
 INVOICES_MAX: Final = 10
@@ -220,7 +219,6 @@ def _invoice(
         )
         for line in view.lines
     ]
-    payments = [c.at for c in view.changes or () if c.what in ("paid", "settled")]
     return Document(
         id=document_id,
         kind="invoice",
@@ -242,9 +240,9 @@ def _invoice(
         country=breakdown.country if breakdown else None,
         region=breakdown.region if breakdown else None,
         tax_place=view.tax_place,
-        paid_at=payments[0] if payments else None,
+        paid_at=view.paid_at(),
         pay_by=view.pay_by,
-        supplied_at=_supplied_at(view.changes or (), None),
+        supplied_at=_supplied_at(view, None),
         test=view.payment is not None and view.payment.test,
         seller=None if view.seller is None else Issuer(**asdict(view.seller)),
         buyer=_buyer(view),
@@ -271,13 +269,14 @@ def _buyer(view: Order) -> Buyer | None:
     )
 
 
-def _supplied_at(changes: Sequence[Change], until: int | None) -> int | None:
+def _supplied_at(order: Order, until: int | None) -> int | None:
     """Return the time at which an order was shipped, or None.
 
     If it was marked as shipped several times in a row, the first time counts.
     """
-    shipped_at = None
-    for change in changes:
+    entry = order.staff_entry
+    shipped_at = order.placed_at if entry and entry.handed_over else None
+    for change in order.changes or ():
         if until is not None and change.at > until:
             break
         if change.what == "shipped":
@@ -374,7 +373,7 @@ def _credit_note(
         shipping_price=None,
         paid_at=None,
         pay_by=None,
-        supplied_at=_supplied_at(view.changes or (), at),
+        supplied_at=_supplied_at(view, at),
         invoice=documents.summarise(invoice),
         replaces=None,
         series=None,

@@ -15,7 +15,7 @@ from cartnet.shop.documents.tables import DocumentRow
 from cartnet.shop.machines.callers import names_of
 from cartnet.shop.orders import contacts, deadlines
 from cartnet.shop.orders import events as order_events
-from cartnet.shop.orders.results import DELETED_META, Order, Paid, ShownLine
+from cartnet.shop.orders.results import DELETED_META, Order, Paid, ShownLine, StaffEntry
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
 from cartnet.shop.payments.sessions import action_of, grace_seconds, is_clearing_after
 from cartnet.shop.payments.tables import PaymentSessionRow
@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from cartnet.shop.pricing.results import Breakdown, Charge
 
 _decode_seller = msgspec.json.Decoder(Seller).decode
+decode_entry = msgspec.json.Decoder(StaffEntry).decode
 
 
 def prefetch(tables: Tables, orders: Sequence[OrderRow]) -> None:
@@ -98,6 +99,7 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
         meta=meta or None,
         meta_keys=() if meta == stored_meta else tuple(stored_meta),
         held_by=names_of(order.holders),
+        staff_entry=decode_entry(order.staff_entry) if order.staff_entry else None,
     )
     if (breakdown := decode_breakdown(order.breakdown)) is not None:
         response = _with_breakdown(response, breakdown)
@@ -105,7 +107,8 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
         changes = None if through is None else len(response.changes or ())
         listed = documents.summaries(tables, order.log_index, changes)
         response = replace(response, documents=listed)
-    return _with_money(tables, order, response) if response.changes else response
+    may_be_paid = response.changes or order.staff_entry
+    return _with_money(tables, order, response) if may_be_paid else response
 
 
 def _pay_by(tables: Tables, order: OrderRow) -> int | None:
@@ -151,7 +154,7 @@ def _with_money(tables: Tables, row: OrderRow, order: Order) -> Order:
     """Add the payment, refunds and disputes that the order's history includes."""
     refunds, changes = history.after_changes(tables, row, order.changes or ())
     payment = None
-    if any(change.what in ("paid", "settled") for change in changes):
+    if order.paid_at() is not None:
         paid = tables.get(PaymentRow, row.log_index)
         assert paid is not None, "every payment event has a payment row"
         whole_refund = None

@@ -21,13 +21,15 @@ from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import events as order_events
+from cartnet.shop.orders.responses import decode_entry
 from cartnet.shop.orders.responses import to_response as to_response
-from cartnet.shop.orders.results import Order, Orders
+from cartnet.shop.orders.results import Order, Orders, StaffEntry
 from cartnet.shop.orders.tables import (
     HoldRow,
     OrderEventRow,
     OrderLineRow,
     OrderRow,
+    PaymentRow,
     ShardCountersRow,
 )
 from cartnet.shop.payments.tables import PaymentSessionRow
@@ -249,6 +251,7 @@ def begin(
     group_id: str,
     cart: CartRow,
     command: BeginCheckout,
+    entry: StaffEntry | None = None,
 ) -> OrderRow:
     """Copy the lines of a non-empty cart into a new pending order."""
     assert cart.lines, "the caller rejects empty carts"
@@ -266,6 +269,7 @@ def begin(
         decimals=command.decimals,
         seller=_encode_optional(command.seller),
         choice=_encode_optional(command.choice),
+        staff_entry=_encode_optional(entry),
         lines=tuple(
             [
                 OrderLineRow(line.added_index, line.item, line.quantity)
@@ -307,6 +311,18 @@ def place(
         order = replace(
             order, currency=breakdown.currency, decimals=breakdown.decimals, seller=None
         )
+    reference = None
+    if order.staff_entry is not None:
+        entry = decode_entry(order.staff_entry)
+        if not allocated.total:
+            entry, payment_seconds = replace(entry, paid_by=None), 0
+        elif entry.paid_by:
+            reference, payment_seconds = entry.reference or entry.paid_by, 0
+        order = replace(
+            order,
+            staff_entry=_encode_optional(replace(entry, reference=None)),
+            delivery="shipped" if entry.handed_over else None,
+        )
     placed = replace(
         order,
         total=allocated.total,
@@ -331,7 +347,10 @@ def place(
         # for one, and a cache miss would delay all later log entries.
         tables.cache_absent(PaymentSessionRow, order.log_index)
     if versions.FULFILMENT.is_available(group.version(tables)):
-        order_events.record(tables, now, placed, placed.status or "placed")
+        event = order_events.record(tables, now, placed, placed.status or "placed")
+        if reference is not None:
+            amount = allocated.total
+            tables.add(PaymentRow(order.log_index, reference, amount, event.number))
     else:
         tables.put(placed)
     return to_response(tables, placed)

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.shop.orders.results import HELD, NOTED, RELEASED
+from cartnet.shop.orders.results import HELD, NOTED, RELEASED, StaffEntry
 from cartnet.shop.refunds.disputes import remove_disputes
 from cartnet.shop.refunds.rules import STRIPE
 from cartnet.shop.sessions.users import GUEST_PREFIX, OPERATOR
@@ -24,6 +24,9 @@ STAFF: Final = "staff"
 
 def for_customer(order: Order) -> Order:
     """Remove staff's names, notes and holds, disputes, and why refunds failed."""
+    if entry := order.staff_entry:
+        masked = StaffEntry(STAFF, entry.paid_by, entry.handed_over)
+        order = replace(order, staff_entry=masked)
     if not order.changes:
         return order
     order = remove_disputes(order)

@@ -26,10 +26,12 @@ if TYPE_CHECKING:
     from cartnet.config.shop import Terms
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.addresses.calls import AddressArgs
+    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.discounts.guess_limit import GuessLimit
-    from cartnet.shop.pricing.results import Quote
+    from cartnet.shop.pricing.results import Choice, Quote
 
 
 def explain_old_release(error: ApiError) -> ApiError:
@@ -38,6 +40,26 @@ def explain_old_release(error: ApiError) -> ApiError:
     if error.code == "bad_request" and "field" not in error.details:
         return calls.no_quotes_yet()
     return error
+
+
+def bind_price_lines(
+    version: int,
+    lines: list[tuple[str, int]],
+    choice: Choice,
+    address: AddressArgs | None,
+    terms: Terms,
+) -> BoundCall[Quote]:
+    """Build the inventory's call that prices pairs of item id and quantity."""
+    postcode = None if address is None else address.postcode
+    return calls.PRICE_LINES(
+        version=version,
+        lines=tuple(lines),
+        choice=choice,
+        shipping=terms.shipping,
+        shipping_free_from=terms.shipping_free_from,
+        tax=terms.tax,
+        postcode=choice.country and valid_postcode(choice.country, postcode),
+    )
 
 
 class QuoteHandlers:
@@ -56,20 +78,13 @@ class QuoteHandlers:
         dispatcher.serve(calls.QUOTE, guesses.wrap(self._quote))
 
     async def _quote(self, context: RequestContext[calls.QuoteArgs]) -> msgspec.Raw:
-        user, terms = self._dispatcher.user_query(context), self._terms
+        user, args = self._dispatcher.user_query(context), context.args
         cart = await self._dispatcher.read_linearizable(
             context, lambda tables: carts.find(tables, user(tables))
         )
-        choice, address = choice_from(context.args), context.args.address
-        postcode = None if address is None else address.postcode
-        call = calls.PRICE_LINES(
-            version=cart.version,
-            lines=tuple((line.item, line.quantity) for line in cart.lines),
-            choice=choice,
-            shipping=terms.shipping,
-            shipping_free_from=terms.shipping_free_from,
-            tax=terms.tax,
-            postcode=choice.country and valid_postcode(choice.country, postcode),
+        lines = [(line.item, line.quantity) for line in cart.lines]
+        call = bind_price_lines(
+            cart.version, lines, choice_from(args), args.address, self._terms
         )
         try:
             return await send_raw(

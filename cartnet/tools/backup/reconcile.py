@@ -28,12 +28,14 @@ from cartnet.shop.catalogue import size
 from cartnet.shop.catalogue.tables import ItemRow, ReloadRow
 from cartnet.shop.checkout.tables import AllocationRow
 from cartnet.shop.documents.rules import keeps_books
+from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.tables import InventoryCountersRow, OrderRow
 from cartnet.shop.restores import rules as reviews
 from cartnet.shop.sessions.users import is_guest
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.settings.tables import SettingsRow
+from cartnet.shop.staff_orders.machine import BeginStaffOrder
 from cartnet.tools.backup.allocations import (
     Withdrawal,
     describe,
@@ -210,14 +212,18 @@ def _request_reload(inventory: GroupCopy) -> None:
 
 
 def _reconcile_directory(shards: Iterable[GroupCopy], homes: GroupCopy) -> None:
-    """Add every missing account to the username-to-shard directory."""
+    """Add every missing account to the username-to-shard directory.
+
+    Also add the guests of staff's recent orders, so that a retry finds its order.
+    """
     for shard in shards:
-        for account in shard.objects.select(AccountRow, "TRUE"):
-            if not is_guest(account.username):
-                name = directory_key(account.username)
-                if directory.locate(homes.objects, name) is None:
-                    # AssignShard would choose another shard if this one is not open.
-                    homes.objects.put(ShardAssignmentRow(name, shard.group.name))
+        users = [each.username for each in shard.objects.select(AccountRow, "TRUE")]
+        names = [directory_key(user) for user in users if not is_guest(user)]
+        keys = shard.objects.select(IdempotencyKeyRow, "call = ?", BeginStaffOrder.call)
+        for name in names + [key.username for key in keys]:
+            if directory.locate(homes.objects, name) is None:
+                # AssignShard would choose another shard if this one is not open.
+                homes.objects.put(ShardAssignmentRow(name, shard.group.name))
 
 
 def _reconcile_orders(

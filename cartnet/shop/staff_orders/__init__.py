@@ -1,0 +1,12 @@
+"""Orders that staff enter, such as a phone order or a sale at a market.
+
+Each belongs to a new guest, who is only a name, and has no account, session or cart.
+Once it has begun, such an order takes the same steps as a customer's checkout.
+
+Read in this order::
+
+    calls.py     the API calls and their arguments
+    routes.py    checks the rights, and finds the guest's shard
+    handlers.py  begins the order in that shard, and waits for its saga
+    machine.py   the command that begins the order, and its rule
+"""

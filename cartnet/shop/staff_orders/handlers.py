@@ -1,0 +1,138 @@
+"""A shard's handler for ``create_order``."""
+
+from __future__ import annotations
+
+from hashlib import sha256
+from typing import TYPE_CHECKING
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base.errors import ApiError
+from cartnet.base.i18n import _, use_language
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.api.errors import LeadershipLostError
+from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.checkout.results import CheckoutBegun
+from cartnet.shop.machines.callers import CallerId
+from cartnet.shop.orders import contact_arguments, contacts
+from cartnet.shop.orders.private_links import new_access_key
+from cartnet.shop.orders.results import Order, PlacedOrder, StaffEntry, as_placed
+from cartnet.shop.orders.views import for_staff
+from cartnet.shop.pricing.choices import choice_from
+from cartnet.shop.pricing.results import Choice, StaffChoice
+from cartnet.shop.sessions.users import GUEST_PREFIX
+from cartnet.shop.staff_orders.calls import CREATE_ORDER, StaffOrderArgs
+from cartnet.shop.staff_orders.machine import BeginStaffOrder
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.machine import CommandResult
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.checkout.coordinator import Coordinator
+    from cartnet.shop.checkout.saga import SagaOutcome
+    from cartnet.shop.settings.cache import SettingsCache
+    from cartnet.shop.settings.shop_currency import ShopCurrency
+
+
+def guest_name(caller: CallerId, key: str | None) -> str:
+    """Derive the name of an order's guest, which is the same for every retry."""
+    if key is None:
+        raise ApiError(
+            "bad_request",
+            "create_order requires an idempotency key, so that a retry cannot order"
+            " twice: send key, or the header Idempotency-Key",
+        )
+    digest = sha256(msgspec.json.encode([str(caller), key])).hexdigest()
+    return GUEST_PREFIX + digest[:32]
+
+
+def staff_choice_from(args: StaffOrderArgs, language: str) -> Choice:
+    """Return everything but the lines that the inventory needs to price an order."""
+    with use_language(language):
+        staff = StaffChoice(
+            tuple([line.price for line in args.lines]) if args.prices else (),
+            args.shipping_price,
+            is_paid=args.paid is not None,
+            handed_over=_("Handed over") if args.handed_over else None,
+            is_mailed=bool(args.notify and args.contact and args.contact.email),
+        )
+    return replace(choice_from(args, args.payment_method), staff=staff)
+
+
+class StaffOrderHandlers:
+    """Begins an order whose arguments a balancer has checked, and runs its saga."""
+
+    def __init__(
+        self,
+        dispatcher: Dispatcher,
+        coordinator: Coordinator,
+        settings: SettingsCache,
+        currency: ShopCurrency,
+    ) -> None:
+        self._dispatcher = dispatcher
+        self._coordinator = coordinator
+        self._settings = settings
+        self._currency = currency
+        dispatcher.serve(CREATE_ORDER, self._create)
+
+    async def _create(self, context: RequestContext[StaffOrderArgs]) -> PlacedOrder:
+        dispatcher, deadline = self._dispatcher, context.deadline
+        command = await self._build_command(context)
+        result: CommandResult | SagaOutcome = await dispatcher.propose(
+            command, deadline
+        )
+        if isinstance(result, CheckoutBegun):
+            saga = self._coordinator.run_saga(result)
+            try:
+                result = await dispatcher.wait_until(deadline, saga, _undecided)
+            except LeadershipLostError:
+                raise _undecided() from None
+        if isinstance(result, CommandRejected):
+            result.raise_()
+        if not isinstance(result, Order):
+            raise _undecided()  # Another leader finished it, and stored the outcome.
+        return as_placed(for_staff(result))
+
+    async def _build_command(
+        self, context: RequestContext[StaffOrderArgs]
+    ) -> BeginStaffOrder:
+        args, key = context.args, context.request.key
+        caller = CallerId(args.by or "", context.by_kind)
+        contact = contact_arguments.merge(contacts.NO_CONTACT, args)
+        has_contact = contact != contacts.NO_CONTACT
+        currency = await self._currency.get(context.deadline)
+        settings = await self._settings.get()
+        return BeginStaffOrder(
+            session=None,
+            key=key,
+            expected_total=args.expected_total,
+            contact=contacts.encode(contact) if has_contact else None,
+            found_by=contacts.search_text(contact) if has_contact else None,
+            access_key=new_access_key(self._dispatcher.environment),
+            currency=currency.code,
+            decimals=currency.decimals,
+            seller=None if settings.address is None else settings.seller,
+            choice=staff_choice_from(args, settings.language),
+            username=guest_name(caller, key),
+            lines=tuple([RequestedLine(ln.item, ln.quantity) for ln in args.lines]),
+            entry=StaffEntry(
+                caller.name,
+                args.paid.by if args.paid else None,
+                args.handed_over,
+                args.notify,
+                args.prices or None,
+                args.shipping_price,
+                args.copied_from,
+                args.paid.reference if args.paid else None,
+            ),
+            arguments=sha256(msgspec.json.encode(args)).hexdigest(),
+        )
+
+
+def _undecided() -> ApiError:
+    return ApiError(
+        "timeout",
+        "the order is still pending and will finish automatically: retry with the same"
+        " idempotency key to get the result",
+    )
