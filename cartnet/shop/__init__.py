@@ -33,6 +33,7 @@ A package imports only those above it in this list, except that ``checkout``,
     order_index/    the index in which an exact value finds its orders
     order_numbers/  lets staff raise the next order number
     order_lists/    numbered pages of all shards' orders, for programs that poll
+    buyers/         the email addresses that have ordered, and what they spent
     overview/       the owner's overview of sales, open orders and low stock
     notifications/  webhooks and mail
     restores/       the review of unpaid and unshipped orders after a restore

@@ -31,6 +31,8 @@ from cartnet.shop.books.handlers import LedgerHandlers
 from cartnet.shop.books.job import BooksJob
 from cartnet.shop.books.routes import BooksRoutes
 from cartnet.shop.books.shard_handlers import DocumentHandlers
+from cartnet.shop.buyers import calls as buyers_calls
+from cartnet.shop.buyers.routes import BuyerRoutes
 from cartnet.shop.carts import calls as carts_calls
 from cartnet.shop.carts import machine as carts_machine
 from cartnet.shop.carts.handlers import CartHandlers
@@ -380,6 +382,11 @@ FEATURES: Final = (
         order_lists_calls.CALLS,
         in_shard=lambda s: KeyCache(s.dispatcher),
         in_router=lambda r: OrderListRoutes(r.routes),
+    ),
+    Feature(
+        "orders",
+        buyers_calls.CALLS,
+        in_router=lambda r: BuyerRoutes(r.routes, r.environment.clock),
     ),
     Feature(
         "orders",

@@ -5,7 +5,6 @@ The cost is counted in steps on SQLite, and in buffers on PostgreSQL.
 
 from __future__ import annotations
 
-import json
 from functools import partial
 from types import SimpleNamespace
 
@@ -13,6 +12,7 @@ from cartnet.shop.order_lists.calls import OrderKeysArgs
 from cartnet.shop.order_lists.queries import list_keys
 from cartnet.shop.pricing.results import Choice
 from tests.benchmark.order_list import LISTS
+from tests.postgres.orders.query_costs import copy_order, count_buffers, count_steps
 from tests.postgres.two_processes import (
     GERMAN_SHOP,
     TwoProcessTestCase,
@@ -22,22 +22,6 @@ from tests.postgres.two_processes import (
 from tests.shop.books.bookshop import Bookshop
 
 COPIES = (range(1, 10_000), range(10_000, 100_000))
-NUMBERED = ("log_index", "number", "placed_at", "order_index", "at")
-
-
-def copy_order(cursor, copies):
-    """Add copies of the first order and its first event, a second apart."""
-    changed = {name: f"{name} + 10 + n" for name in NUMBERED}
-    changed["order_id"] = "order_id || n"
-    for table in ("orders", "order_events"):
-        first = f"SELECT * FROM {table} ORDER BY number LIMIT 1"
-        names = [column[0] for column in cursor.execute(first).description]
-        values = ", ".join(changed.get(name, f'"{name}"') for name in names)
-        cursor.execute(
-            f"WITH RECURSIVE copies (n) AS (SELECT {copies[0]} UNION ALL"
-            f" SELECT n + 1 FROM copies WHERE n < {copies[-1]})"
-            f" INSERT INTO {table} SELECT {values} FROM ({first}) AS first, copies"
-        )
 
 
 def measure(cost_of, tables):
@@ -62,20 +46,6 @@ def measure(cost_of, tables):
 def assert_at_most_doubled(small, large):
     for name, before, after in zip(LISTS, small, large, strict=True):
         assert 0 < after <= 2 * before, name
-
-
-def count_steps(cursor, sql, values):
-    steps = []
-    cursor.connection.set_progress_handler(lambda: steps.append(None), 10)
-    cursor.execute(sql, values).fetchall()
-    cursor.connection.set_progress_handler(None, 0)
-    return len(steps)
-
-
-def count_buffers(cursor, sql, values):
-    cursor.execute(f"EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) {sql}", values)
-    plan = json.loads(cursor.fetchall()[0][0])[0]["Plan"]
-    return plan["Shared Hit Blocks"] + plan["Shared Read Blocks"]
 
 
 def test_on_sqlite():

@@ -215,6 +215,7 @@ def fulfil_order(call: Client, shop: Bookshop) -> None:
     call("get_tax_report")
     call("find_orders")
     call("page_orders")
+    call("find_buyers")
     call("list_order_events")
     call("export_orders")
     call("export_product_sales")
