@@ -223,7 +223,7 @@ class CommandRunner:
         allocation.cache_no_decisions(stock, shard_id)
         command = messages.allocate_command(shard_id, begun, 0, self._terms)
         decision = inventory.apply(
-            allocation.with_place(stock, command, begun.postcode)
+            allocation.with_lookups(stock, command, begun.postcode, begun.email)
         )
         if isinstance(decision, CommandRejected):
             decision.raise_()

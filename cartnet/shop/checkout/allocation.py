@@ -34,8 +34,11 @@ from cartnet.shop.checkout.tables import (
     RejectedAllocationRow,
     ShardProgressRow,
 )
+from cartnet.shop.discounts import once
 from cartnet.shop.discounts import rules as discounts
+from cartnet.shop.discounts.tables import CodeUseRow
 from cartnet.shop.documents.rules import keeps_books
+from cartnet.shop.orders.contacts import fold_email
 from cartnet.shop.orders.tables import InventoryCountersRow
 from cartnet.shop.pricing import sale
 from cartnet.shop.pricing.declines import Declined
@@ -56,17 +59,26 @@ OTHER_ORDER: Final = CommandRejected(
 TAX_TABLE_CHANGED: Final = CommandRejected(
     "unavailable", "The tax table has just changed. Try again."
 )
+CODE_CHANGED: Final = CommandRejected(
+    "unavailable", "The discount code has just changed. Try again."
+)
 
 _ENCODER = msgspec.json.Encoder()
 _REJECTION: msgspec.json.Decoder[Refusal] = msgspec.json.Decoder(Refusal)
 
 
-def with_place(
-    tables: Tables, command: AllocateStock, postcode: str | None
+def with_lookups(
+    tables: Tables, command: AllocateStock, postcode: str | None, email: str | None
 ) -> AllocateStock:
-    """Add the tax table's rates for the order's address to a command."""
-    choice = command.choice
-    if choice is None or choice.country is None:
+    """Add the postcode's tax rates and the email address's digest to a command.
+
+    No state machine may call this, because Unicode differs between Python versions.
+    """
+    choice = command.choice or NO_CHOICE
+    if (salt := once.salt_of(tables, choice.discount_code)) is not None:
+        use = once.describe_use(salt, email and fold_email(email))
+        command = replace(command, code_use=use)
+    if choice.country is None:
         return command
     place = tax_table.look_up(tables, choice.country, choice.region, postcode or "")
     return replace(command, place=place)
@@ -79,14 +91,19 @@ def _has_outdated_place(tables: Tables, command: AllocateStock) -> bool:
     return (table and table.batch) != (place and place.batch)
 
 
+def _has_outdated_salt(tables: Tables, command: AllocateStock) -> bool:
+    salt = once.salt_of(tables, (command.choice or NO_CHOICE).discount_code)
+    return salt != (command.code_use and command.code_use.salt)
+
+
 def decide(
     tables: Tables, index: int, now: int, command: AllocateStock
 ) -> Decision | CommandRejected:
     """Allocate stock for an order or reject it, or return the stored decision.
 
     Stock is checked before prices, and an unknown item has no stock. If the stored
-    decision is for different lines, or the command's rates are not from the current tax
-    table, the command is rejected and the order stays pending.
+    decision is for different lines, or a result of :func:`with_lookups` is outdated,
+    the command is rejected and the order stays pending.
     """
     assert command.lines, "an order has lines"
     assert all(line.quantity > 0 for line in command.lines), "quantities are positive"
@@ -99,6 +116,8 @@ def decide(
         return AlreadyFinished()
     if _has_outdated_place(tables, command):
         return TAX_TABLE_CHANGED
+    if _has_outdated_salt(tables, command):
+        return CODE_CHANGED
     decision = _evaluate(tables, now, command)
     if isinstance(decision, Allocated):
         if command.numbered:
@@ -268,6 +287,10 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
     total, shipping, tax, breakdown = priced
     if command.expected_total is not None and command.expected_total != total:
         return PriceChanged(total, lines)
+    # This comes last, so that nobody can test an address without placing an order.
+    use = command.code_use if breakdown.discount_code else None
+    if use is not None and (reason := once.check(tables, use)):
+        return Declined(reason)
     allocated = Allocated(
         lines, total, group.to_wall_time(tables, now), None, shipping, tax
     )
@@ -299,6 +322,8 @@ def _store_allocation(
     code = None if allocated.breakdown is None else allocated.breakdown.discount_code
     if code is not None:
         discounts.count_use(tables, code, 1)
+        if digest := command.code_use and command.code_use.digest:
+            tables.add(CodeUseRow(digest, code, command.group_id, command.index))
     tables.add(
         AllocationRow(
             command.group_id,

@@ -34,12 +34,15 @@ _OUTAGE_CODES: Final = OUTCOME_UNKNOWN | {"unavailable", "overloaded"}
 class _Allocation(NamedTuple):
     command: AllocateStock
     postcode: str | None
+    email: str | None
     decision: Deferred[msgspec.Raw]
 
     def to_arguments(self) -> dict[str, Any]:
         arguments = call_arguments(self.command)
         if self.postcode is not None:
             arguments["postcode"] = self.postcode
+        if self.email is not None:
+            arguments["email"] = self.email
         return arguments
 
 
@@ -78,13 +81,16 @@ class AllocationBatcher:
         self._unbatched_until = 0.0
 
     def allocate(
-        self, command: AllocateStock, postcode: str | None = None
+        self,
+        command: AllocateStock,
+        postcode: str | None = None,
+        email: str | None = None,
     ) -> Deferred[msgspec.Raw]:
         """Queue an order's request for stock, and fire with the inventory's decision.
 
         The decision is still encoded. Errors are the same as without batching.
         """
-        allocation = _Allocation(command, postcode, Deferred())
+        allocation = _Allocation(command, postcode, email, Deferred())
         self._queue.append(allocation)
         if self._latest is None and self._timer is None:
             # Send at the end of this reactor turn, so that checkouts that were
@@ -167,9 +173,9 @@ class AllocationBatcher:
 
     async def _call_batch(self, takes: list[dict[str, Any]]) -> list[msgspec.Raw]:
         arguments = {"takes": takes}
-        postcodes = [take.pop("postcode", None) for take in takes]
-        if any(postcodes):
-            arguments["postcodes"] = postcodes
+        for name, plural in (("postcode", "postcodes"), ("email", "emails")):
+            if any(values := [take.pop(name, None) for take in takes]):
+                arguments[plural] = values
         try:
             response = await self._call("take_batch", arguments)
         except ApiError as error:

@@ -122,6 +122,10 @@ def _check_lines(lines: tuple[RequestedLine, ...]) -> None:
         raise ValueError("lines must have valid items and quantities") from None
 
 
+# A shard has validated the address, perhaps by the rules of an earlier release.
+_StoredEmail = Annotated[str, Meta(description="an email address")]
+
+
 class AllocateStockArgs(Arguments, frozen=True):
     group_id: GroupId
     index: Index
@@ -135,6 +139,7 @@ class AllocateStockArgs(Arguments, frozen=True):
     itemised: Annotated[Flag, Omittable(versions.V7)] = False
     choice: Choice | None = None
     postcode: Annotated[Postcode, Omittable(versions.V9)] | None = None
+    email: Annotated[_StoredEmail, Omittable(versions.V10)] | None = None
 
     def __post_init__(self) -> None:
         _check_lines(self.lines)
@@ -146,22 +151,23 @@ def _count_line_keys(args: AllocateStockArgs) -> int:
 
 
 class AllocateBatchArgs(Arguments, frozen=True):
-    """Several allocations, and the postcode of each.
+    """Several allocations, and the postcode and email address of each.
 
-    The postcodes are a separate argument, so that they can be left out for an older
-    inventory.
+    Those are separate arguments, so that they can be left out for an older inventory.
     """
 
     takes: tuple[AllocateStockArgs, ...]
     postcodes: Annotated[tuple[Postcode | None, ...], Omittable(versions.V9)] = ()
+    emails: Annotated[tuple[_StoredEmail | None, ...], Omittable(versions.V10)] = ()
 
     def __post_init__(self) -> None:
         if not 1 <= len(self.takes) <= BATCH_ORDERS_MAX:
             raise ValueError(f"takes must have 1 to {BATCH_ORDERS_MAX} entries")
         if sum([len(take.lines) for take in self.takes]) > BATCH_LINES_MAX:
             raise ValueError(f"takes must have at most {BATCH_LINES_MAX} lines in all")
-        if self.postcodes and len(self.postcodes) != len(self.takes):
-            raise ValueError("postcodes must have one entry for each of takes")
+        for name in ("postcodes", "emails"):
+            if len(getattr(self, name)) not in (0, len(self.takes)):
+                raise ValueError(f"{name} must have one entry for each of takes")
 
 
 class RestockArgs(Arguments, frozen=True):

@@ -11,6 +11,7 @@ from typing_extensions import override
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.layout import Since
+from cartnet.shop.discounts.commands import CodeUse
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.pricing.declines import Declined
@@ -190,6 +191,7 @@ class AllocateStock(Command, frozen=True, tag="take"):
     :ivar itemised: Whether the shard can decode a ``breakdown``.
     :ivar place: The tax table's rates for the address, if the shop has a table. The
         leader looks them up, so that the customer's postcode stays out of the log.
+    :ivar code_use: Stands for the email address, if the code works once per customer.
     """
 
     # On PostgreSQL, this runs inside another command, which holds the locks.
@@ -207,6 +209,7 @@ class AllocateStock(Command, frozen=True, tag="take"):
     itemised: bool = False
     choice: Choice | None = None
     place: Annotated[PlaceRates | None, Since(versions.V9)] = None
+    code_use: Annotated[CodeUse | None, Since(versions.V10)] = None
 
 
 class AllocateBatch(Command, frozen=True, tag="take_batch"):

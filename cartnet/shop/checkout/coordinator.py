@@ -352,7 +352,7 @@ class Coordinator:
         command = saga.next(self._group_id, self._finished_index)
         match command:
             case AllocateStock():
-                saga.on_decision(await self._allocate(command, saga.begun.postcode))
+                saga.on_decision(await self._allocate(command, saga.begun))
             case FinishCheckout():
                 saga.on_shard_result(await self._store.propose(command))
             case None:
@@ -364,9 +364,9 @@ class Coordinator:
         deadline = self._clock.seconds() + self._request_timeout
         return self._inventory.call(call, args, resend=True, deadline=deadline)
 
-    async def _allocate(self, command: AllocateStock, postcode: str | None) -> Decision:
+    async def _allocate(self, command: AllocateStock, begun: CheckoutBegun) -> Decision:
         try:
-            result = await self._batcher.allocate(command, postcode)
+            result = await self._batcher.allocate(command, begun.postcode, begun.email)
         except ApiError:
             self._decided_at = None
             raise

@@ -56,6 +56,8 @@ ANY_ITEM: Final = "A"
 responds. The item need not exist.
 """
 
+_OUTDATED: Final = allocation.TAX_TABLE_CHANGED.message, allocation.CODE_CHANGED.message
+
 _NOT_YET_ACCEPTED: Final = (
     "checkout does not accept {} until this shard's upgrade has finished: omit it for"
     " now"
@@ -300,11 +302,13 @@ class AllocationHandlers:
     ) -> object:
         args, deadline = context.args, context.deadline
         while True:
-            (command,) = await self._build_commands([args], [args.postcode], deadline)
+            (command,) = await self._build_commands(
+                [args], [args.postcode], [args.email], deadline
+            )
             try:
                 return await self._dispatcher.propose(command, deadline)
             except ApiError as error:
-                if error.message != allocation.TAX_TABLE_CHANGED.message:
+                if error.message not in _OUTDATED:
                     raise
             self._has_tax_table = True
 
@@ -319,7 +323,9 @@ class AllocationHandlers:
                 "the inventory accepts no batches until its upgrade has finished",
             )
         args, deadline = context.args, context.deadline
-        takes = await self._build_commands(args.takes, args.postcodes, deadline)
+        takes = await self._build_commands(
+            args.takes, args.postcodes, args.emails, deadline
+        )
         result = await self._dispatcher.propose(AllocateBatch(tuple(takes)), deadline)
         decided = cast("BatchDecided", result)
         if None in decided.decisions:
@@ -331,24 +337,26 @@ class AllocationHandlers:
         self,
         takes: Sequence[calls.AllocateStockArgs],
         postcodes: Sequence[str | None],
+        emails: Sequence[str | None],
         deadline: float,
     ) -> list[AllocateStock]:
-        """Build allocations, each with the tax table's rates for its postcode."""
+        """Build allocations, with the lookups for their postcodes and addresses."""
         commands = list(map(self._build_command, takes))
-        if not self._has_tax_table:
+        has_code = any(each.choice and each.choice.discount_code for each in commands)
+        if not (self._has_tax_table or has_code):
             return commands
 
-        def query(tables: Tables) -> list[AllocateStock] | None:
-            if tax_table.current(tables) is None:
-                return None
-            pairs = zip_longest(commands, postcodes)
-            return [allocation.with_place(tables, *pair) for pair in pairs]
+        def query(tables: Tables) -> tuple[list[AllocateStock], bool]:
+            orders = zip_longest(commands, postcodes, emails)
+            completed = [allocation.with_lookups(tables, *each) for each in orders]
+            return completed, tax_table.current(tables) is not None
 
-        # A stale read is enough, because the state machine rejects outdated rates.
+        # A stale read is enough, because the state machine rejects outdated lookups.
         reading = self._dispatcher.store.read(query, stale=True)
-        placed = await self._dispatcher.wait_until(deadline, reading, read_timed_out)
-        self._has_tax_table = placed is not None
-        return placed or commands
+        commands, self._has_tax_table = await self._dispatcher.wait_until(
+            deadline, reading, read_timed_out
+        )
+        return commands
 
     def _build_command(self, args: calls.AllocateStockArgs) -> AllocateStock:
         """Build an allocation from the arguments that the format version supports."""

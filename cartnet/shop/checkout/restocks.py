@@ -19,6 +19,7 @@ from cartnet.shop.checkout.tables import (
     RestockedLineRow,
     RestockRow,
 )
+from cartnet.shop.discounts import once
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.machines.results import NoResult
 
@@ -79,5 +80,7 @@ def restock(
 
 def _return_code(tables: Tables, allocation: AllocationRow) -> None:
     if allocation.discount_code is not None:
+        order = allocation.group_id, allocation.order_index
+        once.give_back(tables, allocation.discount_code, *order)
         discounts.count_use(tables, allocation.discount_code, -1)
         tables.put(replace(allocation, discount_code=None))

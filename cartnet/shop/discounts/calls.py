@@ -97,6 +97,7 @@ class PutDiscountArgs(SelectionArgs, frozen=True):
     ends_at: Timestamp | None = None
     uses: Positive | None = None
     shipping_methods: _MethodIds | None = None
+    once_per_customer: Flag | None = None
     by: Trusted[SingleLine] | None = None
 
     def __post_init__(self) -> None:
@@ -115,6 +116,8 @@ class PutDiscountArgs(SelectionArgs, frozen=True):
 
     def required_version(self) -> int:
         """Return the format version that all processes need for this code."""
+        if self.once_per_customer is not None:
+            return versions.V10
         given = [getattr(self, name) for name in PutDiscount.optional_key_fields]
         return versions.V7 if all(each is None for each in given) else versions.V9
 
@@ -129,7 +132,8 @@ PUT_DISCOUNT: Final = Call(
     PutDiscountArgs,
     "staff",
     "Create a discount code, or replace its terms. Give one of `percent`, `amount`"
-    " and `free_shipping`. The selection and `shipping_methods` are kept if omitted",
+    " and `free_shipping`. The selection, `shipping_methods` and `once_per_customer`"
+    " are kept if omitted",
     Discount,
     http="PUT /discounts/{code}",
     errors=("not_found", "conflict", "too_large"),

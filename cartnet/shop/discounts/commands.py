@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from typing import Annotated
 
+import msgspec
+
 from cartnet.base import versions
+from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.machines.commands import KeyedCommand, StaffCommand
 from cartnet.shop.machines.locks import Lock
@@ -14,6 +17,8 @@ class PutDiscount(StaffCommand, frozen=True, tag="put_discount"):
     """Create a discount code, or replace its terms. Its past uses still count.
 
     Each of ``optional_key_fields`` keeps its stored value if it is null.
+
+    :ivar salt: A random value, which is stored unless the code has a salt already.
     """
 
     since = versions.V7
@@ -34,6 +39,7 @@ class PutDiscount(StaffCommand, frozen=True, tag="put_discount"):
         "items",
         "exclude_reduced",
         "shipping_methods",
+        "once_per_customer",
     )
     locks = (Lock.DISCOUNT,)
 
@@ -51,6 +57,8 @@ class PutDiscount(StaffCommand, frozen=True, tag="put_discount"):
     items: Annotated[tuple[str, ...] | None, Since(versions.V9)] = None
     exclude_reduced: Annotated[bool | None, Since(versions.V9)] = None
     shipping_methods: Annotated[tuple[str, ...] | None, Since(versions.V9)] = None
+    once_per_customer: Annotated[bool | None, Since(versions.V10)] = None
+    salt: Annotated[str | None, Since(versions.V10)] = None
 
 
 class RemoveDiscount(KeyedCommand, frozen=True, tag="remove_discount"):
@@ -63,3 +71,19 @@ class RemoveDiscount(KeyedCommand, frozen=True, tag="remove_discount"):
 
     code: str
     by: str | None = None
+
+
+class ForgetCodeUses(Command, frozen=True, tag="forget_code_uses"):
+    """Delete a batch of a removed code's digests, unless it has a salt again."""
+
+    since = versions.V10
+    locks = (Lock.DISCOUNT,)
+
+    code: str
+
+
+class CodeUse(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """The salted digest of an order's email address; null if the order has none."""
+
+    salt: str
+    digest: str | None

@@ -9,9 +9,10 @@ from msgspec.structs import replace
 from cartnet.base.arithmetic import normalise_percent
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.errors import still_upgrading
-from cartnet.shop.discounts import calls
+from cartnet.shop.discounts import calls, once
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.calls import normalise_code
+from cartnet.shop.discounts.commands import ForgetCodeUses, RemoveDiscount
 from cartnet.shop.discounts.results import Discount
 
 if TYPE_CHECKING:
@@ -54,6 +55,9 @@ class DiscountHandlers:
             code=normalise_code(args.code),
             percent=args.percent and normalise_percent(args.percent),
         )
+        if args.once_per_customer:
+            salt = self._dispatcher.environment.token_bytes(16).hex()
+            command = replace(command, salt=salt)
         result = await self._dispatcher.propose(command, context.deadline)
         return cast("Discount", result)
 
@@ -66,7 +70,14 @@ class DiscountHandlers:
         exact = await self._dispatcher.read_linearizable(
             context, lambda tables: discounts.find(tables, code)
         )
-        command = self._dispatcher.build_command(context, None)
+        command = cast("RemoveDiscount", self._dispatcher.build_command(context, None))
         if exact is None:
             command = replace(command, code=normalise_code(code))
-        return await self._dispatcher.propose(command, context.deadline)
+        result = await self._dispatcher.propose(command, context.deadline)
+        while await self._dispatcher.read_linearizable(
+            context, lambda tables: once.find_obsolete(tables, command.code)
+        ):
+            await self._dispatcher.propose(
+                ForgetCodeUses(command.code), context.deadline
+            )
+        return result

@@ -9,9 +9,9 @@ from cartnet.replication.objects.commands import (
 )
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.discounts import rules
-from cartnet.shop.discounts.commands import PutDiscount, RemoveDiscount
-from cartnet.shop.discounts.tables import DiscountRow
+from cartnet.shop.discounts import once, rules
+from cartnet.shop.discounts.commands import ForgetCodeUses, PutDiscount, RemoveDiscount
+from cartnet.shop.discounts.tables import CodeUseRow, DiscountRow
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.machine import Part
 
@@ -31,4 +31,8 @@ def _remove(
     )
 
 
-INVENTORY: Final = Part((DiscountRow,), (_put, _remove))
+def _forget(tables: Tables, index: int, now: int, command: ForgetCodeUses) -> None:
+    once.forget(tables, command.code)
+
+
+INVENTORY: Final = Part((DiscountRow, CodeUseRow), (_put, _remove, _forget))

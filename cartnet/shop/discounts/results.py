@@ -21,6 +21,7 @@ class Discount(msgspec.Struct, frozen=True):
         applies to. If all three are absent, it applies to every item.
     :ivar exclude_reduced: Whether it leaves out items whose price is already reduced.
     :ivar shipping_methods: The ids of the only methods that ``free_shipping`` covers.
+    :ivar once_per_customer: Whether each email address can use it only once.
     """
 
     code: str
@@ -37,6 +38,7 @@ class Discount(msgspec.Struct, frozen=True):
     items: tuple[str, ...] | UnsetType = UNSET
     exclude_reduced: bool | UnsetType = UNSET
     shipping_methods: tuple[str, ...] | UnsetType = UNSET
+    once_per_customer: bool | UnsetType = UNSET
 
     @property
     def selection(self) -> Selection:

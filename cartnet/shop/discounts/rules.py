@@ -13,6 +13,7 @@ from msgspec import UNSET
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.shop.discounts import once
 from cartnet.shop.discounts.results import Discount, Discounts
 from cartnet.shop.discounts.selection import (
     EVERYTHING,
@@ -101,6 +102,9 @@ def put(tables: Tables, command: PutDiscount) -> CommandRejected | None:
     if command.shipping_methods is not None:
         methods = " ".join(dict.fromkeys(command.shipping_methods)) or None
     encoded = msgspec.json.encode(selection).decode()
+    is_once = command.once_per_customer
+    if is_once is None:
+        is_once = old is not None and bool(old.once_per_customer)
     row = DiscountRow(
         command.code,
         command.percent,
@@ -113,6 +117,8 @@ def put(tables: Tables, command: PutDiscount) -> CommandRejected | None:
         used=0 if old is None else old.used,
         selection=None if selection == EVERYTHING else encoded,
         shipping_methods=methods if command.free_shipping else None,
+        once_per_customer=int(is_once),
+        salt=(old.salt if old else None) or command.salt,
     )
     if _rule_bytes(row):
         others = tables.select(DiscountRow, "removed = 0 AND code != ?", row.code)
@@ -134,9 +140,11 @@ def remove(tables: Tables, command: RemoveDiscount) -> CommandRejected | None:
     if row is None or row.removed:
         return UNKNOWN
     if row.used:
-        tables.put(replace(row, removed=1, selection=None, shipping_methods=None))
+        row = replace(row, removed=1, selection=None, shipping_methods=None)
+        tables.put(replace(row, once_per_customer=0, salt=None))
     else:
         tables.remove(row)
+    once.forget(tables, row.code)
     return None
 
 
@@ -168,4 +176,5 @@ def _to_response(row: DiscountRow) -> Discount:
         selection.items or UNSET,
         selection.exclude_reduced or UNSET,
         tuple(row.shipping_methods.split()) if row.shipping_methods else UNSET,
+        bool(row.once_per_customer) or UNSET,
     )

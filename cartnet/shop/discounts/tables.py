@@ -1,4 +1,4 @@
-"""The table of discount codes."""
+"""The tables of discount codes, and of their uses by customers."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ class DiscountRow(msgspec.Struct, frozen=True, gc=False):
     :ivar selection: The items that it applies to, as JSON; null for all.
     :ivar shipping_methods: The ids of the methods that ``free_shipping`` covers,
         separated by spaces; null for all.
+    :ivar salt: The salt of its digests, if ``once_per_customer`` has ever been set.
     """
 
     code: str
@@ -33,3 +34,19 @@ class DiscountRow(msgspec.Struct, frozen=True, gc=False):
     removed: int = 0
     selection: Annotated[str | None, Since(versions.V9)] = None
     shipping_methods: Annotated[str | None, Since(versions.V9)] = None
+    once_per_customer: Annotated[int, Since(versions.V10)] = 0
+    salt: Annotated[str | None, Since(versions.V10)] = None
+
+
+@stored(
+    "code_uses",
+    "digest",
+    indexes=("code_uses_by_order ON code_uses (code, group_id, order_index)",),
+)
+class CodeUseRow(msgspec.Struct, frozen=True, gc=False):
+    """An order's use of a code that works once per customer (format version 10)."""
+
+    digest: str
+    code: str
+    group_id: str
+    order_index: int

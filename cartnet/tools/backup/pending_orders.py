@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.checkout import messages
+from cartnet.shop.checkout.allocation import with_lookups
 from cartnet.shop.checkout.commands import (
     AlreadyFinished,
     Decision,
@@ -168,7 +169,9 @@ def _finish_checkouts(
     shard: GroupCopy, shard_id: str, inventory: GroupCopy, terms: Terms
 ) -> None:
     for begun in orders.pending(shard.objects):
-        decision = inventory.apply(messages.allocate_command(shard_id, begun, 0, terms))
+        command = messages.allocate_command(shard_id, begun, 0, terms)
+        command = with_lookups(inventory.objects, command, begun.postcode, begun.email)
+        decision = inventory.apply(command)
         if not isinstance(decision, Decision):
             # Another order already has this order's number, so the inventory can never
             # allocate stock to this one.

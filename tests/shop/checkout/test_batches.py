@@ -49,7 +49,7 @@ class BatcherTests(SynchronousTestCase):
         choice = Choice("US", "NY", "post", "\\", "card", staff)
         for index in indexes:
             take = AllocateStock("s", index, wanted, 1, 0, True, 1, 1, 1, True, choice)
-            self.batcher.allocate(take).addCallbacks(
+            self.batcher.allocate(take, "10001", "a@example.org").addCallbacks(
                 msgspec.json.decode, lambda failure: failure.value.code
             ).addCallback(lambda outcome, at=index: self.outcomes.update({at: outcome}))
         self.clock.advance(0)

@@ -180,7 +180,9 @@ def test_rates_from_another_table_decide_nothing():
         rate = StagedRate("DE", None, ("*",), "standard", "5", True, batch)
         log.do(StageTaxRates(batch, (rate,)))
         log.do(SwitchTaxTable(None, None, batch, 1))
-        return log.read(lambda tables: allocation.with_place(tables, take, "10115"))
+        return log.read(
+            lambda tables: allocation.with_lookups(tables, take, "10115", None)
+        )
 
     first, second = switch("first"), switch("second")
     assert log.do(take) == log.do(first) == allocation.TAX_TABLE_CHANGED
