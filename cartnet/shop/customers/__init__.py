@@ -10,7 +10,7 @@ Read in this order::
     guest_routes.py    exports and erases a guest's data across all shards
     guest_export.py    collects a guest's orders, documents and withdrawals
     guest_handlers.py  erases a guest's data in one shard
-    guest_data.py      finds a guest's orders by e-mail address, and anonymises them
+    guest_data.py      anonymises a guest's orders
     returns.py         makes a shard give up usernames reused while it was lost
     handlers.py        handles the calls from returns.py in the returning shard
     tables.py          the usernames that a shard has given up

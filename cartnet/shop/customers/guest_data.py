@@ -1,4 +1,4 @@
-"""Finds and anonymises the orders that guests have placed with one e-mail address.
+"""Anonymises the orders that guests have placed with one e-mail address.
 
 Each guest account lasts for one session, so one person can have many of them. One guest
 can also order with several e-mail addresses. Orders are therefore erased one by one,
@@ -7,13 +7,12 @@ and not by account.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from cartnet.shop.customers import deletion, released_names
 from cartnet.shop.customers.results import ErasedOrders
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
-from cartnet.shop.orders.search import containing
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import is_guest
 
@@ -22,8 +21,6 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.commands import CommandRejected
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.customers.commands import EraseGuestOrder
-
-_MENTIONS: Final = "found_by LIKE ? ESCAPE '~'"
 
 
 def is_guest_with(user: str | None, contact: Contact | None, email: str) -> bool:
@@ -40,22 +37,9 @@ def is_same_address(one: str, other: str) -> bool:
     return contacts.fold_email(one) == contacts.fold_email(other)
 
 
-def find(tables: Tables, email: str) -> list[OrderRow]:
-    """Return the orders that guests have placed with an address, oldest first."""
-    pattern = containing(contacts.normalise(email))
-    found = tables.select(OrderRow, f"{_MENTIONS} ORDER BY log_index", pattern)
-    return [
-        order
-        for order in found
-        if is_guest_with(order.username, contacts.decode(order.contact), email)
-    ]
-
-
-def find_open(tables: Tables, now: int, email: str) -> list[str]:
-    """Return the ids of a guest's open orders, which cannot be anonymised yet."""
-    return [
-        order.order_id for order in find(tables, email) if _is_open(tables, now, order)
-    ]
+def open_ids(tables: Tables, now: int, found: list[OrderRow]) -> list[str]:
+    """Return the ids of the open orders, which cannot be anonymised yet."""
+    return [order.order_id for order in found if _is_open(tables, now, order)]
 
 
 def _is_open(tables: Tables, now: int, order: OrderRow) -> bool:

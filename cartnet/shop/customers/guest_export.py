@@ -68,9 +68,16 @@ class GuestExport:
         return longer if _size(longer) <= ORDERS_PAGE_BYTES_MAX else page
 
     async def _read_orders(self, before: str | None) -> GuestData:
-        """Search for the address as text, and keep the orders that have exactly it."""
-        search = FindOrders(text=self._email[:CONTACT_CHARACTERS_MAX], before=before)
-        found = await self._fetch(FIND_ORDERS, search)
+        """Return a page of the guests' orders with the address."""
+        try:
+            search = FindOrders(buyer=self._email, before=before)
+            found = await self._fetch(FIND_ORDERS, search)
+        except ApiError as error:
+            if "upgrading" not in (error.details or {}):
+                raise
+            # A shard may run an older release, which can search only for text.
+            text = self._email[:CONTACT_CHARACTERS_MAX]
+            found = await self._fetch(FIND_ORDERS, FindOrders(text=text, before=before))
         orders: list[Order] = []
         documents: list[Document] = []
         cursor, bytes_left = found.next or _ALL_WITHDRAWALS, ORDERS_PAGE_BYTES_MAX

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
 
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.customers import calls, guest_data
@@ -10,11 +13,15 @@ from cartnet.shop.customers.commands import EraseGuestOrder
 from cartnet.shop.customers.deletion import OPEN_ORDERS_LISTED_MAX
 from cartnet.shop.customers.results import ErasedOrders, OpenOrders
 from cartnet.shop.orders import contacts
+from cartnet.shop.orders.rules import INDEX_MAX
+from cartnet.shop.orders.search import OrderFilter, find_rows
+from cartnet.shop.sessions.users import is_guest
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.orders.tables import OrderRow
 
 
 class GuestHandlers:
@@ -28,21 +35,33 @@ class GuestHandlers:
         dispatcher.serve(calls.LIST_OPEN_GUEST_ORDERS, self._list_open)
         dispatcher.serve(calls.ERASE_GUEST_ORDERS, self._erase)
 
+    async def _find(self, context: RequestContext[calls.GuestArgs]) -> list[OrderRow]:
+        """Return the orders that guests have placed with an address, oldest first."""
+        found: dict[int, OrderRow] = {}
+        # Pending orders come first, so that none is missed while it is being placed.
+        for status in ("pending", None):
+            wanted = OrderFilter(status, buyer=context.args.email, limit=INDEX_MAX)
+            while True:
+                query = partial(find_rows, criteria=wanted)
+                rows, end = await self._dispatcher.read_linearizable(context, query)
+                found |= {row.log_index: row for row in rows if is_guest(row.username)}
+                if end is None:
+                    break
+                wanted = replace(wanted, before=end)
+        return [found[index] for index in sorted(found)]
+
     async def _list_open(self, context: RequestContext[calls.GuestArgs]) -> OpenOrders:
-        now = self._dispatcher.store.now()
+        found, now = await self._find(context), self._dispatcher.store.now()
 
         def query(tables: Tables) -> OpenOrders:
-            ids = guest_data.find_open(tables, time_at(tables, now), context.args.email)
+            ids = guest_data.open_ids(tables, time_at(tables, now), found)
             return OpenOrders(tuple(ids[:OPEN_ORDERS_LISTED_MAX]))
 
         return await self._dispatcher.read_linearizable(context, query)
 
     async def _erase(self, context: RequestContext[calls.GuestArgs]) -> ErasedOrders:
-        found = await self._dispatcher.read_linearizable(
-            context, lambda tables: guest_data.find(tables, context.args.email)
-        )
         erased = 0
-        for order in found:
+        for order in await self._find(context):
             command = EraseGuestOrder(order.order_id, contacts.digest(order.contact))
             result = await self._dispatcher.propose(command, context.deadline)
             assert isinstance(result, ErasedOrders)

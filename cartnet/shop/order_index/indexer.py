@@ -19,8 +19,7 @@ from cartnet.shop.api.call import Call
 from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.documents.results import DocumentSummary
 from cartnet.shop.order_index.machine import IndexEntry, IndexOrders
-from cartnet.shop.orders.contacts import buyer_email
-from cartnet.shop.orders.search import fold_term
+from cartnet.shop.orders.contacts import buyer_email, fold_term
 from cartnet.shop.orders.tables import NOT_INDEXED
 
 if TYPE_CHECKING:

@@ -16,6 +16,7 @@ from cartnet.shop.api.call import Call
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.field_types import (
     Delivery,
+    Email,
     FeedCursor,
     Flag,
     GroupId,
@@ -107,6 +108,8 @@ class FindOrders(Arguments, frozen=True):
     numbers: OrderNumbers = ()
     shipping_method: ShippingMethodId | None = None
     on_hold: Annotated[Flag, Needs(versions.V10, "on_hold")] | None = None
+    exact: Flag = False
+    buyer: Email | None = None
 
 
 class FoundOrders(OrdersPage, omit_defaults=True, frozen=True):
@@ -336,7 +339,9 @@ FIND_ORDERS: Final = Call(
     "staff",
     "Search all customers' orders, newest first. `text` is an order number, order"
     " id, invoice or credit note number, SKU, tracking number or payment reference, or"
-    " part of a name or address. `owed_on_delivery` selects the orders that are still"
+    " part of a name or address. With `exact`, it is one of those whole values or a"
+    " whole email address. `buyer` selects the orders with an email address, in any"
+    " letter case. `owed_on_delivery` selects the orders that are still"
     " to be paid on delivery, and `on_hold` the unshipped ones that an app, a dispute"
     " or a pending refund holds."
     " `any_refund` selects the orders for which a refund is due, and `refund` those"

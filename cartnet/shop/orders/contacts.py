@@ -92,6 +92,11 @@ def buyer_email(encoded: str | None) -> str | None:
     return fold_email(email) if email else None
 
 
+def fold_term(text: str) -> str:
+    """Put ASCII letters in lower case, as the databases' ``LOWER`` does."""
+    return text.encode().lower().decode()
+
+
 def normalise(text: str) -> str:
     """Remove case and accents, so that a search matches without them."""
     decomposed = unicodedata.normalize("NFKD", text.casefold())

@@ -202,16 +202,19 @@ class OrderHandlers:
             context.args, search.OrderFilter, from_attributes=True
         )
 
-        def query(tables: Tables) -> calls.FoundOrders:
+        page = search.Page((), order_filter.before, is_partial=True)
+
+        def query(tables: Tables) -> search.Page:
             try:
-                page = search.find(tables, order_filter)
+                return search.find(tables, order_filter, page)
             except ValueError:
                 raise ApiError(
                     "not_found", "There is no such page of orders."
                 ) from None
-            return calls.FoundOrders(tuple(map(for_staff, page.orders)), page.next)
 
-        return await self._dispatcher.read_linearizable(context, query)
+        while page.is_partial:
+            page = await self._dispatcher.read_linearizable(context, query)
+        return calls.FoundOrders(tuple(map(for_staff, page.orders)), page.next)
 
     async def _list_events(
         self, context: RequestContext[calls.ListEventsArgs]

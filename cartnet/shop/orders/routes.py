@@ -50,7 +50,14 @@ class _Page(msgspec.Struct):
     next: str | None
 
 
-_NEWER_FILTERS: Final = {"owed_on_delivery", "numbers", "shipping_method", "on_hold"}
+_NEWER_FILTERS: Final = {
+    "owed_on_delivery",
+    "numbers",
+    "shipping_method",
+    "on_hold",
+    "exact",
+    "buyer",
+}
 
 _PAGE: Final = msgspec.json.Decoder(_Page)
 _SORT_FIELDS: Final = msgspec.json.Decoder(_SortFields)

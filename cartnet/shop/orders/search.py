@@ -3,22 +3,27 @@
 from __future__ import annotations
 
 import re
+from itertools import chain
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import padded
 from cartnet.shop.orders import rules as orders
-from cartnet.shop.orders.contacts import normalise
+from cartnet.shop.orders import search_slices
+from cartnet.shop.orders.contacts import buyer_email, fold_email, fold_term, normalise
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.orders.responses import prefetch
-from cartnet.shop.orders.results import Order, Orders
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.refunds.shipping_hold import held_orders
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.results import Order
+    from cartnet.shop.orders.search_slices import Sql
 
 
 class OrderFilter(msgspec.Struct, frozen=True):
@@ -27,6 +32,7 @@ class OrderFilter(msgspec.Struct, frozen=True):
     :ivar text: An order's number, id or transfer reference, a document's number, a SKU,
         a payment reference or any tracking number that the order has had; or part of a
         username or of the contact details.
+    :ivar exact: Whether ``text`` must be a whole value, such as an email address.
     :ivar since: The earliest time of placement. ``until`` is the exclusive upper bound.
     :ivar refund: Whether to select only the orders whose whole payment is due to be
         refunded.
@@ -50,6 +56,8 @@ class OrderFilter(msgspec.Struct, frozen=True):
     numbers: tuple[int, ...] = ()
     shipping_method: str | None = None
     on_hold: bool | None = None
+    exact: bool = False
+    buyer: str | None = None
 
 
 HAS_REFUND_DUE: Final = (
@@ -71,6 +79,8 @@ _IS_OWED_ON_DELIVERY: Final = (
 _IS_UNSHIPPED: Final = (
     "COALESCE(status, '') <> 'cancelled' AND COALESCE(delivery, 'packed') = 'packed'"
 )
+
+_MENTIONS: Final = "found_by LIKE ? ESCAPE '~'"
 
 _DOCUMENT_NUMBER: Final = re.compile(r"[a-z0-9#/._-]*[0-9]")
 
@@ -100,48 +110,87 @@ class OrderPosition(NamedTuple):
         return "-".join(map(str, self))
 
 
-def find(tables: Tables, criteria: OrderFilter) -> Orders:
-    """Return the newest matching orders that fit in one response.
+class Page(NamedTuple):
+    """The orders that a search has found so far.
 
+    :ivar next: The position after which more orders follow, or null.
+    :ivar is_partial: Whether the search must continue there to complete this page.
+    """
+
+    orders: tuple[Order, ...]
+    next: str | None
+    is_partial: bool = False
+
+
+def find(tables: Tables, criteria: OrderFilter, earlier: Page | None = None) -> Page:
+    """Examine one slice, for the newest matching orders that fit in one response.
+
+    :param earlier: The partial page that the previous slice returned.
     :raises ValueError: ``before`` is not a valid position.
     """
-    conditions, values = sql_conditions(criteria, group.version(tables))
+    known, before, _ = earlier or Page((), criteria.before)
+    room = criteria.limit - len(known)
+    found, end = find_rows(tables, replace(criteria, before=before, limit=room + 1))
+    prefetch(tables, found)
+    page = orders.page_by_size(
+        chain(known, (orders.to_response(tables, order) for order in found[:room]))
+    )
+    if len(page) < len(known) + len(found):
+        return Page(tuple(page), str(OrderPosition.of(page[-1])))
+    return Page(tuple(page), end, is_partial=end is not None)
+
+
+def find_rows(
+    tables: Tables, criteria: OrderFilter
+) -> tuple[list[OrderRow], str | None]:
+    """Return the matches in one slice, and its end unless it is the last slice."""
+    version, own_id = group.version(tables), group.group_id(tables) or ""
+    before = orders.INDEX_MAX, 0
     if criteria.before is not None:
         position = OrderPosition.parse(criteria.before)
-        own_id = group.group_id(tables) or ""
         # Orders placed in the same second are sorted by group id, then by log index.
         below = position.log_index if own_id == position.group_id else 0
         if own_id < position.group_id:
             below = orders.INDEX_MAX
-        conditions.append(
-            "(COALESCE(placed_at, 0) < ? OR COALESCE(placed_at, 0) = ?"
-            " AND log_index < ?)"
-        )
-        values += [position.placed_at, position.placed_at, below]
-        if criteria.status != "pending":
-            # Repeat the bound in a form that can use the index on `placed_at`, so that
-            # later pages cost no more than the first.
-            conditions.append("placed_at <= ?")
-            values.append(position.placed_at)
-    # Adding 0 keeps the database from preferring the index of times to that of numbers.
-    time = "placed_at + 0" if criteria.numbers else "placed_at"
-    found = tables.select(
-        OrderRow,
-        f"{' AND '.join(conditions)} ORDER BY {time} DESC, log_index DESC LIMIT ?",
-        *values,
-        criteria.limit + 1,
-    )
-    prefetch(tables, found)
-    page = orders.page_by_size(
-        orders.to_response(tables, order) for order in found[: criteria.limit]
-    )
-    return Orders(
-        tuple(page), str(OrderPosition.of(page[-1])) if len(page) < len(found) else None
-    )
+        before = position.placed_at, below
+    text = None if criteria.text is None else criteria.text.strip()
+    exact = text if criteria.exact else None
+    conditions, values = sql_conditions(replace(criteria, text=None), version)
+    parts, end = [(" AND ".join(conditions), values)], None
+    if criteria.status == "pending":
+        parts.append(("(COALESCE(placed_at, 0), log_index) < (?, ?)", [*before]))
+    elif text is not None or criteria.buyer is not None:
+        sources = [(f"orders WHERE {parts[0][0]}", values)]
+        scan = None
+        if versions.ORDER_LOOKUPS.is_available(version):
+            sources = search_slices.indexed_sources(criteria.buyer, text or "")
+            if exact is None and criteria.buyer is None:
+                scan = _with_part(text or "")
+        indexes, end = search_slices.read(tables, sources, before, scan)
+        parts.append(_among(indexes))
+    elif criteria.before is not None:
+        parts.append(("(placed_at, log_index) < (?, ?)", [*before]))
+    if criteria.buyer is not None:
+        parts.append(_with_email(tables, criteria.buyer, _join("AND", parts)))
+    if exact is not None:
+        by_email = _with_email(tables, exact, _join("AND", parts))
+        parts.append(_join("OR", [by_email, *_whole_values(exact)]))
+    elif text is not None:
+        parts.append(_with_text(text))
+    where, values = _join("AND", parts)
+    # Adding 0 keeps the database from preferring the index of times to a narrower one.
+    is_narrow = criteria.numbers or criteria.text or criteria.buyer
+    time = "placed_at + 0" if is_narrow else "placed_at"
+    where += f" ORDER BY {time} DESC, log_index DESC LIMIT ?"
+    found = tables.select(OrderRow, where, *values, criteria.limit)
+    return found, end and str(OrderPosition(end[0], own_id, end[1]))
 
 
 def sql_conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list[Any]]:
-    """Return a search's conditions on the table ``orders``, and their parameters."""
+    """Return a search's conditions on the table ``orders``, and their parameters.
+
+    They ignore ``before``, ``exact`` and ``buyer``.
+    """
     conditions = ["placed_at IS NOT NULL"]
     values: list[Any] = []
     match criteria.status:
@@ -193,37 +242,61 @@ def sql_conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list
         conditions.append("REPLACE(breakdown, ?, '') <> breakdown")
         values.append(f'"shipping_method":{{"id":"{criteria.shipping_method}"')
     if criteria.text is not None:
-        alternatives = _text_conditions(criteria.text.strip())
-        conditions.append(f"({' OR '.join(alternatives)})")
-        values += alternatives.values()
+        condition, texts = _with_text(criteria.text.strip())
+        conditions.append(condition)
+        values += texts
     return conditions, values
 
 
-def _text_conditions(typed: str) -> dict[str, object]:
-    """Return the SQL conditions by which a text can match, each with its parameter."""
-    text = normalise(typed)
-    conditions: dict[str, object] = {
-        "number = ?": parse_order_number(typed),
-        "order_id = ?": text,
-        "username LIKE ? ESCAPE '~'": containing(text),
-        "found_by LIKE ? ESCAPE '~'": containing(text),
-        "log_index IN (SELECT order_index FROM order_events"
-        " WHERE tracking IS NOT NULL AND LOWER(tracking) = LOWER(?))": typed,
-        "log_index IN (SELECT log_index FROM order_lines"
-        " WHERE LOWER(item) = LOWER(?))": typed,
-        "log_index IN (SELECT log_index FROM payments"
-        " WHERE LOWER(reference) = LOWER(?))": typed,
+def _join(operator: str, conditions: list[Sql]) -> Sql:
+    joined = f" {operator} ".join([sql for sql, _ in conditions])
+    return f"({joined})", [value for _, values in conditions for value in values]
+
+
+def _among(indexes: list[int]) -> Sql:
+    values = padded(indexes or [0])
+    return f"log_index IN ({', '.join('?' * len(values))})", values
+
+
+def _with_email(tables: Tables, email: str, scope: Sql) -> Sql:
+    """Return the condition for a buyer's orders in a scope. SQL cannot fold case."""
+    tables.cursor.execute(
+        f"SELECT log_index, contact FROM orders WHERE {scope[0]} AND {_MENTIONS}",  # noqa: S608
+        [*scope[1], containing(normalise(email))],
+    )
+    rows, folded = tables.cursor.fetchall(), fold_email(email)
+    return _among([index for index, contact in rows if buyer_email(contact) == folded])
+
+
+def _with_text(typed: str) -> Sql:
+    return _join("OR", [_with_part(typed), *_whole_values(typed)])
+
+
+def _with_part(typed: str) -> Sql:
+    pattern = containing(normalise(typed))
+    return f"(username LIKE ? ESCAPE '~' OR {_MENTIONS})", [pattern, pattern]
+
+
+def _whole_values(typed: str) -> list[Sql]:
+    """Return the conditions by which a whole value other than an address can match."""
+    text, term = normalise(typed), fold_term(typed)
+    children = {
+        "order_lines WHERE log_index = orders.log_index AND LOWER(item) = ?": term,
+        "payments WHERE log_index = orders.log_index AND LOWER(reference) = ?": term,
+        "order_events WHERE order_index = log_index AND LOWER(tracking) = ?": term,
     }
     if _DOCUMENT_NUMBER.fullmatch(text):
         # No user's text can imitate this field, because JSON escapes its quotes.
-        documents = "SELECT order_index FROM documents WHERE content LIKE ? ESCAPE '~'"
-        conditions[f"log_index IN ({documents})"] = containing(f'"number":"{text}"')
-    return conditions
-
-
-def fold_term(text: str) -> str:
-    """Put ASCII letters in lower case, as the databases' ``LOWER`` does."""
-    return text.encode().lower().decode()
+        children[
+            "documents WHERE order_index = orders.log_index"
+            " AND content LIKE ? ESCAPE '~'"
+        ] = containing(f'"number":"{text}"')
+    # With EXISTS, PostgreSQL may read the whole table to build a hash.
+    return [
+        ("number = ?", [parse_order_number(typed)]),
+        ("order_id = ?", [text]),
+        *[(f"(SELECT 1 FROM {sql} LIMIT 1) = 1", [v]) for sql, v in children.items()],  # noqa: S608
+    ]
 
 
 def containing(text: str) -> str:

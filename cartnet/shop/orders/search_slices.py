@@ -1,0 +1,85 @@
+"""Chooses the orders that one read of a search examines.
+
+A shard runs its reads one after another, so none of them may examine all orders.
+"""
+
+# ruff: noqa: S608 (the SQL is made of constants)
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final, TypeAlias
+
+from cartnet.shop.orders.contacts import fold_email, fold_term, normalise
+from cartnet.shop.orders.references import parse_order_number
+from cartnet.shop.orders.rules import parse_log_index
+from cartnet.shop.orders.tables import NOT_INDEXED
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+
+SLICE_ORDERS_MAX: Final = 1000
+"""The most orders that one read takes from each source."""
+
+SCANNED_ORDERS_MAX: Final = 4000
+"""The most orders in which one read looks for part of a text."""
+
+Sql: TypeAlias = tuple[str, list[Any]]
+"""A piece of SQL, and its parameters."""
+
+SortKey: TypeAlias = tuple[int, int]
+"""An order's ``placed_at`` and ``log_index``."""
+
+_BY_TERM: Final = (
+    "(SELECT term, placed_at, order_index AS log_index FROM order_lookups) AS lookups"
+    " WHERE term = ?"
+)
+
+# Adding 0 keeps the database from preferring the index of times.
+_BY_NUMBER_OR_ID: Final = (
+    "(SELECT placed_at + 0 AS placed_at, log_index, number FROM orders) AS numbered"
+    " WHERE (number = ? OR log_index = ?)"
+)
+
+
+def indexed_sources(buyer: str | None, text: str) -> list[Sql]:
+    """Return sources that include all orders of a buyer, or else of an exact value."""
+    sources: list[Sql] = [
+        (f"orders WHERE {NOT_INDEXED}", []),
+        ("orders WHERE buyer_email = ?", [fold_email(buyer or text)]),
+    ]
+    if buyer is None:
+        sources += [(_BY_TERM, [t]) for t in sorted({fold_term(text), normalise(text)})]
+        sources += [
+            (_BY_NUMBER_OR_ID, [parse_order_number(text), parse_log_index(text)])
+        ]
+    return sources
+
+
+def read(
+    tables: Tables, sources: list[Sql], before: SortKey, scan: Sql | None
+) -> tuple[list[int], SortKey | None]:
+    """Return the log indexes of the sources' newest orders that precede a sort key.
+
+    :param scan: A cheap condition without an index, which serves as another source.
+    :return: Also the key at which the slice ends, or None if no orders are left.
+    """
+
+    def newest(source: Sql, count: int, offset: int = 0) -> list[SortKey]:
+        tables.cursor.execute(
+            f"SELECT placed_at, log_index FROM {source[0]}"
+            " AND (placed_at, log_index) < (?, ?)"
+            " ORDER BY placed_at DESC, log_index DESC LIMIT ? OFFSET ?",
+            [*source[1], *before, count, offset],
+        )
+        return tables.cursor.fetchall()
+
+    ends, keys = [], set()
+    if scan is not None:
+        ends = newest(("orders WHERE TRUE", []), 1, SCANNED_ORDERS_MAX - 1)
+        source = f"orders WHERE {scan[0]} AND (placed_at, log_index) >= (?, ?)"
+        sources = [*sources, (source, [*scan[1], *max(ends, default=(0, 0))])]
+    for each in sources:
+        keys.update(rows := newest(each, SLICE_ORDERS_MAX))
+        ends += rows[SLICE_ORDERS_MAX - 1 :]
+    end = max(ends, default=None)
+    return sorted([key[1] for key in keys if end is None or key >= end]), end
