@@ -20,7 +20,6 @@ Read in this order::
     private_links.py      creates the secret in an order's private link
     references.py         reads an order number from a transfer reference
     search.py             searches a shard's orders
-    search_slices.py      chooses the orders that one read of a search examines
     statuses.py           sums up an order's state in one word, as WooCommerce does
     views.py              the parts of an order that each audience may see
     handlers.py           handles order calls in a shard

@@ -12,8 +12,8 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import padded
+from cartnet.shop.order_index import slices
 from cartnet.shop.orders import rules as orders
-from cartnet.shop.orders import search_slices
 from cartnet.shop.orders.contacts import buyer_email, fold_email, fold_term, normalise
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.orders.responses import prefetch
@@ -22,8 +22,8 @@ from cartnet.shop.refunds.shipping_hold import held_orders
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.order_index.slices import Sql
     from cartnet.shop.orders.results import Order
-    from cartnet.shop.orders.search_slices import Sql
 
 
 class OrderFilter(msgspec.Struct, frozen=True):
@@ -163,10 +163,10 @@ def find_rows(
         sources = [(f"orders WHERE {parts[0][0]}", values)]
         scan = None
         if versions.ORDER_LOOKUPS.is_available(version):
-            sources = search_slices.indexed_sources(criteria.buyer, text or "")
+            sources = slices.indexed_sources(criteria.buyer, text or "")
             if exact is None and criteria.buyer is None:
                 scan = _with_part(text or "")
-        indexes, end = search_slices.read(tables, sources, before, scan)
+        indexes, end = slices.read(tables, sources, before, scan)
         parts.append(_among(indexes))
     elif criteria.before is not None:
         parts.append(("(placed_at, log_index) < (?, ?)", [*before]))

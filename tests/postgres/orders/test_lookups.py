@@ -6,8 +6,9 @@ from functools import partial
 
 from twisted.internet.defer import gatherResults
 
+from cartnet.shop.order_index import slices
 from cartnet.shop.order_index.indexer import read_batch
-from cartnet.shop.orders import search, search_slices
+from cartnet.shop.orders import search
 from tests.postgres.two_processes import TwoProcessTestCase
 from tests.shop.order_index.history import FIRST, LOOKUPS, SLICES, add_orders
 
@@ -37,8 +38,8 @@ class LookupTests(TwoProcessTestCase):
 
     async def test_rows_of_a_read_do_not_grow_with_the_shop(self):
         await self.open()
-        self.patch(search_slices, "SLICE_ORDERS_MAX", 20)
-        self.patch(search_slices, "SCANNED_ORDERS_MAX", 20)
+        self.patch(slices, "SLICE_ORDERS_MAX", 20)
+        self.patch(slices, "SCANNED_ORDERS_MAX", 20)
 
         def count_rows(tables):
             transaction = tables.cursor.transaction

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from cartnet.base import versions
-from cartnet.shop.order_index import indexer
-from cartnet.shop.orders import search, search_slices
+from cartnet.shop.order_index import indexer, slices
+from cartnet.shop.orders import search
 from tests.shop.log_fixture import shard
 from tests.shop.market import Market
 from tests.shop.order_index.history import LOOKUPS, SLICES, add_orders
@@ -21,8 +21,8 @@ def shop():
 
 
 def set_slices(monkeypatch, size):
-    monkeypatch.setattr(search_slices, "SLICE_ORDERS_MAX", size)
-    monkeypatch.setattr(search_slices, "SCANNED_ORDERS_MAX", size + 1)
+    monkeypatch.setattr(slices, "SLICE_ORDERS_MAX", size)
+    monkeypatch.setattr(slices, "SCANNED_ORDERS_MAX", size + 1)
 
 
 def pages(market, **filters):
