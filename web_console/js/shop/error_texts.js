@@ -30,6 +30,8 @@ const BY_REASON = {
   code_not_started: gettext("This code is not valid yet."),
   code_expired: gettext("This code has expired."),
   code_used_up: gettext("This code has been used up."),
+  code_already_used: gettext("You have already used this code."),
+  code_needs_email: gettext("Enter your email address to use this code."),
   code_not_applicable: gettext("This code does not apply to the items in your cart."),
   code_minimum: gettext("This code needs items worth at least %(minimum)s."),
   payment_method_unavailable: gettext("This payment method is no longer available."),

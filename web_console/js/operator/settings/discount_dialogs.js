@@ -13,7 +13,7 @@ import {
   percentField,
   SelectField,
 } from "../fields.js";
-import { openFormDialog, TextField } from "../form_dialog.js";
+import { CheckboxField, openFormDialog, TextField } from "../form_dialog.js";
 import { SelectionFields } from "../sales/selection_fields.js";
 
 const USES_MAX = 1_000_000_000;
@@ -59,6 +59,10 @@ export function editDiscount({ shop, account }, discount, existing, done) {
     placeholder: "No limit",
     hint: discount?.used ? `${discount.used} used so far.` : null,
   });
+  const once = new CheckboxField("once_per_customer", "Limit to one use per customer", {
+    checked: discount?.once_per_customer,
+    hint: "Customers are recognised by their email address. Earlier uses do not count.",
+  });
   const start = new DayField("starts_at", "First day", shop, 0);
   const end = new DayField("ends_at", "Last day", shop, 1);
   end.check = () => end.value <= start.value && "The last day is before the first day.";
@@ -80,13 +84,14 @@ export function editDiscount({ shop, account }, discount, existing, done) {
   showKind();
   openFormDialog({
     title: discount ? `Edit ${discount.code}` : "Create discount",
-    fields: [...(discount ? [] : [code]), kind, ...terms, ...selection.fields],
+    fields: [...(discount ? [] : [code]), kind, ...terms, once, ...selection.fields],
     content: [
       !discount && code.element,
       fieldRow(kind, percent, amount),
       methods.element,
       selection.fields.map(({ element }) => element),
       fieldRow(minimum, uses),
+      once.element,
       fieldRow(start, end),
       h(
         "p",
@@ -99,7 +104,7 @@ export function editDiscount({ shop, account }, discount, existing, done) {
       const rules = { ...selection.value, shipping_methods: values.shipping_methods ?? [] };
       const body = {
         ...Object.fromEntries(terms.map(({ name }) => [name, values[name]])),
-        ...optionalArguments(rules, discount),
+        ...optionalArguments({ ...rules, once_per_customer: once.value }, discount),
         free_shipping: values.kind === "free_shipping",
       };
       return api("PUT", path(values.code ?? discount.code), { body, key });

@@ -109,6 +109,7 @@ export class Discounts {
             selection !== describeSelection({}) &&
               h("div", { class: "hint wrap-anywhere" }, selection),
             minimum > 0 && h("div", { class: "hint" }, `Orders from ${formatMoney(minimum)}`),
+            discount.once_per_customer && h("div", { class: "hint" }, "Once per customer"),
           ],
           h("span", { class: `badge ${tone}` }, state),
           uses === null ? formatInteger(used) : `${formatInteger(used)} of ${formatInteger(uses)}`,

@@ -1,17 +1,25 @@
 // The section of the Settings view for the checkout form.
 
 import { CONTACT_FIELDS } from "../../../generated/constants.js";
+import { api } from "../../lib/api.js";
 import { h, setText } from "../../lib/dom.js";
-import { CheckboxField, TextField } from "../form_dialog.js";
+import { toast } from "../../lib/toast.js";
+import { integerField } from "../fields.js";
+import { CheckboxField, openFormDialog, TextField } from "../form_dialog.js";
 
 export function checkoutSection({ draft }) {
   const ask = new ContactDetailsField();
   const guests = new CheckboxField("guests", "Let customers order without an account");
+  const numbers = h(
+    "button",
+    { type: "button", class: "button small", onclick: setNextOrderNumber },
+    "Set the next order number …",
+  );
   return {
     title: "Checkout",
     description: "Customers get order confirmations only if you have their email address.",
     fields: [ask, guests],
-    content: [ask.element, guests.element],
+    content: [ask.element, guests.element, h("div", {}, numbers)],
     update() {
       setText(
         ask.hint,
@@ -19,6 +27,18 @@ export function checkoutSection({ draft }) {
       );
     },
   };
+}
+
+function setNextOrderNumber() {
+  const missing = "Enter a whole number, such as 1001.";
+  openFormDialog({
+    title: "Set the next order number",
+    description: "Order numbers can only go up, so this cannot be undone.",
+    fields: [integerField("number", "Next order number", { min: 1, max: 10 ** 8, missing })],
+    confirmLabel: "Set number",
+    send: (body, { key }) => api("PUT", "/order-numbers/next", { body, key }).then(() => body),
+    done: ({ number }) => toast(`The next order gets the number ${number}.`),
+  });
 }
 
 /** The setting `ask`, with a checkbox for each detail. */

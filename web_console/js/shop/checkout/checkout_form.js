@@ -3,7 +3,7 @@
 import { h, isRendered } from "../../lib/dom.js";
 import { gettext } from "../../lib/i18n.js";
 import { formSection } from "../components.js";
-import { fieldOf } from "../error_texts.js";
+import { declineText, fieldOf } from "../error_texts.js";
 import { contactFields } from "./contact.js";
 import { Countries } from "./countries.js";
 import { deliverySection } from "./delivery.js";
@@ -114,7 +114,7 @@ export function checkoutForm({ session, settings }, quotes, onchange) {
         demanded.add(name ?? "address");
         draw();
       }
-      if (argument === "contact") return contact.showError(name);
+      if (argument === "contact") return contact.showError(name, declineText(error));
       if (argument === "discount_code") return discount.showError(error);
       if (argument === "payment_method") return payment.showError(error);
       const isDelivery = ["address", "shipping_method", "billing_address", "vat_id"].includes(

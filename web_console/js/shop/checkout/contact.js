@@ -121,12 +121,12 @@ export function contactFields(draft) {
       return invalid;
     },
     /** Mark a field that the server has refused. Returns its input, or null if it is not shown. */
-    showError(name) {
+    showError(name, reason) {
       if (!shown.includes(name)) return null;
       const { input, setError } = fields.get(name);
       const missing = textOf(input) === "" && describe(name).missing;
       const invalid = gettext("The shop cannot accept this entry. Check it.");
-      setError(missing || (name === "email" ? INVALID_EMAIL : invalid));
+      setError(reason || missing || (name === "email" ? INVALID_EMAIL : invalid));
       return input;
     },
     /** Empty the optional fields, such as the note, which apply to one order only. */
