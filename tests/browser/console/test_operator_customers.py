@@ -70,7 +70,7 @@ def test_customer_support_actions(browsers: Browsers, shop: ShopHelper) -> None:
         contact = {"name": f"Zoë Çelik {user}", "address": "Rue 1"}
         order = customer.call("checkout", {"contact": contact})
     page = open_page(browsers, shop, "people")
-    expect(page.get_by_role("table", name="Customers")).to_contain_text(user)
+    # This order has no email address, so only the search finds its account.
     page.get_by_label("Search").fill(f"celik {user}")
     press(page.get_by_label("Search"), "Enter")
     expect(page.get_by_role("heading", level=1)).to_have_text(user)

@@ -181,7 +181,7 @@ def test_correct_note_and_ship_in_two_parcels(browsers, shop, smtp):
 
 
 def test_download_and_erase_a_guests_data(browsers, shop):
-    browsers.allow_error("409")
+    browsers.allow_error("409|40[04].*account")
     email = f"gone.{EMAIL}"
     order = place_paid_order(browsers.page(), shop, email.upper())
     shop.operator.call("note_order", {"order": order["id"], "internal_note": "Rang"})
@@ -192,10 +192,13 @@ def test_download_and_erase_a_guests_data(browsers, shop):
             "resolve_withdrawal", {**withdrawal, "internal_note": "Rang"}
         )
     page = open_page(browsers, shop, "people")
-    guests = card(page, "Guests")
-    guests.get_by_label("Guest's email address").fill(email)
-    guests.get_by_role("button", name="Find").click()
-    expect(guests).to_contain_text(BERLIN["name"])
+    page.get_by_label("Search").fill(email)
+    page.get_by_role("button", name="Search").click()
+    buyers = page.get_by_role("table", name="Buyers")
+    expect(buyers.get_by_role("link")).to_have_count(1)
+    buyers.get_by_role("row").filter(has_text=email).get_by_role("link").click()
+    guests = card(page, "Personal data")
+    expect(card(page, "Contact")).to_contain_text(BERLIN["name"])
     assert violations(page) == []
 
     guests.get_by_role("button", name="Download data").click()
@@ -216,7 +219,7 @@ def test_download_and_erase_a_guests_data(browsers, shop):
     shop.operator.call("mark_order", {"order": order["id"], "delivery": "shipped"})
     confirm(modal, "Erase data")
 
-    expect(guests).to_contain_text("No guest's order has this email address.")
+    expect(card(page, "Customers")).to_contain_text("No customers match your search.")
     erased = fetch_order(shop, order)
     assert "contact" not in erased
     assert [each["what"] for each in erased["changes"]] == ["paid", "noted", "shipped"]

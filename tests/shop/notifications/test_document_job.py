@@ -198,3 +198,21 @@ def test_without_the_extra_a_link_stands_in_for_the_file(url, monkeypatch):
     else:
         assert "[shop] url" in shop.undelivered()[0]["why"]
     shop.stop()
+
+
+@pytest.mark.parametrize("notify", [True, False])
+def test_notify_false_holds_back_only_the_invoice_of_a_new_order(shop, notify):
+    order = shop.staff(
+        "create_order",
+        key="k",
+        lines=[{"item": "mug", "quantity": 1}],
+        contact={"email": "ada@example.com"},
+        paid={"by": "cash"},
+        handed_over=True,
+        expected_total=1990,
+        notify=notify,
+    )
+    assert shop.titles() == (["Invoice INV-1"] if notify else [])
+    shop.refund(order, amount=100)
+    assert shop.titles()[-1] == "Credit note INV-2"
+    assert shop.undelivered() == []

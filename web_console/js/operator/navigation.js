@@ -28,6 +28,7 @@ const CLUSTER_VIEWS = {
 const SUBPAGES = {
   "add-item": "items",
   "approve-app": "apps",
+  buyers: "people",
   "dated-sales": "items",
   google: "items",
   import: "items",
@@ -41,7 +42,7 @@ const SUBPAGES = {
 const ALIASES = { inventory: "items", cluster: "overview" };
 
 /** The views that have detail pages, such as `#orders/ID`. */
-const DETAIL_VIEWS = ["orders", "items", "people", "replicas"];
+const DETAIL_VIEWS = ["orders", "items", "people", "buyers", "replicas"];
 
 /** Return the tab that a view belongs to, for a user who may open `allowedTabs`. */
 function tabOf(name, allowedTabs) {
@@ -54,7 +55,7 @@ function parseHash(hash) {
   // Links in emails have a slash after the `#`, like the shop's own URLs.
   const [path, query = ""] = hash.replace(/^#\/?/, "").split("?", 2);
   const [first, id = ""] = path.split("/", 2);
-  const name = ALIASES[first] ?? first;
+  const name = first === "buyers" && !id ? "people" : (ALIASES[first] ?? first);
   return {
     name,
     id: id && DETAIL_VIEWS.includes(name) ? safeDecode(id) : null,

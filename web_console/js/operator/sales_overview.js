@@ -170,7 +170,7 @@ function formatCount(count) {
     : `${formatInteger(ORDERS_COUNTED_MAX)}+`;
 }
 
-function tile(label, value, href, isUrgent = false) {
+export function tile(label, value, href = null, isUrgent = false) {
   return h(
     "li",
     {},

@@ -2,6 +2,7 @@
 
 import { toast } from "../lib/toast.js";
 import { ApiTokens } from "./accounts/api_tokens.js";
+import { BuyerDetail } from "./accounts/buyer_detail.js";
 import { CustomerDetail } from "./accounts/customer_detail.js";
 import { Customers } from "./accounts/customers.js";
 import { AppApproval } from "./apps/approval.js";
@@ -134,6 +135,7 @@ export class Views {
       tracking: () => new TrackingUpload(),
       withdrawals: () => new Withdrawals(shop),
       people: () => new CustomerDetail(id, { shop, account: this.account }),
+      buyers: () => new BuyerDetail(id, { shop, retitle: onTitle }),
       replicas: () => new ReplicaDetail(model, socket, id),
     }[name]();
     return view;

@@ -15,6 +15,12 @@ export async function findBuyers({ text, before, limit = 20 }) {
   return page.buyers.length || !page.next ? page : findBuyers({ text, before: page.next, limit });
 }
 
+/** @param {any} error a failure of `findBuyers`, which is thrown unless an upgrade explains it */
+export function nullInUpgrade(error) {
+  if (error.details?.upgrading || error.code === "not_found") return null;
+  throw error;
+}
+
 /** @param {string} email */
 export function buyerUrl(email) {
   return `#buyers/${encodeURIComponent(email)}`;

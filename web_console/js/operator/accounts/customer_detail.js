@@ -14,7 +14,7 @@ import { findOrders } from "../orders/order_api.js";
 import { orderName, statusBadges } from "../orders/order_labels.js";
 import { section, table } from "../sections.js";
 
-const ORDERS_MAX = 20;
+export const ORDERS_MAX = 20;
 
 /** The view of one customer. */
 export class CustomerDetail {
@@ -94,28 +94,8 @@ export class CustomerDetail {
   async #loadOrders() {
     try {
       await this.shop.ready;
-      const { orders, next } = await findOrders({ user: this.user, limit: ORDERS_MAX });
-      const all = `#orders?${new URLSearchParams({ show: "all", find: this.user })}`;
-      setChildren(
-        this.orders,
-        section(
-          "their-orders",
-          "Orders",
-          orders.length ? "Newest first." : "No orders yet.",
-          orders.length > 0 &&
-            table(
-              "Orders",
-              ["Order", "Date", "Total", "Status"],
-              orders.map((order) => [
-                h("a", { href: `#orders/${encodeURIComponent(order.id)}` }, orderName(order)),
-                this.shop.formatDateTime(order.placed_at),
-                formatMoney(order.total, order),
-                h("span", { class: "row-s" }, statusBadges(order)),
-              ]),
-            ),
-          next && h("a", { class: "button small", href: all }, "View all orders"),
-        ),
-      );
+      const page = await findOrders({ user: this.user, limit: ORDERS_MAX });
+      setChildren(this.orders, ordersSection(this.shop, page, this.user));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       setChildren(this.orders, errorNotice(error));
@@ -225,4 +205,26 @@ export class CustomerDetail {
     toast(text);
     this.#load();
   }
+}
+
+/** Create the card with a page of a customer's orders. A search for `find` lists them all. */
+export function ordersSection(shop, { orders, next }, find) {
+  const all = `#orders?${new URLSearchParams({ show: "all", find })}`;
+  return section(
+    "their-orders",
+    "Orders",
+    orders.length ? "Newest first." : "No orders yet.",
+    orders.length > 0 &&
+      table(
+        "Orders",
+        ["Order", "Date", "Total", "Status"],
+        orders.map((order) => [
+          h("a", { href: `#orders/${encodeURIComponent(order.id)}` }, orderName(order)),
+          shop.formatDateTime(order.placed_at),
+          formatMoney(order.total, order),
+          h("span", { class: "row-s" }, statusBadges(order)),
+        ]),
+      ),
+    next && h("a", { class: "button small", href: all }, "View all orders"),
+  );
 }

@@ -1,16 +1,17 @@
-// The Customers view: customer search, guests, staff permissions and the operator's password.
+// The Customers view: the list of buyers, staff permissions and the operator's password.
 
 import { announce } from "../../lib/announce.js";
 import { ApiError, api, BASE } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
-import { normaliseText } from "../../lib/input.js";
+import { normaliseEmail, normaliseText } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
 import { errorNotice } from "../error_notice.js";
 import { CheckboxField, openFormDialog, TextField } from "../form_dialog.js";
 import { findOrders } from "../orders/order_api.js";
 import { isGuest } from "../orders/order_labels.js";
 import { searchField, section, table } from "../sections.js";
-import { GuestData } from "./guest_data.js";
+import { buyerUrl, findBuyers, nullInUpgrade } from "./buyer_api.js";
+import { buyerList } from "./buyer_list.js";
 import {
   formatPermissions,
   PERMISSIONS,
@@ -27,11 +28,11 @@ export function customerUrl(user) {
 /** The Customers view. */
 export class Customers {
   title = "Customers";
+  #searches = 0;
 
   constructor(shop, account) {
     Object.assign(this, { shop, account });
     this.problem = h("div", { role: "alert" });
-    this.guests = account.hasPermission("orders") ? new GuestData(shop) : null;
     if (account.hasPermission("orders")) {
       const href = `${BASE}/buyers.csv`;
       this.actions = h("a", { class: "button", href, download: true }, "Export buyers");
@@ -41,7 +42,6 @@ export class Customers {
       { class: "stack" },
       this.problem,
       this.#customerSection(),
-      this.guests?.element,
       account.isOperator && [this.#staffSection(), this.#accountSection()],
     );
   }
@@ -49,7 +49,7 @@ export class Customers {
   draw() {}
 
   opened() {
-    if (!this.search.value && this.account.hasPermission("orders")) this.#find();
+    if (this.account.hasPermission("orders")) this.#find();
     if (this.account.isOperator) this.#loadStaff();
   }
 
@@ -57,22 +57,24 @@ export class Customers {
 
   #customerSection() {
     this.search = searchField(
-      this.account.hasPermission("orders") ? "Username, name, email or order" : "Username",
+      this.account.hasPermission("orders") ? "Name, email or order" : "Username",
+      () => this.search.value || this.#find(),
     );
     this.find = h("button", { type: "submit", class: "button" }, "Search");
     this.results = h("div", { role: "status" });
+    this.buyers = h("div", {});
     return section(
       "customers",
       "Customers",
-      "View a customer's orders, change their email address or reset their password.",
-      this.results,
+      "Open a customer to see their orders, or to help them with their account.",
+      [this.results, this.buyers],
       h(
         "form",
         {
           role: "search",
           onsubmit: (event) => {
             event.preventDefault();
-            this.#find();
+            this.#find(true);
           },
         },
         this.search,
@@ -81,17 +83,36 @@ export class Customers {
     );
   }
 
-  /** Run the search. Without a search text, show the customers of the latest orders. */
-  async #find() {
+  /**
+   * Run the search. Without a search text, show the customers of the latest orders.
+   *
+   * @param isSubmitted whether to open a page at once, if it is the only result
+   */
+  async #find(isSubmitted = false) {
+    this.#searches += 1;
+    const search = this.#searches;
     const text = normaliseText(this.search.value);
-    if (!text && !this.account.hasPermission("orders")) return;
+    const seesOrders = this.account.hasPermission("orders");
+    if (!text && !seesOrders) return;
     this.problem.replaceChildren();
     this.find.setAttribute("aria-busy", "true");
     try {
-      const customers = await this.#lookUp(text);
-      if (text && customers.size === 1) location.hash = customerUrl([...customers.keys()][0]);
+      const [page] = await Promise.all([
+        seesOrders && findBuyers({ text }).catch(nullInUpgrade),
+        this.shop.ready,
+      ]);
+      const hasBuyers = page?.buyers?.length > 0;
+      const customers = await this.#lookUp(text, hasBuyers);
+      if (search !== this.#searches) return;
+      setChildren(this.buyers, hasBuyers && buyerList(this.shop, text, page));
+      if (hasBuyers && customers.size === 0) this.results.replaceChildren();
       else this.#showResults(customers, text);
-      if (customers.size === 0 && /^\S+@\S+$/.test(text)) this.guests?.find(text);
+      if (!isSubmitted || !text) return;
+      if (hasBuyers) announce("Customers found.");
+      else if (customers.size === 1) location.hash = customerUrl([...customers.keys()][0]);
+      // In an upgrade, the list lacks buyers whose own page already works.
+      else if (seesOrders && customers.size === 0 && /^\S+@\S+$/.test(text))
+        location.hash = buyerUrl(normaliseEmail(text));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       setChildren(this.problem, errorNotice(error));
@@ -101,10 +122,10 @@ export class Customers {
   }
 
   /**
-   * Return contact details by username, for the account named `text` or else for orders that match
-   * it.
+   * Return contact details by username, for the account named `text`. If neither it nor a buyer was
+   * found, search the orders, because an account can order without an email address.
    */
-  async #lookUp(text) {
+  async #lookUp(text, hasBuyers) {
     const customers = new Map();
     try {
       if (text)
@@ -116,7 +137,7 @@ export class Customers {
       // The text is not a username. It may be a name or an email address.
       if (!["not_found", "bad_request"].includes(error.code)) throw error;
     }
-    if (!customers.size && this.account.hasPermission("orders")) {
+    if (!customers.size && !hasBuyers && this.account.hasPermission("orders")) {
       const { orders } = await findOrders({ limit: ORDERS_MAX, ...(text && { text }) });
       for (const { user, contact = {} } of orders) {
         if (user && !isGuest(user) && !customers.has(user)) customers.set(user, contact);
@@ -133,9 +154,9 @@ export class Customers {
           "p",
           { class: "card-pad muted" },
           !text
-            ? "No registered customers have ordered yet."
+            ? "Customers appear here once they have ordered with an email address or an account."
             : [
-                "No registered customers match your search. ",
+                "No customers match your search. ",
                 this.account.hasPermission("orders") &&
                   h(
                     "a",

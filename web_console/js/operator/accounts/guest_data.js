@@ -1,115 +1,49 @@
-// The card in which staff find, download and erase the data of a guest.
+// The dialogs in which staff download and erase the data of a guest.
 
 import { ApiError, api } from "../../lib/api.js";
-import { h, setChildren } from "../../lib/dom.js";
-import { formatMoney, isolateText, plural } from "../../lib/format.js";
+import { h } from "../../lib/dom.js";
+import { isolateText } from "../../lib/format.js";
 import { EMAIL_INPUT, normaliseEmail } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
-import { errorNotice } from "../error_notice.js";
 import { openFormDialog, TextField } from "../form_dialog.js";
-import { listOrders, orderName, statusBadges } from "../orders/order_labels.js";
-import { section, table } from "../sections.js";
+import { listOrders } from "../orders/order_labels.js";
 
-/** The card "Guests". It needs the permissions `customers` and `orders`. */
-export class GuestData {
-  #searches = 0;
+/** Create the buttons that download and erase a guest's data. `onErased` follows an erasure. */
+export function dataButtons(email, onErased) {
+  const button = (label, className, onclick) =>
+    h("button", { type: "button", class: `button small ${className}`, onclick }, label);
+  return h(
+    "div",
+    { class: "row-s" },
+    button("Download data …", "", () => download(email)),
+    button("Erase data …", "quiet away", () => confirmErasure(email, onErased)),
+  );
+}
 
-  constructor(shop) {
-    this.shop = shop;
-    this.input = h("input", {
-      class: "input",
-      ...EMAIL_INPUT,
-      "aria-label": "Guest's email address",
-      placeholder: "Email address",
-      autocomplete: "off",
-      required: true,
-    });
-    this.button = h("button", { type: "submit", class: "button" }, "Find");
-    this.results = h("div", { role: "status" });
-    const onsubmit = (event) => {
-      event.preventDefault();
-      this.find(this.input.value);
-    };
-    this.element = section(
-      "guests",
-      "Guests",
-      "Download or erase the data of someone who ordered without an account.",
-      this.results,
-      h("form", { role: "search", "aria-label": "Guests", onsubmit }, this.input, this.button),
-    );
-  }
-
-  /** Show the orders that guests have placed with an email address. */
-  async find(text) {
-    const email = normaliseEmail(text);
-    this.input.value = email;
-    this.#searches += 1;
-    const search = this.#searches;
-    const show = (content) => search === this.#searches && setChildren(this.results, content);
-    this.button.setAttribute("aria-busy", "true");
-    try {
-      await this.shop.ready;
-      show(this.#orderList(email, (await loadData(email)).orders));
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      show(h("div", { class: "card-pad" }, errorNotice(error, { read: true })));
-    } finally {
-      this.button.removeAttribute("aria-busy");
-    }
-  }
-
-  #orderList(email, orders) {
-    if (orders.length === 0)
-      return h("p", { class: "card-pad muted" }, "No guest's order has this email address.");
-    const button = (label, className, onclick) =>
-      h("button", { type: "button", class: `button ${className}`, onclick }, label);
-    return [
-      table(
-        "The guest's orders",
-        ["Order", "Name", "Date", "Total", "Status"],
-        orders.map((order) => [
-          h("a", { href: `#orders/${encodeURIComponent(order.id)}` }, orderName(order)),
-          h("bdi", {}, order.contact.name ?? "–"),
-          this.shop.formatDateTime(order.placed_at),
-          formatMoney(order.total, order),
-          h("span", { class: "row-s" }, statusBadges(order)),
-        ]),
-      ),
-      h(
-        "div",
-        { class: "card-pad row-s" },
-        button("Download data …", "", () => download(email)),
-        button("Erase data …", "quiet away", () => this.#erase(email, orders)),
-      ),
-    ];
-  }
-
-  #erase(email, orders) {
-    openFormDialog({
-      title: `Erase the data of ${isolateText(email)}?`,
-      description:
-        `This cannot be undone. Names, addresses and staff notes are removed from ` +
-        `${plural(orders.length, "order")}, and the private links stop working. Invoices and ` +
-        "withdrawals keep the guest's details for as long as you must keep them.",
-      fields: [
-        new TextField("typed", "Type the email address to confirm", {
-          ...EMAIL_INPUT,
-          check: (text) =>
-            normaliseEmail(text).toLowerCase() !== email.toLowerCase() &&
-            `Type ${isolateText(email)} to confirm.`,
-        }),
-      ],
-      confirmLabel: "Erase data",
-      danger: true,
-      cancelLabel: "Keep data",
-      send: () => erase(email, orders),
-      done: () => {
-        toast(`The data of ${isolateText(email)} was erased.`);
-        this.find(email);
-        this.input.focus();
-      },
-    });
-  }
+function confirmErasure(email, onErased) {
+  openFormDialog({
+    title: `Erase the data of ${isolateText(email)}?`,
+    description:
+      "This cannot be undone. Names, addresses and staff notes are removed from all orders that " +
+      "were placed as a guest, and their private links stop working. Invoices and withdrawals " +
+      "keep the guest's details for as long as you must keep them.",
+    fields: [
+      new TextField("typed", "Type the email address to confirm", {
+        ...EMAIL_INPUT,
+        check: (text) =>
+          normaliseEmail(text).toLowerCase() !== email.toLowerCase() &&
+          `Type ${isolateText(email)} to confirm.`,
+      }),
+    ],
+    confirmLabel: "Erase data",
+    danger: true,
+    cancelLabel: "Keep data",
+    send: () => erase(email),
+    done: () => {
+      toast(`The data of ${isolateText(email)} was erased.`);
+      onErased();
+    },
+  });
 }
 
 async function loadData(email) {
@@ -127,11 +61,12 @@ async function loadData(email) {
 }
 
 /** Erase a guest's data. If that fails because of open orders, name them. */
-async function erase(email, orders) {
+async function erase(email) {
   try {
     await api("POST", "/guests/erase", { body: { email } });
   } catch (error) {
     if (!error.details?.orders) throw error;
+    const { orders } = await loadData(email);
     const open = error.details.orders.map((id) => orders.find((each) => each.id === id) ?? { id });
     throw new ApiError(error.code, `${error.message} Still open: ${listOrders(open)}.`);
   }

@@ -20,10 +20,25 @@ async function find(query) {
 /**
  * Search orders, and resolve to a page `{ orders, next }`, newest first.
  *
+ * Whole values, such as a number or an email address, are looked up first, because that is fast.
+ * Only if none matches are all orders searched for a part of a name or an address.
+ */
+export async function findOrders(filters) {
+  try {
+    const page = filters.text && (await findText({ ...filters, exact: true }));
+    if (page?.orders?.length > 0) return page;
+  } catch (error) {
+    // During an upgrade, a part of the shop may not know `exact`.
+    if (error.code !== "bad_request" && !error.details?.upgrading) throw error;
+  }
+  return findText(filters);
+}
+
+/**
  * The text is first searched for literally, because a payment reference can be anything. If that
  * finds nothing, it is normalised, so that "Order # 1,024" finds order 1024.
  */
-export async function findOrders(filters) {
+async function findText(filters) {
   const page = await find(filters);
   if (page.orders.length > 0 || !filters.text) return page;
   const normalised = normaliseText(filters.text);

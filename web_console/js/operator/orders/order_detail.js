@@ -6,6 +6,7 @@ import { h, KeyedList, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, formatPercent, isolateText, plural } from "../../lib/format.js";
 import { labelledValues, paymentMethodName, totalParts } from "../../lib/invoice.js";
 import { trackingLink } from "../../lib/tracking_links.js";
+import { buyerUrl } from "../accounts/buyer_api.js";
 import { customerUrl } from "../accounts/customers.js";
 import { errorNotice } from "../error_notice.js";
 import { icon } from "../icons.js";
@@ -30,6 +31,7 @@ import { UndeliveredMail } from "./undelivered_mail.js";
 import { orderWithdrawals } from "./withdrawals.js";
 
 const REFRESH_MS = 5_000;
+const PAID_BY = { cash: "Cash", card: "Card", transfer: "Bank transfer", other: "Other method" };
 
 /** The view of one order. It calls `retitle()` once its title is known. */
 export class OrderDetail {
@@ -346,11 +348,13 @@ export class OrderDetail {
               change.at,
               labelOf(change),
               change.by && displayName(change.by),
-              change.note,
+              change.what === "refund_moved" ? `To order ${change.note}` : change.note,
               change.internal_note,
             ),
           ),
-        entry(placedAt, "Ordered", displayName(user), null),
+        order.staff_entry
+          ? entry(placedAt, "Entered by staff", order.staff_entry.by, describeEntry(order))
+          : entry(placedAt, "Ordered", displayName(user), null),
       ),
     );
   }
@@ -387,11 +391,10 @@ export class OrderDetail {
       ["VAT ID", order.vat_id],
       ...labelledValues(contact),
     ].filter(([, value]) => value);
-    const { name, email, address, phone, note } = contact;
+    const { email, note } = contact;
     const accountUrl = this.account.hasPermission("customers")
       ? customerUrl(user)
       : `#orders?${new URLSearchParams({ show: "all", find: user })}`;
-    const postalAddress = [name, address].filter(Boolean).join("\n");
     return card(
       "customer",
       "Customer",
@@ -410,13 +413,7 @@ export class OrderDetail {
               h("p", { class: "typed", dir: "auto" }, note),
             ),
           ),
-        name && h("p", { class: "order-name", dir: "auto" }, name),
-        address && h("p", { class: "typed", dir: "auto" }, address),
-        address && h("div", {}, copyButton(postalAddress, "Copy address")),
-        email &&
-          h("p", {}, h("a", { href: `mailto:${encodeURIComponent(email)}` }, h("bdi", {}, email))),
-        phone &&
-          h("p", {}, h("a", { href: `tel:${phone.replace(/[^\d+]/g, "")}` }, h("bdi", {}, phone))),
+        contactLines(contact),
         details.map(([label, value]) =>
           h("div", {}, h("strong", {}, label), h("p", { class: "typed", dir: "auto" }, value)),
         ),
@@ -426,6 +423,11 @@ export class OrderDetail {
           isGuest(user) || !user
             ? displayName(user)
             : ["Account ", h("a", { href: accountUrl }, h("bdi", {}, user))],
+          email &&
+            this.account.hasPermission("customers") && [
+              " · ",
+              h("a", { href: buyerUrl(email) }, "View customer"),
+            ],
         ),
         this.#stepButtons(customerSteps(order)),
       ),
@@ -435,7 +437,7 @@ export class OrderDetail {
   #shipment(order) {
     const { tracking, shipping_method: method } = order;
     const steps = parcelSteps(order);
-    if (!tracking && !method && steps.length === 0) return null;
+    if (!tracking && (!method || order.staff_entry?.handed_over) && steps.length === 0) return null;
     const numbers = order.tracking_numbers ?? (tracking ? [tracking] : []);
     const link = (number) => trackingLink(number, order, this.shop.info?.shipping_methods);
     return card(
@@ -466,8 +468,10 @@ export class OrderDetail {
 
   #payment(order) {
     const { payment, pay_by: payBy, payment_method: method } = order;
+    const methodName = method ? paymentMethodName(method) : PAID_BY[order.staff_entry?.paid_by];
+    const reference = payment?.reference !== order.staff_entry?.paid_by && payment?.reference;
     const text = payment
-      ? [`${formatMoney(payment.amount, order)}, reference `, h("bdi", {}, payment.reference)]
+      ? [formatMoney(payment.amount, order), reference && [", reference ", h("bdi", {}, reference)]]
       : payBy
         ? `Unpaid. Stock is reserved until ${this.shop.formatDeadline(payBy)}.`
         : "No payment recorded.";
@@ -477,7 +481,7 @@ export class OrderDetail {
       h(
         "div",
         { class: "card-pad stack-s wrap-anywhere" },
-        method && h("p", { class: "order-who", dir: "auto" }, paymentMethodName(method)),
+        methodName && h("p", { class: "order-who", dir: "auto" }, methodName),
         h("p", {}, text),
         payment?.test &&
           h("p", { class: "field-error" }, "This was a test payment, so no money has arrived."),
@@ -485,6 +489,39 @@ export class OrderDetail {
       ),
     );
   }
+}
+
+/** Create the paragraphs with a contact's name, address, email address and phone number. */
+export function contactLines({ name, email, address, phone }) {
+  const postalAddress = [name, address].filter(Boolean).join("\n");
+  return [
+    name && h("p", { class: "order-name", dir: "auto" }, name),
+    address && h("p", { class: "typed", dir: "auto" }, address),
+    address && h("div", {}, copyButton(postalAddress, "Copy address")),
+    email &&
+      h("p", {}, h("a", { href: `mailto:${encodeURIComponent(email)}` }, h("bdi", {}, email))),
+    phone &&
+      h("p", {}, h("a", { href: `tel:${phone.replace(/[^\d+]/g, "")}` }, h("bdi", {}, phone))),
+  ];
+}
+
+/** List the choices with which staff entered an order, one on each line. */
+function describeEntry(order) {
+  const { prices = {}, shipping_price: shipping, ...entry } = order.staff_entry;
+  const original = entry.copied_from && `#orders/${encodeURIComponent(entry.copied_from)}`;
+  const changed = order.lines.filter(({ item }) => Object.hasOwn(prices, item));
+  const lines = [
+    entry.paid_by && `Paid: ${PAID_BY[entry.paid_by]}`,
+    entry.handed_over && "Handed over",
+    ...changed.map(
+      ({ item, name }) =>
+        `Price of ${isolateText(name)} set to ${formatMoney(prices[item], order)}`,
+    ),
+    shipping !== undefined && `Shipping set to ${formatMoney(shipping, order)}`,
+    entry.notify === false && "No email sent",
+    original && h("a", { href: original }, "View the original order"),
+  ].filter(Boolean);
+  return lines.length > 0 && lines.map((line, index) => [index > 0 && "\n", line]);
 }
 
 /** Return the taxes that an order's prices contain, as pairs of label and amount. */
@@ -546,7 +583,7 @@ function describeRefund(order, { amount, lines, shipping, fee = 0, restock }) {
     .join(" · ");
 }
 
-function card(name, title, ...children) {
+export function card(name, title, ...children) {
   const id = `order-${name}`;
   return h(
     "section",

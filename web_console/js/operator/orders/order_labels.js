@@ -41,6 +41,7 @@ function statusLabel(order) {
     return [delivery === "returned" ? "Returned" : "Cancelled", ""];
   }
   if (isBlocked(order) || (delivery === "open" && isDisputed(order))) return ["On hold", "warn"];
+  if (delivery === "shipped" && order.staff_entry?.handed_over) return ["Handed over", "ok"];
   const [label, tone] = DELIVERY_LABELS[delivery];
   return [(isPickup(order) && PICKUP_LABELS[delivery]) || label, tone];
 }
@@ -174,8 +175,10 @@ export function hadServerError({ failure }) {
 }
 
 /** Return `[label, tone]` for the state of one of an order's refunds. */
-export function refundLabel({ payment }, refund) {
+export function refundLabel({ payment, changes = [] }, refund) {
   const { status, failure, disputed, not_owed: isNotOwed } = refund;
+  const move = changes.find(({ what }) => what === "refund_moved");
+  if (move) return [`Moved to order ${move.note}`, "ok"];
   if (isNotOwed) return ["Not owed", ""];
   if (disputed && status === "done") return ["Settled", "ok"];
   if (payment?.test && (failure || status === "due") && status !== "pending") {
@@ -240,6 +243,7 @@ export const CHANGE_LABELS = {
   refund_due: "Refund due",
   refund_pending: "Refund requested from Stripe",
   refund_done: "Refunded",
+  refund_moved: "Payment moved",
   refund_not_owed: "Marked as not owed",
   refunding: "Full refund started in Stripe's dashboard",
   refunding_ended: "Full refund no longer pending",

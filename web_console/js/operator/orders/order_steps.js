@@ -5,12 +5,14 @@ import {
   NOTE_CHARACTERS_MAX,
   REFUND_KEY_SECONDS,
 } from "../../../generated/constants.js";
+import { ApiError } from "../../lib/api.js";
 import { setText } from "../../lib/dom.js";
 import { formatMoney, isolateText } from "../../lib/format.js";
 import { parseInteger } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
+import { integerField } from "../fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../form_dialog.js";
-import { updateOrder } from "./order_api.js";
+import { findOrders, updateOrder } from "./order_api.js";
 import {
   awaitsPaymentOnDelivery,
   hadServerError,
@@ -30,7 +32,7 @@ const DAY_SECONDS = 24 * 3600;
 const EXTENSION_DAYS_MAX = 365;
 
 /** The names of the steps that need the permission `payments`. */
-const PAYMENT_STEPS = ["payment", "extend", "refund", "confirm-refund", "not-owed"];
+const PAYMENT_STEPS = ["payment", "extend", "refund", "confirm-refund", "not-owed", "move"];
 
 /**
  * Return the steps for an order's header, the most likely one first.
@@ -55,6 +57,7 @@ export function mainSteps(order, account) {
     ...(order.held_by ?? []).map(releaseStep),
     status === "placed" && delivery === "shipped" && !isPickup(order) && TRACKING,
     PRINT,
+    COPY,
     status !== "cancelled" && (delivery === "shipped" ? RETURN : CANCEL),
   ];
   return [...urgent, ...bindSteps(others, order, account)];
@@ -83,6 +86,7 @@ export function refundSteps(order, refund, account) {
   const steps = [
     isToBePaid(order, refund) ? confirmRefundStep(refund) : needsSettling && settleStep(refund),
     mayNotBeOwed(order, refund) && notOwedStep(refund),
+    refund.id === "cancellation" && status === "due" && !order.payment.provider && MOVE,
   ];
   return bindSteps(steps, order, account);
 }
@@ -167,6 +171,13 @@ const REFUND = [
     ),
 ];
 const PRINT = ["print", "Print packing slip", "", () => print()];
+const COPY = [
+  "copy",
+  "Copy to new order",
+  "",
+  ({ id }) => location.assign(`#new-order?${new URLSearchParams({ copy: id })}`),
+];
+const MOVE = ["move", "Move payment …", "", movePayment];
 const CANCEL = [
   "cancel",
   "Cancel order …",
@@ -329,6 +340,26 @@ function confirmPayment(order, done) {
     send: ({ reference }, options) =>
       updateOrder(order, "payment", { amount: order.total, reference }, options),
     done: onSuccess(order, "marked as paid", done),
+  });
+}
+
+function movePayment(order, done) {
+  const missing = "Enter the number of the new order.";
+  openFormDialog({
+    title: `Move the payment of order ${orderName(order)}`,
+    description:
+      "Use this if you have recorded the same payment on a new order. This order's refund is then " +
+      "closed, and the customer gets no money and no email. This cannot be undone.",
+    fields: [integerField("to", "New order's number", { min: 1, max: 10 ** 15, missing })],
+    confirmLabel: "Move payment",
+    send: async ({ to }, options) => {
+      const [copy] = (await findOrders({ text: `#${to}` })).orders.filter((o) => o.number === to);
+      if (copy?.status === "placed" && copy.payment)
+        return updateOrder(order, "move-payment", { to }, options);
+      const problem = copy ? `Order ${to} is unpaid or cancelled.` : `There is no order ${to}.`;
+      throw new ApiError("conflict", problem, { details: { field: "to" } });
+    },
+    done: onSuccess(order, "needs no refund now", done),
   });
 }
 

@@ -97,6 +97,7 @@ export class Orders {
     this.actions = h(
       "div",
       { class: "row-s" },
+      h("a", { class: "button primary", href: "#new-order" }, "New order"),
       this.withdrawalsLink,
       h("button", { type: "button", class: "button", onclick }, "Download addresses …"),
       h("a", { class: "button", href: "#tracking" }, "Upload tracking numbers"),

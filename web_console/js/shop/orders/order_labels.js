@@ -74,6 +74,12 @@ export function isReturned(order) {
   return order.delivery === "returned";
 }
 
+/** Say which order has got a cancelled order's payment, or return undefined if none has. */
+export function movedPaymentText({ changes = [] }) {
+  const number = changes.find(({ what }) => what === "refund_moved")?.note;
+  return number && interpolate(gettext("Payment used for order %(number)s"), { number });
+}
+
 /** Return an order's history, oldest first, as `{ at, label, note }` entries. */
 export function orderHistory(order) {
   const placement = { at: order.placed_at, label: pgettext("order status", "Ordered"), note: null };
@@ -82,6 +88,7 @@ export function orderHistory(order) {
       return { at, label: gettext("Cancelled: not paid in time"), note: null };
     if (what === "cancelled" && isMovedToCart(order))
       return { at, label: gettext("Moved back to your cart"), note: null };
+    if (what === "refund_moved") return { at, label: movedPaymentText(order), note: null };
     if (what === "clearing" && order.payment_action)
       return { at, label: gettext("Awaiting payment"), note: null };
     const kind = what === "cancelled" && isReturned(order) ? "returned" : what;

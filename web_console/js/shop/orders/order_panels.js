@@ -6,7 +6,7 @@ import { formatDeadline, formatMoney } from "../../lib/format.js";
 import { gettext, interpolate, interpolateNodes } from "../../lib/i18n.js";
 import { paymentReference } from "../../lib/invoice.js";
 import { linkButton } from "../components.js";
-import { isExpired, isReturned } from "./order_labels.js";
+import { isExpired, isReturned, movedPaymentText } from "./order_labels.js";
 import { isMovedToCart } from "./unpaid_order.js";
 
 /** Return whether this is a rehearsal, whose payment links would take real money. */
@@ -242,6 +242,7 @@ function cancellationText(order) {
 }
 
 function refundSummary(order) {
+  if (movedPaymentText(order)) return h("p", {}, movedPaymentText(order));
   // An earlier release reports a refund only as part of the payment.
   const { amount, refund: status } = order.payment ?? {};
   const refunds = order.refunds ?? (status ? [{ amount, status }] : []);

@@ -3,6 +3,7 @@
 import { h } from "../../lib/dom.js";
 import { formatDateTime, formatInteger, formatMoney, isolateText } from "../../lib/format.js";
 import { gettext, pgettext } from "../../lib/i18n.js";
+import { movedPaymentText } from "./order_labels.js";
 
 const BADGES = {
   due: ["warn", gettext("To be refunded")],
@@ -14,7 +15,7 @@ const BADGES = {
 /** Create the card, or return null if the order has no refunds. */
 export function refundsCard(order) {
   const refunds = (order.refunds ?? []).filter(({ amount }) => amount > 0);
-  if (refunds.length === 0) return null;
+  if (refunds.length === 0 || movedPaymentText(order)) return null;
   return h(
     "section",
     { class: "card order-past", id: "refunds", "aria-labelledby": "refunds-title" },

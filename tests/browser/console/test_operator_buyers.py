@@ -1,0 +1,257 @@
+"""The list of buyers, a buyer's page, and the pages of orders that staff entered."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.browsers import (
+    UNREPLICATED,
+    ShopHelper,
+    expect_to_fit,
+    log_in,
+    open_browsers,
+    violations,
+)
+from tests.browser.keyboard import press
+from tests.browser.operator_page import UPGRADING, dialog, open_page
+from tests.browser.order_pages import open_order, order_row, private_link
+from tests.browser.shops import (
+    BERLIN,
+    EMAIL,
+    GERMANY,
+    apply_code,
+    change_settings,
+    open_guest_checkout,
+    set_up,
+)
+from tests.system.clusters import temporary_cluster
+
+LAMP = [{"item": "LAMP", "quantity": 1}]
+
+
+@pytest.fixture(scope="module")
+def shop(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("buyers") / "cluster"
+    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            shop = ShopHelper(cluster, operator)
+            set_up(shop, GERMANY)
+            yield shop
+
+
+@pytest.fixture
+def browsers(chromium, shop):
+    with open_browsers(chromium, shop.cluster) as browsers:
+        yield browsers
+
+
+def sell(shop, name, email, price=6850, **more):
+    """Enter an order for a lamp that is paid in cash, and handed over."""
+    arguments = {
+        "lines": [{"item": "LAMP", "quantity": 1, "price": price}],
+        "contact": {"name": name, "email": email},
+        "paid": {"by": "cash"},
+        "handed_over": True,
+        "expected_total": price,
+    }
+    return shop.operator.call("create_order", arguments | more)
+
+
+def check_out(shop, user, email):
+    with shop.customer(user) as customer:
+        customer.call("add_to_cart", LAMP[0])
+        choices = {"address": BERLIN, "payment_method": "bank_transfer"}
+        return customer.call("checkout", {**choices, "contact": {"email": email}})
+
+
+def search(page, text):
+    page.get_by_label("Search").fill(text)
+    press(page.get_by_label("Search"), "Enter")
+
+
+def region(page, name):
+    return page.get_by_role("region", name=name, exact=True)
+
+
+def test_a_buyer_has_one_row_and_one_page_for_all_her_orders(browsers, shop):
+    user, email = shop.create_account("mia"), "mia+shop@example.org"
+    unpaid = check_out(shop, user, email.upper())
+    sell(shop, "Mia Old", email, 1000)
+    newest = sell(shop, "<b>Mia</b> Falk", email, 2550)
+    page = open_page(browsers, shop, "people")
+    row = page.get_by_role("row").filter(has_text=email)
+    expect(row.get_by_role("cell")).to_contain_text(["3", "35.50"])
+    assert violations(page) == []
+
+    row.get_by_role("link").click()
+    expect(page.get_by_role("heading", level=1)).to_have_text(re.compile("Mia|Robin"))
+    expect(page.get_by_role("list", name="Summary")).to_contain_text("35.50")
+    expect(region(page, "Orders").get_by_role("link")).to_have_count(3)
+    expect(region(page, "Contact")).to_contain_text(BERLIN["line1"])
+    expect(region(page, "Contact").get_by_role("link", name=user)).to_be_visible()
+    assert violations(page) == []
+    page.set_viewport_size({"width": 360, "height": 740})
+    expect_to_fit(page)
+
+    for order in (unpaid, newest):
+        page.get_by_role("link", name=str(order["number"]), exact=True).click()
+        page.get_by_role("link", name="View customer").click()
+        expect(region(page, "Orders").get_by_role("link")).to_have_count(3)
+
+
+def test_the_list_is_searched_and_continued(browsers, shop):
+    browsers.allow_error("404.*account")  # The text might have been a username.
+    for number in range(22):
+        sell(shop, f"Stall <i>{number}</i>", f"stall{number}@example.org", 100)
+    sell(shop, "Somebody Else", "else@example.org")
+    page = open_page(browsers, shop, "people", width=360)
+    buyers = page.get_by_role("table", name="Buyers")
+    expect(buyers).to_contain_text("Somebody Else")
+    search(page, "stall")
+    expect(buyers).not_to_contain_text("Somebody Else")
+    expect(buyers.get_by_role("link")).to_have_count(20)
+    expect_to_fit(page)
+
+    page.get_by_role("button", name="Show more").click()
+    expect(buyers.get_by_role("link")).to_have_count(22)
+    expect(buyers.get_by_role("link").nth(20)).to_be_focused()
+    expect(buyers).to_contain_text("Stall <i>0</i>")
+    expect(page.get_by_role("button", name="Show more")).to_have_count(0)
+
+    page.get_by_label("Search").fill("")
+    expect(buyers).to_contain_text("Somebody Else")
+
+
+def test_in_an_upgrade_accounts_are_listed_and_an_address_opens_its_page(
+    browsers, shop
+):
+    browsers.allow_error("503|404")
+    user = shop.create_account("old")
+    check_out(shop, user, "old@example.org")
+    order = sell(shop, "Ann", "ann@example.org")
+    sell(shop, "Joann", "joann@example.org")
+    page = open_page(browsers, shop, "sales")
+    refusal = {"status": 503, "json": {"error": UPGRADING}}
+    page.route(re.compile(r"/buyers\?|exact="), lambda route: route.fulfill(**refusal))
+    page.goto("/operator#people")
+    expect(page.get_by_role("table", name="Customers")).to_contain_text(user)
+
+    search(page, "ann@example.org")
+    links = region(page, "Orders").get_by_role("link")
+    expect(links).to_have_text([str(order["number"])])
+    expect(page.get_by_role("button", name="Erase data")).to_be_visible()
+
+
+def test_staff_without_the_permission_for_customers_get_no_link(browsers, shop):
+    order, packer = sell(shop, "Kim", "kim@example.org"), shop.create_account("packer")
+    shop.operator.call("put_staff", {"user": packer, "rights": ["orders"]})
+    page = browsers.page()
+    log_in(page, packer)
+    page.goto(f"/operator#orders/{order['id']}")
+    expect(region(page, "Customer")).to_contain_text("kim@example.org")
+    expect(page.get_by_role("link", name="View customer")).to_have_count(0)
+
+
+def test_the_order_search_takes_whole_values_first_and_then_parts(browsers, shop):
+    lea = sell(shop, "Lea Roth", "lea@example.org")
+    azalea = sell(shop, "Azalea Roth", "azalea@example.org")
+    page = open_page(browsers, shop, "orders?show=all&find=lea@example.org")
+    expect(order_row(page, lea)).to_contain_text("Handed over")
+    expect(order_row(page, azalea)).to_have_count(0)
+
+    page.get_by_label("Search").fill("roth")
+    expect(page.locator("tr[data-order]")).to_have_count(2)
+
+
+def test_the_history_says_how_staff_entered_an_order(browsers, shop):
+    first = sell(shop, "Tom", "tom@example.org")
+    copy = sell(shop, "Tom", "tom@example.org", 500, copied_from=first["id"])
+    page = open_order(browsers, shop, copy)
+    history = region(page, "History")
+    for text in ("Entered by staff", "operator", "Paid: Cash", "Handed over", "5.00"):
+        expect(history).to_contain_text(text)
+    expect(region(page, "Payment")).to_contain_text("Cash€5.00Refund")
+    assert violations(page) == []
+
+    history.get_by_role("link").click()
+    expect(page.get_by_role("heading", level=1)).to_have_text(
+        f"Order {first['number']}"
+    )
+
+
+def test_a_late_payment_is_moved_to_the_copy(browsers, shop):
+    late = check_out(shop, shop.create_account("late"), "late@example.org")
+    shop.operator.call("cancel_order", {"order": late["id"]})
+    payment = {"order": late["id"], "amount": late["total"], "reference": "bank"}
+    shop.operator.call("confirm_payment", payment)
+    number = sell(shop, "Late", "late@example.org", late["total"])["number"]
+    page = open_order(browsers, shop, late)
+    page.get_by_role("button", name="Move payment").click()
+    modal = dialog(page, "Move the payment")
+    for wrong, problem in (
+        (99_999, "There is no order"),
+        (late["number"], "cancelled"),
+    ):
+        modal.get_by_role("textbox").fill(str(wrong))
+        press(modal.get_by_role("textbox"), "Enter")
+        expect(modal).to_contain_text(problem)
+    modal.get_by_role("textbox").fill(str(number))
+    press(modal.get_by_role("textbox"), "Enter")
+    expect(region(page, "Refunds")).to_contain_text(f"Moved to order {number}")
+    expect(page.get_by_role("button", name="Mark as refunded")).to_have_count(0)
+
+    page.goto(private_link(late))
+    expect(page.locator("#cancelled")).to_contain_text(f"used for order {number}")
+    expect(page.locator("main")).not_to_contain_text(re.compile("refund", re.I))
+
+
+def test_the_next_order_number_only_goes_up(browsers, shop):
+    browsers.allow_error("409")
+    sell(shop, "Uma", "uma@example.org")
+    page = open_page(browsers, shop, "settings?show=checkout")
+    page.get_by_role("button", name="Set the next order number").click()
+    modal = dialog(page, "Set the next order number")
+    modal.get_by_role("textbox").fill("1")
+    press(modal.get_by_role("textbox"), "Enter")
+    expect(modal).to_contain_text("or a higher number")
+    modal.get_by_role("textbox").fill("1001")
+    press(modal.get_by_role("textbox"), "Enter")
+    expect(modal).to_have_count(0)
+
+    assert sell(shop, "Uma", "uma@example.org")["number"] == 1001
+
+
+def test_a_code_for_one_use_asks_for_an_address_and_refuses_it_again(browsers, shop):
+    browsers.allow_error("40[09]")
+    page = open_page(browsers, shop, "discounts")
+    page.get_by_role("button", name="Edit WELCOME").click()
+    page.get_by_label("Limit to one use per customer").check()
+    page.get_by_role("button", name="Save").click()
+    expect(page.get_by_role("table")).to_contain_text("Once per customer")
+    change_settings(shop, {"ask": [], "payment_methods": [{"id": "bank_transfer"}]})
+
+    try:
+        page, user = browsers.page(), shop.create_account()
+        log_in(page, user)
+        line = {"item": "COURSE", "quantity": 1}
+        assert page.request.post("/api/v1/cart/items", data=line).ok
+        page.goto("/#/checkout")
+        apply_code(page, "WELCOME")
+        expect(page.locator(".applied-code")).to_be_visible()
+        page.locator("#confirm").click()
+        expect(page.locator(".contact-fields")).to_contain_text("to use this code")
+        page.get_by_label("Email address").fill(EMAIL)
+        page.locator("#confirm").click()
+        expect(page.locator(".receipt")).to_contain_text("WELCOME")
+
+        page = open_guest_checkout(browsers.page(), {"COURSE": 1})
+        apply_code(page, "WELCOME")
+        expect(page.locator(".applied-code")).to_be_visible()
+        page.locator("#confirm").click()
+        expect(page.locator(".discount")).to_contain_text("already used this code")
+    finally:
+        change_settings(shop, GERMANY)

@@ -1,0 +1,107 @@
+// @ts-check
+// The page of one buyer: everything that was ordered with an email address.
+
+import { ApiError } from "../../lib/api.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { formatInteger } from "../../lib/format.js";
+import { errorNotice } from "../error_notice.js";
+import { findOrders } from "../orders/order_api.js";
+import { card, contactLines } from "../orders/order_detail.js";
+import { isGuest } from "../orders/order_labels.js";
+import { tile } from "../sales_overview.js";
+import { backLink } from "../sections.js";
+import { findBuyers, nullInUpgrade } from "./buyer_api.js";
+import { formatSpent, INCOMPLETE } from "./buyer_list.js";
+import { ORDERS_MAX, ordersSection } from "./customer_detail.js";
+import { customerUrl } from "./customers.js";
+import { dataButtons } from "./guest_data.js";
+
+/** The view of one buyer. It calls `retitle()` once it knows the buyer's name. */
+export class BuyerDetail {
+  backLink = backLink("Customers", "#people");
+  element = h("div", { class: "stack" }, h("p", { class: "muted", role: "status" }, "Loading …"));
+
+  /**
+   * @param {string} email
+   * @param {{ shop: any, retitle: () => void }} page
+   */
+  constructor(email, { shop, retitle }) {
+    this.title = this.email = email;
+    this.shop = shop;
+    this.retitle = retitle;
+    const href = `#new-order?${new URLSearchParams({ buyer: email })}`;
+    this.actions = h("a", { class: "button primary", href }, "New order");
+  }
+
+  draw() {}
+
+  async opened() {
+    const { email, shop } = this;
+    try {
+      const [totals] = await Promise.all([
+        findBuyers({ text: email }).catch(nullInUpgrade),
+        shop.ready,
+      ]);
+      const page = await findOrders({ [totals ? "buyer" : "text"]: email, limit: ORDERS_MAX });
+      /** @type {any[]} A search for text also finds longer addresses. */
+      const found = page.orders;
+      const orders = found.filter(
+        ({ contact }) => totals || contact?.email?.toLowerCase() === email.toLowerCase(),
+      );
+      const buyer = orders.length > 0 && totals?.buyers[0];
+      const summary =
+        buyer &&
+        h(
+          "ul",
+          { class: "tiles", "aria-label": "Summary" },
+          tile("Spent", formatSpent(buyer.spent)),
+          tile("Orders", formatInteger(buyer.orders)),
+        );
+      this.title = orders[0]?.contact?.name ?? email;
+      this.retitle();
+      setChildren(
+        this.element,
+        totals?.incomplete && h("p", { class: "notice" }, INCOMPLETE),
+        h(
+          "div",
+          { class: "two-columns" },
+          h("div", {}, summary, ordersSection(shop, { ...page, orders }, email)),
+          h("div", { class: "order-side" }, this.#cards(orders, Boolean(page.next))),
+        ),
+      );
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(this.element, errorNotice(error, { read: true }));
+    }
+  }
+
+  /**
+   * @param {any[]} orders the newest orders
+   * @param {boolean} hasOlder
+   */
+  #cards(orders, hasOlder) {
+    const users = [...new Set(orders.map(({ user }) => user))];
+    const accounts = users.filter((user) => !isGuest(user));
+    // A sale at the counter has no postal address, so use the newest order that has one.
+    const { contact } = orders.find((order) => order.contact?.address) ?? orders[0] ?? {};
+    const details = [
+      contactLines({ ...contact, email: this.email }),
+      accounts.map((user) =>
+        h("p", {}, "Account ", h("a", { href: customerUrl(user) }, h("bdi", {}, user))),
+      ),
+    ];
+    const advice =
+      "Customers download their account's data themselves. To erase an account's orders, open " +
+      "the account and delete it.";
+    const data = [
+      (hasOlder || users.some(isGuest)) &&
+        dataButtons(this.email, () => location.replace("#people")),
+      accounts.length > 0 && h("p", { class: "muted small" }, advice),
+    ];
+    const padded = { class: "card-pad stack-s wrap-anywhere" };
+    return [
+      card("contact", "Contact", h("div", padded, details)),
+      data.some(Boolean) && card("data", "Personal data", h("div", padded, data)),
+    ];
+  }
+}

@@ -1,0 +1,67 @@
+// @ts-check
+// The table of buyers in the Customers view.
+
+import { ApiError } from "../../lib/api.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { formatInteger, formatMoney } from "../../lib/format.js";
+import { errorNotice } from "../error_notice.js";
+import { table } from "../sections.js";
+import { buyerUrl, findBuyers } from "./buyer_api.js";
+
+export const INCOMPLETE = "Older orders are still being counted, so these figures may be too low.";
+
+/**
+ * Create the table of the buyers that match `text`, starting with the page `first`.
+ *
+ * @param {any} shop
+ * @param {string} text
+ * @param {{ buyers: any[], next?: string, incomplete?: boolean }} first
+ */
+export function buyerList(shop, text, { buyers, next, incomplete }) {
+  const element = h("div", { class: "buyers" });
+  const problem = h("div", { role: "alert" });
+  const more = h("button", { type: "button", class: "button", onclick: loadMore }, "Show more");
+
+  function draw() {
+    const rows = buyers.map(({ email, name, orders, spent, last_order_at: lastOrderAt }) => [
+      [
+        h("a", { href: buyerUrl(email), dir: "auto" }, name || email),
+        name && h("p", { class: "hint" }, h("bdi", {}, email)),
+      ],
+      formatInteger(orders),
+      formatSpent(spent),
+      shop.formatDate(lastOrderAt),
+    ]);
+    setChildren(
+      element,
+      incomplete && h("p", { class: "card-pad muted" }, INCOMPLETE),
+      table("Buyers", ["Customer", "Orders", "Spent", "Last order"], rows),
+      next && h("div", { class: "card-pad stack-s" }, problem, h("div", {}, more)),
+    );
+  }
+
+  async function loadMore() {
+    if (more.hasAttribute("aria-busy")) return;
+    more.setAttribute("aria-busy", "true");
+    problem.replaceChildren();
+    try {
+      const [shown, page] = [buyers.length, await findBuyers({ text, before: next })];
+      [buyers, next] = [[...buyers, ...page.buyers], page.next];
+      draw();
+      element.querySelectorAll("a")[Math.min(shown, buyers.length - 1)].focus();
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(problem, errorNotice(error, { read: true }));
+    }
+    more.removeAttribute("aria-busy");
+  }
+
+  draw();
+  return element;
+}
+
+/** @param {any[]} spent an amount for each currency; the oldest orders have recorded none */
+export function formatSpent(spent) {
+  const amounts = spent.map((each) => formatMoney(each.amount, each.decimals === null ? {} : each));
+  return amounts.join(" + ") || formatMoney(0);
+}
