@@ -40,6 +40,8 @@ from cartnet.shop.tax_table import lookup as tax_table
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from twisted.internet.defer import Deferred
+
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
@@ -185,14 +187,11 @@ class CheckoutHandlers:
         if result is None:
             result = await self._carts.propose(context, command)
         if isinstance(result, CheckoutBegun):
-            result = await self._run_saga(context, result)
+            saga = self._coordinator.run_saga(result)
+            result = await wait_for_saga(self._dispatcher, saga, context.deadline)
         if isinstance(result, Superseded):
             result = await self._look_up_outcome(context, command)
-        if isinstance(result, CommandRejected):
-            result.raise_()
-        if not isinstance(result, Order):
-            raise _undecided()
-        return for_customer(result)
+        return for_customer(require_order(result))
 
     def _validate(
         self, context: RequestContext[calls.CheckoutArgs], command: BeginCheckout
@@ -274,15 +273,25 @@ class CheckoutHandlers:
             raise _undecided() from None
         return None if result == UNAUTHENTICATED else result
 
-    async def _run_saga(
-        self, context: RequestContext, begun: CheckoutBegun
-    ) -> SagaOutcome:
-        saga = self._coordinator.run_saga(begun)
-        try:
-            return await self._dispatcher.wait_until(context.deadline, saga, _undecided)
-        except LeadershipLostError:
-            # The next leader finishes the checkout.
-            raise _undecided() from None
+
+async def wait_for_saga(
+    dispatcher: Dispatcher, saga: Deferred[SagaOutcome], deadline: float
+) -> SagaOutcome:
+    """Wait for a checkout's saga, or raise ``timeout`` if its outcome is unknown."""
+    try:
+        return await dispatcher.wait_until(deadline, saga, _undecided)
+    except LeadershipLostError:
+        # The next leader finishes the checkout.
+        raise _undecided() from None
+
+
+def require_order(result: object) -> Order:
+    """Return a checkout's order, or raise its rejection, or else ``timeout``."""
+    if isinstance(result, CommandRejected):
+        result.raise_()
+    if not isinstance(result, Order):
+        raise _undecided()
+    return result
 
 
 class AllocationHandlers:

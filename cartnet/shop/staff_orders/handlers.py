@@ -10,14 +10,13 @@ from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
-from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.api.errors import LeadershipLostError
 from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.checkout.handlers import require_order, wait_for_saga
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.orders import contact_arguments, contacts
 from cartnet.shop.orders.private_links import new_access_key
-from cartnet.shop.orders.results import Order, PlacedOrder, StaffEntry, as_placed
+from cartnet.shop.orders.results import PlacedOrder, StaffEntry, as_placed
 from cartnet.shop.orders.views import for_staff
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.results import Choice, StaffChoice
@@ -26,11 +25,9 @@ from cartnet.shop.staff_orders.calls import CREATE_ORDER, StaffOrderArgs
 from cartnet.shop.staff_orders.machine import BeginStaffOrder
 
 if TYPE_CHECKING:
-    from cartnet.replication.objects.machine import CommandResult
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.checkout.coordinator import Coordinator
-    from cartnet.shop.checkout.saga import SagaOutcome
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.shop.settings.shop_currency import ShopCurrency
 
@@ -77,22 +74,13 @@ class StaffOrderHandlers:
         dispatcher.serve(CREATE_ORDER, self._create)
 
     async def _create(self, context: RequestContext[StaffOrderArgs]) -> PlacedOrder:
-        dispatcher, deadline = self._dispatcher, context.deadline
         command = await self._build_command(context)
-        result: CommandResult | SagaOutcome = await dispatcher.propose(
-            command, deadline
-        )
+        result: object = await self._dispatcher.propose(command, context.deadline)
         if isinstance(result, CheckoutBegun):
             saga = self._coordinator.run_saga(result)
-            try:
-                result = await dispatcher.wait_until(deadline, saga, _undecided)
-            except LeadershipLostError:
-                raise _undecided() from None
-        if isinstance(result, CommandRejected):
-            result.raise_()
-        if not isinstance(result, Order):
-            raise _undecided()  # Another leader finished it, and stored the outcome.
-        return as_placed(for_staff(result))
+            result = await wait_for_saga(self._dispatcher, saga, context.deadline)
+        # If another leader finished the order, the balancer's retry gets the outcome.
+        return as_placed(for_staff(require_order(result)))
 
     async def _build_command(
         self, context: RequestContext[StaffOrderArgs]
@@ -128,11 +116,3 @@ class StaffOrderHandlers:
             ),
             arguments=sha256(msgspec.json.encode(args)).hexdigest(),
         )
-
-
-def _undecided() -> ApiError:
-    return ApiError(
-        "timeout",
-        "the order is still pending and will finish automatically: retry with the same"
-        " idempotency key to get the result",
-    )

@@ -72,6 +72,8 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "resolve_withdrawal": {"withdrawal": "0" * 16},
     "discard_withdrawals": {"withdrawals": ["0" * 16]},
     "set_next_order_number": {"number": 1000},
+    "create_order": {"lines": [{"item": "A", "quantity": 1}]},
+    "quote_order": {"lines": [{"item": "A", "quantity": 1}]},
     "issue_invoice": {"order": "s1-1"},
     "start_invoice_series": {"prefix": "R-", "first": 1},
 }

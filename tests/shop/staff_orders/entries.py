@@ -45,11 +45,11 @@ def link(shop: Any, order: Any) -> dict[str, str]:
 
 
 def begin_cash_sale(key: str, item: str = "A") -> BeginStaffOrder:
-    """Return the command that sells one unit for 5.00, paid and handed over."""
+    """Return the command that hands over one unit, paid in cash at 5.00."""
     return BeginStaffOrder(
         session=None,
         key=key,
-        expected_total=500,
+        expected_total=None,
         decimals=2,
         choice=Choice(staff=StaffChoice((500,), None, True, "Handed over", False)),
         username=f"~{key}",

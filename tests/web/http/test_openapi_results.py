@@ -188,6 +188,9 @@ def buy_as_guest(call: Client, shop: Bookshop) -> None:
 def fulfil_order(call: Client, shop: Bookshop) -> None:
     call("set_next_order_number", number=1000)
     call("start_invoice_series", prefix="R-", first=1)
+    sale = {"lines": [{"item": "mug", "quantity": 1, "price": 5}], "handed_over": True}
+    total = call("quote_order", **sale)["total"]
+    call("create_order", **sale, paid={"by": "cash"}, expected_total=total)
     placed = shop.buy()
     order = placed["id"]
     call("extend_payment", id=order, pay_by=placed["pay_by"] + 3600)

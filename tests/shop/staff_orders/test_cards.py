@@ -1,0 +1,46 @@
+"""The buyer of an order that staff entered pays it by card, from its private link."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.fake_stripe.server import FakeStripe
+from tests.shop.payments.card_shop import CardShop
+from tests.shop.refusals import refusal
+from tests.shop.staff_orders.entries import enter, link
+
+ORDER = {"lines": [{"item": "A", "quantity": 1}], "contact": {"email": "e@example.com"}}
+
+
+@pytest.fixture
+def shop():
+    with FakeStripe() as stripe:
+        shop = CardShop(stripe)
+        yield shop
+        shop.stop()
+
+
+@pytest.mark.standard
+def test_buyer_pays_without_a_session(shop):
+    order = enter(shop, ORDER)
+
+    shop.account.pay(shop.ask("start_payment", **link(shop, order))["url"])
+    shop.deliver()
+
+    paid = shop.get(order["id"])
+    assert (paid["status"], paid["payment"]["provider"]) == ("placed", "stripe")
+
+
+@pytest.mark.parametrize("changes", [{"contact": None}, {"notify": False}])
+def test_card_payment_needs_the_mail(shop, changes):
+    assert refusal(enter, shop, ORDER, **changes) == ("bad_request", "contact.email")
+
+
+def test_card_terminal_is_not_stripe(shop):
+    order = enter(shop, ORDER, paid={"by": "card"}, expected_total=1000)
+
+    shop.refund(order["id"], 100)
+    shop.run(3)
+
+    assert shop.refunds(order["id"]) == [(100, "due")]
+    assert shop.account.events == []
