@@ -12,6 +12,7 @@ from cartnet.base.escapes import one_line
 from cartnet.ops.backups.archive import open_backup
 from cartnet.ops.output import count
 from cartnet.replication.objects.layout import LAYOUTS
+from cartnet.shop.orders.responses import decode_entry
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.payments.tables import UnmatchedPaymentRow
 
@@ -75,6 +76,9 @@ def _in_shard(old: BackupReader, new: BackupReader, shard: str) -> Iterator[Loss
         name = f"{order.number or '-'} ({order.order_id})"
         if order.placed_at and order.log_index not in placed:
             yield order.placed_at, "order", f"{name}, {_total(order)}"
+            if order.staff_entry and (by := decode_entry(order.staff_entry).paid_by):
+                text = f"of order {name}, {_total(order)}, {by}"
+                yield order.placed_at, "payment", text
         for event in events.get(order.log_index, ()):
             kind, text = _KINDS[event.what], f"of order {name}"
             if kind == "payment":

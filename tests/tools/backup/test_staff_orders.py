@@ -4,13 +4,18 @@ from __future__ import annotations
 
 import pytest
 
+from cartnet.base import versions
+from cartnet.config.configuration import Configuration
 from cartnet.shop.accounts import directory
 from cartnet.shop.orders import rules as orders
+from cartnet.tools.backup import backup
+from cartnet.tools.backup.dropped import describe_losses, find_losses
 from cartnet.tools.backup.reconcile import after_restore
 from tests.shop.log_fixture import START
 from tests.shop.staff_orders.entries import begin_cash_sale
 from tests.tools.backup.history import STOCK, History, stock
-from tests.verification.offline.trade import TERMS
+from tests.verification.offline.cluster_files import ClusterFiles, topology
+from tests.verification.offline.trade import TERMS, Trade
 
 
 @pytest.mark.parametrize("is_decided", [False, True])
@@ -30,3 +35,24 @@ def test_pending_cash_sale(is_decided):
         assert stock(shop)["A"] == STOCK - 1
         assert directory.locate(shop.directory.objects, command.username) == "s2"
         assert shard.apply(command) == order
+
+
+@pytest.mark.standard
+def test_dropped_cash_sale_is_listed_with_its_payment(tmp_path):
+    for name in ("kept", "latest"):
+        shop = Configuration(topology(), data=tmp_path / f"data of {name}")
+        shop.data.mkdir()
+        files = ClusterFiles(shop.data)
+        for group in files.groups.values():
+            group.append(b'{"upgrade":%d}' % versions.NEWEST)
+        if name == "latest":
+            trade = Trade({name: each.propose for name, each in files.groups.items()})
+            begun = trade.groups["s2"](begin_cash_sale("k"))
+            trade.finish(begun, trade.allocate(begun))
+        files.close()
+        backup.run(shop, tmp_path / name, print, print, credentials=True, files=True)
+
+    losses = describe_losses(find_losses(tmp_path / "kept", tmp_path / "latest"))
+
+    assert "drops 1 order, 1 payment and" in losses[0]
+    assert losses[2].endswith("5.00, cash")
