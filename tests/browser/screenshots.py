@@ -64,6 +64,7 @@ def _order(page: Page, shop: ShopHelper) -> None:
 OPERATOR_SCENES = {
     **{f"operator {view}": _operator_view(view) for view in VIEWS},
     "operator order": _order,
+    "operator new order": _operator_view("new-order"),
     "operator item": _operator_view("items/LAMP-01"),
     "operator new item": _operator_view("add-item"),
     "operator import": _operator_view("import"),

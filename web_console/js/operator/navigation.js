@@ -32,6 +32,7 @@ const SUBPAGES = {
   "dated-sales": "items",
   google: "items",
   import: "items",
+  "new-order": "orders",
   redirects: "settings",
   "tax-table": "settings",
   tracking: "orders",

@@ -15,6 +15,7 @@ import { ReplicaDetail } from "./cluster/replica_detail.js";
 import { Replicas } from "./cluster/replicas.js";
 import { Timeline } from "./cluster/timeline.js";
 import { ImportPage } from "./imports/import.js";
+import { NewOrder } from "./orders/new_order.js";
 import { OrderDetail } from "./orders/order_detail.js";
 import { Orders } from "./orders/orders.js";
 import { RestoreReview } from "./orders/restore_review.js";
@@ -129,6 +130,7 @@ export class Views {
       "dated-sales": () => new Sales(shop),
       google: () => new GoogleFeed(),
       import: () => new ImportPage(),
+      "new-order": () => new NewOrder(shop, this.account),
       redirects: () => new Redirects(),
       "restore-review": () => new RestoreReview(shop, this.account),
       "tax-table": () => new TaxTable(),

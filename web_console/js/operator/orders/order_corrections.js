@@ -196,7 +196,7 @@ function contactFields({ contact = {}, address }, shop) {
     );
 }
 
-function addressFields(argument, address, labels = ADDRESS_LABELS) {
+export function addressFields(argument, address, labels = ADDRESS_LABELS) {
   return Object.entries(labels).map(
     ([name, label]) =>
       new TextField(`${argument}.${name}`, label, {

@@ -525,7 +525,7 @@ function describeEntry(order) {
 }
 
 /** Return the taxes that an order's prices contain, as pairs of label and amount. */
-function includedTaxes({ tax, taxes, prices_include_tax: isIncluded = true }) {
+export function includedTaxes({ tax, taxes, prices_include_tax: isIncluded = true }) {
   if (!isIncluded || tax === undefined) return [];
   if (!taxes) return [["Tax included", tax]];
   return taxes.map((each) => [`Tax included (${formatPercent(each.rate)})`, each.tax]);

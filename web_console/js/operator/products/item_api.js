@@ -32,11 +32,11 @@ export async function findAllItems(query, onProgress = () => {}) {
   return found;
 }
 
-/** Fetch some items, and resolve to a map by id of those that exist. */
-export async function getItems(ids) {
+/** Fetch some items, and resolve to a map by id of those that exist. `all` adds hidden ones. */
+export async function getItems(ids, all = true) {
   const found = new Map();
   for (let start = 0; start < ids.length; start += IDS_PER_URL_MAX) {
-    const { items } = await lookUp(ids.slice(start, start + IDS_PER_URL_MAX));
+    const { items } = await lookUp(ids.slice(start, start + IDS_PER_URL_MAX), all);
     for (const item of items) found.set(item.id, item);
   }
   return found;
@@ -47,8 +47,8 @@ export async function getRevision() {
   return (await lookUp(["-"])).revision;
 }
 
-function lookUp(ids) {
-  const query = new URLSearchParams([["all", true], ...ids.map((id) => ["ids", id])]);
+function lookUp(ids, all = true) {
+  const query = new URLSearchParams([["all", all], ...ids.map((id) => ["ids", id])]);
   return api("GET", `/lookup?${query}`);
 }
 

@@ -1,0 +1,407 @@
+"""The page on which staff enter an order, or copy one."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.accessibility import check_accessibility
+from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browsers
+from tests.browser.german_shop import card
+from tests.browser.keyboard import keyboard_problems, press, type_text
+from tests.browser.operator_page import open_page, open_view
+from tests.browser.order_pages import fetch_order
+from tests.browser.shops import BERLIN, BROOKLYN, GERMANY, set_up
+from tests.browser.storefront.steps import mail_with
+from tests.shop.notifications.smtp_server import SmtpServer
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
+
+MUG_EAN = "4006381333931"
+TEA_UPC = "036000291452"
+CREATE = "**/api/v1/orders"
+
+
+@pytest.fixture(scope="module")
+def smtp():
+    server = SmtpServer()
+    yield server
+    server.stop()
+
+
+@pytest.fixture(scope="module")
+def shop(tmp_path_factory, smtp):
+    extra = (
+        "[shop]\nurl = https://shop.test\n"
+        f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\n"
+        "from = shop@example.org\n"
+    )
+    folder = tmp_path_factory.mktemp("new-order") / "cluster"
+    with temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            shop = ShopHelper(cluster, operator)
+            far = {"id": "far", "name": "Air", "countries": ["US", "CR"], "price": 3000}
+            methods = [*GERMANY["shipping_methods"], far]
+            set_up(shop, {**GERMANY, "shipping_methods": methods})
+            shop.put_item("MUG", "<b>Mug</b>", 1200, 500, gtin=MUG_EAN)
+            shop.put_item("TEA", "Green tea", 450, 500, gtin=TEA_UPC)
+            add_item(shop, "WORK", hidden=True, track_stock=False)
+            yield shop
+
+
+@pytest.fixture
+def browsers(chromium, shop):
+    with open_browsers(chromium, shop.cluster) as browsers:
+        # The pages poll, and may do so while a busy machine elects a leader.
+        browsers.allow_error("50[34]")
+        yield browsers
+
+
+def add_item(shop, item, **details):
+    """Add an item at 10.00, and wait until the search finds it."""
+    shop.put_item(item, item.title(), 1000, **details)
+    search = {"text": item, "all": True}
+    eventually(lambda: shop.operator.call("find_items", search)["items"], "it is found")
+    return item
+
+
+def enter_order(shop, lines, **arguments):
+    """Create an order for a new address, to be paid by bank transfer."""
+    contact = {"email": f"{shop.unique_name('buyer')}@example.org", "phone": "030 123"}
+    lines = [{"quantity": 1, **line} for line in lines]
+    usual = {"contact": contact, "address": BERLIN, "payment_method": "bank_transfer"}
+    return shop.operator.call("create_order", {"lines": lines, **usual, **arguments})
+
+
+def scan(page, *codes):
+    """Type codes as a scanner does, without waiting for the page."""
+    page.keyboard.type("".join(f"{code}\n" for code in codes))
+
+
+def open_form(browsers, shop, *codes, width=1280):
+    page = open_page(browsers, shop, "new-order", width)
+    expect(page.get_by_label("Add a product").first).to_be_focused()
+    scan(page, *codes)
+    return page
+
+
+def open_copy(browsers, shop, order):
+    return open_page(browsers, shop, f"new-order?copy={order['id']}")
+
+
+def field(parent, label):
+    return parent.get_by_label(label, exact=True).locator("visible=true")
+
+
+def line(page, name):
+    return page.get_by_role("group", name=name, exact=True)
+
+
+def create_button(page, total):
+    return page.get_by_role("button", name=f"Create order · €{total}")
+
+
+def created_order(page, shop):
+    """Wait for an order's page, and return that order."""
+    expect(page.get_by_role("heading", level=1)).to_have_text(re.compile(r"Order \d"))
+    return fetch_order(shop, {"id": page.url.rpartition("/")[2]})
+
+
+def create(page, shop, total):
+    create_button(page, total).click()
+    return created_order(page, shop)
+
+
+def lines_of(order):
+    return [(each["item"], each["quantity"], each["price"]) for each in order["lines"]]
+
+
+def fill_address(page, address):
+    field(page, "Name").fill(address["name"])
+    field(page, "Country").select_option(address["country"])
+    labels = {"line1": "Street address", "postcode": "Postcode", "city": "City"}
+    for name, label in labels.items():
+        field(page, label).fill(address[name])
+
+
+@pytest.mark.standard
+def test_a_market_sale_takes_at_most_five_clicks(browsers, shop):
+    page = open_page(browsers, shop, "sales", width=390)
+    page.evaluate("clicks = 0; addEventListener('pointerdown', () => clicks++)")
+    stock = shop.stock("MUG")
+
+    open_view(page, "Orders")
+    page.evaluate("location.hash = '#new-order'")
+    expect(page.get_by_label("Add a product").first).to_be_focused()
+    scan(page, MUG_EAN, f"0{TEA_UPC}")
+    page.get_by_label("Handed over now").check()
+    order = create(page, shop, "16.50")
+
+    assert page.evaluate("clicks") <= 5
+    assert lines_of(order) == [("MUG", 1, 1200), ("TEA", 1, 450)]
+    assert (order["delivery"], order["payment"]["amount"]) == ("shipped", 1650)
+    assert order["staff_entry"]["paid_by"] == "cash"
+    assert shop.stock("MUG") == stock - 1
+    page.locator(".toast").get_by_role("button", name="New order").click()
+    expect(page.get_by_label("Add a product").first).to_be_focused()
+    expect(page.locator(".new-lines li")).to_have_count(0)
+
+
+def test_no_scan_is_lost_and_none_submits(browsers, shop):
+    page = open_form(browsers, shop)
+    held = []
+    page.route("**/search?*", lambda route: held.append(route), times=1)
+    scan(page, MUG_EAN, "NO-SUCH-CODE", "mug", MUG_EAN[3:11], "WORK")
+    page.get_by_label("Handed over now").check()
+    held[0].continue_()
+
+    expect(line(page, "Work")).to_be_visible()
+    expect(field(line(page, "<b>Mug</b>"), "Quantity")).to_have_value("2")
+    expect(page.locator(".toast")).to_contain_text(["NO-SUCH-CODE", MUG_EAN[3:11]])
+    create_button(page, "34.00").focus()
+    scan(page, TEA_UPC)
+    expect(create_button(page, "38.50")).to_be_visible()
+    assert page.url.endswith("#new-order")
+    page.get_by_label("Handed over now").uncheck()
+    expect(page.get_by_label("Paid now")).not_to_be_checked()
+
+
+def test_a_phone_order_with_a_changed_price_and_a_code(browsers, shop, smtp):
+    browsers.allow_error("40[04]")
+    page = open_form(browsers, shop)
+    type_text(page, "desk la")
+    expect(page.get_by_role("option", name="Desk lamp")).to_contain_text("in stock")
+    page.keyboard.press("ArrowDown")
+    page.keyboard.press("Enter")
+    lamp = line(page, "Desk lamp, brass")
+    field(lamp, "Quantity").fill("2")
+    field(lamp, "Price").fill("50,00")
+    expect(lamp).to_contain_text("€100.00")
+    field(page, "Shipping method").select_option("store")
+    expect(create_button(page, "100.00")).to_be_visible()
+    expect(field(page, "Street address")).to_have_count(0)
+    field(page, "Shipping method").select_option("express")
+    field(page, "Shipping price").fill("10")
+
+    code = field(page, "Discount code")
+    code.fill("WELCOM")
+    press(code, "Enter")
+    expect(card(page, "Payment")).to_contain_text("There is no such discount code.")
+    code.fill("welcome")
+    press(code, "Enter")
+    expect(page.locator(".new-totals dd")).to_have_text(
+        ["€100.00", "−€10.00", "€10.00", "€100.00", "€15.97"]
+    )
+    create_button(page, "100.00").click()
+    expect(field(page, "Name")).to_be_focused()
+    fill_address(page, {**BERLIN, "postcode": "1"})
+    field(page, "Email address").fill("phone@example.org")
+    create_button(page, "100.00").click()
+    expect(field(page, "Postcode")).to_be_focused()
+    field(page, "Postcode").fill(BERLIN["postcode"])
+    order = create(page, shop, "100.00")
+
+    assert lines_of(order) == [("LAMP", 2, 5000)]
+    assert (order["status"], order["address"]) == ("unpaid", BERLIN)
+    assert (order["shipping_method"]["id"], order["shipping"]) == ("express", 1000)
+    assert "/#/orders/" in mail_with(smtp, "phone@example.org", "IBAN DE02")
+
+
+def test_an_address_abroad_changes_the_shipping_and_needs_its_region(browsers, shop):
+    browsers.allow_error("400")
+    page = open_form(browsers, shop, "MUG")
+    expect(create_button(page, "17.90")).to_be_visible()
+    field(page, "Shipping method").select_option("express")
+    field(page, "Country").select_option("FR")
+    expect(card(page, "Delivery")).to_contain_text("does not ship to that country")
+    fill_address(page, BROOKLYN)
+    field(page, "State or region").select_option("NY")
+    expect(field(page, "Shipping method")).to_have_value("far")
+
+    fill_address(page, {**BROOKLYN, "country": "CR", "postcode": "10101"})
+    field(page, "Payment method").select_option("on_delivery")
+    create_button(page, "42.00").click()
+    expect(field(page, "State or region")).to_be_focused()
+    type_text(page, "San José")
+    order = create(page, shop, "42.00")
+
+    assert order["address"]["region"] == "San José"
+    assert (order["status"], order["payment_method"]["id"]) == ("placed", "on_delivery")
+
+
+def test_a_lost_reply_and_a_double_click_make_one_order(browsers, shop):
+    browsers.allow_error("ERR_FAILED")
+    item = add_item(shop, "VASE")
+    page = open_form(browsers, shop, item)
+    page.get_by_label("Handed over now").check()
+
+    def lose_reply(route):
+        assert route.fetch().ok
+        route.abort()
+
+    page.route(CREATE, lose_reply, times=1)
+    create_button(page, "10.00").click()
+    expect(page.locator(".dock")).to_contain_text("not known yet")
+    expect(field(page, "Quantity")).to_be_disabled()
+    open_view(page, "Orders")
+    page.get_by_role("button", name="Continue editing").click()
+    page.get_by_role("button", name="Check again").click()
+    created_order(page, shop)
+    assert shop.stock(item) == 19
+
+    page = open_form(browsers, shop, item)
+    page.get_by_label("Handed over now").check()
+    create_button(page, "10.00").dblclick()
+    created_order(page, shop)
+    assert shop.stock(item) == 18
+
+
+def test_a_new_price_or_too_little_stock_is_shown_before_anything_is_sold(
+    browsers, shop
+):
+    browsers.allow_error("409")
+    item = add_item(shop, "BOWL")
+    page = open_form(browsers, shop, item, item)
+    page.get_by_label("Handed over now").check()
+    expect(create_button(page, "20.00")).to_be_visible()
+
+    shop.put_item(item, "Bowl", 1100, 20)
+    create_button(page, "20.00").click()
+    expect(page.locator(".dock")).to_contain_text("The total has changed")
+    expect(line(page, "Bowl")).to_contain_text("€22.00")
+    shop.put_item(item, "Bowl", 1100, 1)
+    create_button(page, "22.00").click()
+    expect(card(page, "Products")).to_contain_text("Only 1 in stock")
+    field(page, "Quantity").fill("x")
+    create_button(page, "22.00").click()
+    expect(field(page, "Quantity")).to_be_focused()
+    field(page, "Quantity").fill("1")
+
+    assert lines_of(create(page, shop, "11.00")) == [(item, 1, 1100)]
+
+
+def test_a_slow_quote_does_not_replace_a_newer_one(browsers, shop):
+    page = open_form(browsers, shop, "MUG")
+    expect(create_button(page, "17.90")).to_be_visible()
+    held = []
+    page.route("**/orders/quote", lambda route: held.append(route), times=1)
+    with page.expect_request("**/orders/quote"):
+        field(page, "Quantity").fill("2")
+    field(page, "Quantity").fill("3")
+    expect(create_button(page, "41.90")).to_be_visible()
+
+    with page.expect_event("requestfinished", lambda each: each == held[0].request):
+        held[0].continue_()
+    field(page, "Name").fill("Robin")
+    expect(create_button(page, "41.90")).to_be_visible()
+
+
+def test_staff_with_only_orders_cannot_change_prices(browsers, shop):
+    original = enter_order(shop, [{"item": "MUG", "price": 100}, {"item": "WORK"}])
+    clerk = shop.create_account("clerk")
+    shop.operator.call("put_staff", {"user": clerk, "rights": ["orders"]})
+    page = browsers.page()
+    log_in(page, clerk)
+    page.goto(f"/operator#new-order?copy={original['id']}")
+
+    expect(page.locator("#view")).to_contain_text("No longer available: “Work”")
+    for label in ["Price", "Shipping price", "Paid now", "Find a customer"]:
+        expect(field(page, label)).to_have_count(0)
+    scan(page, "TEA")
+    order = create(page, shop, "22.40")
+    assert lines_of(order) == [("MUG", 1, 1200), ("TEA", 1, 450)]
+
+
+def test_an_earlier_buyer_fills_in_her_details(browsers, shop):
+    office = {**BERLIN, "name": "Accounts", "line1": "Torstraße 1"}
+    earlier = enter_order(
+        shop, [{"item": "MUG"}], billing_address=office, vat_id="DE123456789"
+    )
+    email = earlier["contact"]["email"]
+    page = open_page(browsers, shop, f"new-order?buyer={email}")
+    expect(field(page, "Email address")).to_have_value(email)
+
+    page = open_form(browsers, shop, "TEA")
+    page.get_by_role("combobox", name="Find a customer").fill(email)
+    page.get_by_role("option", name=email).click()
+    expect(field(page, "VAT ID")).to_have_value("DE123456789")
+    page.get_by_label("Email the order to the customer").uncheck()
+    order = create(page, shop, "10.40")
+
+    for name in ["contact", "address", "billing_address", "vat_id"]:
+        assert order[name] == earlier[name]
+    assert order["staff_entry"]["notify"] is False
+
+
+def test_a_reorder_keeps_prices_and_names_what_is_gone(browsers, shop):
+    gone = add_item(shop, "CANDLE")
+    lines = [{"item": "MUG", "quantity": 2, "price": 900}, {"item": "TEA"}]
+    original = enter_order(shop, [*lines, {"item": gone}], shipping_method="express")
+    shop.operator.call("remove_item", {"item": gone})
+    page = open_copy(browsers, shop, original)
+
+    expect(page.locator("#view")).to_contain_text("No longer available: “Candle”")
+    order = create(page, shop, "37.40")
+    assert lines_of(order) == [("MUG", 2, 900), ("TEA", 1, 450)]
+    assert order["contact"] == original["contact"]
+    assert order["staff_entry"]["prices"] == {"MUG": 900}
+    assert order["staff_entry"]["copied_from"] == original["id"]
+
+
+def test_a_replacement_is_free_and_an_exchange_has_another_item(browsers, shop):
+    original = enter_order(shop, [{"item": "MUG"}])
+    page = open_copy(browsers, shop, original)
+    page.get_by_role("button", name="Set all prices to 0").click()
+    replacement = create(page, shop, "0.00")
+    assert (replacement["status"], replacement["delivery"]) == ("placed", "open")
+    assert replacement["address"] == BERLIN
+
+    page = open_copy(browsers, shop, original)
+    page.get_by_role("button", name="Remove <b>Mug</b>").click()
+    scan(page, "TEA")
+    page.get_by_label("Paid now").check()
+    field(page, "Paid by").select_option("card")
+    field(page, "Reference").fill("slip 7")
+    exchange = create(page, shop, "10.40")
+    assert lines_of(exchange) == [("TEA", 1, 450)]
+    assert exchange["payment"]["reference"] == "slip 7"
+
+
+@pytest.mark.parametrize("is_interrupted", [False, True])
+def test_a_late_transfer_moves_to_the_copy(browsers, shop, is_interrupted):
+    browsers.allow_error("ERR_FAILED")
+    late = enter_order(shop, [{"item": "MUG"}], discount_code="WELCOME")
+    shop.operator.call("cancel_order", {"order": late["id"]})
+    payment = {"order": late["id"], "amount": 1670, "reference": "bank 12"}
+    shop.operator.call("confirm_payment", payment)
+    page = open_copy(browsers, shop, late)
+    if is_interrupted:
+        page.route("**/move-payment", lambda route: route.abort())
+
+    field(page, "Quantity").fill("2")
+    create_button(page, "27.50").click()
+    expect(card(page, "Payment")).to_contain_text("does not match the total")
+    field(page, "Quantity").fill("1")
+    order = create(page, shop, "16.70")
+
+    assert order["payment"] == {"amount": 1670, "reference": "bank 12"}
+    is_due = fetch_order(shop, late)["payment"].get("refund") == "due"
+    assert is_due == is_interrupted
+    reminder = page.locator(".toast", has_text="still shows a refund")
+    expect(reminder).to_have_count(int(is_interrupted))
+
+
+def test_the_form_is_accessible(browsers, shop):
+    lines = [{"item": "LAMP", "price": 123456}, {"item": "WORK"}]
+    page = open_copy(browsers, shop, enter_order(shop, lines, billing_address=BERLIN))
+    expect(create_button(page, "1,250.46")).to_be_visible()
+    assert keyboard_problems(page) == []
+    check_accessibility(page)
+
+    page.get_by_role("combobox", name="Add a product").click()
+    expect(page.get_by_role("option", name="Green tea")).to_be_visible()
+    page.keyboard.press("ArrowDown")
+    check_accessibility(page)

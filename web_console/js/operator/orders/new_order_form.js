@@ -1,0 +1,213 @@
+// @ts-check
+// The form of a new order, which keeps its quote up to date and submits it once.
+
+import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { formatMoney } from "../../lib/format.js";
+import { normaliseEmail } from "../../lib/input.js";
+import { totalParts } from "../../lib/invoice.js";
+import { errorNotice } from "../error_notice.js";
+import { fieldRow } from "../fields.js";
+import { showFieldError } from "../form_dialog.js";
+import { buyerFields } from "./new_order_buyer.js";
+import { OrderLines } from "./new_order_lines.js";
+import { OrderTerms } from "./new_order_terms.js";
+import { includedTaxes } from "./order_detail.js";
+
+const UNCONFIRMED = "It is not known yet whether the order was created. Checking again is safe.";
+const NEW_TOTAL = "The total has changed. Check it, and create the order again.";
+
+/** The form. It has no `form` element, so that a scanner's Enter cannot submit it. */
+export class OrderForm {
+  /** @type {any} The latest quote, or null. */
+  quote = null;
+  /** @type {{ body: any, key: string } | null} The request whose outcome is unknown. */
+  #unconfirmed = null;
+  #asked = "";
+  totals = h("dl", { class: "new-totals" });
+  problem = h("div", { role: "alert" });
+  button = h("button", { class: "button primary", onclick: () => this.#submit() });
+
+  /**
+   * @param {import("./new_order.js").Context} context
+   * @param {{ pick: (email: string) => void, complete: (body: any) => any,
+   *   done: (order: any) => Promise<void> }} view
+   */
+  constructor(context, view) {
+    this.view = view;
+    this.lines = new OrderLines(context);
+    this.buyer = buyerFields(context, view.pick);
+    this.terms = new OrderTerms(context);
+    const { lines, buyer, terms } = this;
+    const shipping = fieldRow(terms.method, terms.price);
+    this.delivery = card("Delivery", buyer.address, shipping);
+    const products = card("Products", lines.search.element, lines.list);
+    products.firstChild.append(terms.handedOver.element);
+    const main = [products, card("Customer", buyer.content), this.delivery];
+    const payment = [terms.code, terms.isPaid, terms.paidBy, terms.reference, terms.payment];
+    const side = card("Payment", this.totals, ...payment.map(({ element }) => element));
+    this.inputs = h("fieldset", { class: "two-columns new-order" }, h("div", {}, main), side);
+    // A discount code or a postcode is priced only once it is complete.
+    this.inputs.oninput = (/** @type {any} */ { target }) =>
+      /code$/.test(target.name) || this.update();
+    this.inputs.onchange = () => this.update();
+    const dock = h("div", { class: "dock" }, this.problem, this.button);
+    this.element = h("div", {}, this.inputs, dock);
+    this.update();
+  }
+
+  /** The fields that apply to this order. */
+  get #fields() {
+    const lines = [...this.lines.rows.values()].flatMap(({ quantity, price }) => [quantity, price]);
+    const all = [...lines, ...this.buyer.fields, ...this.terms.fields];
+    return all.filter(({ element }) => !element.closest("[hidden]"));
+  }
+
+  /** Return the arguments of `create_order`. Invalid numbers are null. */
+  #read() {
+    const lines = [...this.lines.rows.values()].map(({ item, quantity, price }) => ({
+      item: item.id,
+      quantity: quantity.value ?? null,
+      price: price.value,
+    }));
+    /** @type {any} */
+    const body = { lines, notify: false };
+    for (const { name, value } of this.#fields) {
+      if (!name || value === undefined) continue;
+      const [argument, key] = name.split(".");
+      const text = key === "email" ? normaliseEmail(value) : value;
+      body[argument] = key ? { ...body[argument], [key]: text } : value;
+    }
+    return body;
+  }
+
+  #draw() {
+    const { lines, terms, quote } = this;
+    const rows = [...lines.rows.values()];
+    for (const row of rows) row.draw();
+    const hasParcel = !rows.length || rows.some(({ item }) => item.requires_shipping !== false);
+    this.buyer.draw();
+    terms.draw({ hasParcel, isFree: quote?.total === 0, isMailed: this.#read().notify });
+    this.delivery.hidden = terms.handedOver.value;
+    this.buyer.address.hidden = terms.isPickup;
+    const row = (/** @type {any[]} */ [label, amount], style = "muted") =>
+      h("div", { class: style }, h("dt", {}, label), h("dd", {}, formatMoney(amount)));
+    const shown = {
+      lines: [],
+      ...quote,
+      tax: 0,
+      ...(terms.handedOver.value && { shipping: null }),
+    };
+    setChildren(
+      this.totals,
+      totalParts(shown).map((part) => row(part)),
+      row([quote?.needs ? "Estimated total" : "Total", quote?.total], "order-name"),
+      quote && includedTaxes(shown).map((/** @type {any} */ part) => row(part, "hint")),
+    );
+    const label = quote ? `Create order · ${formatMoney(quote.total)}` : "Create order";
+    setText(this.button, this.#unconfirmed ? "Check again" : label);
+  }
+
+  /** Redraw the form, and fetch a quote if anything that affects the total has changed. */
+  async update(isForced = false) {
+    this.#draw();
+    const { lines, handed_over, shipping_price, discount_code } = this.#read();
+    const shipping_method = this.terms.method.element.closest("[hidden]")
+      ? undefined
+      : this.terms.wanted;
+    // With a pickup, the address still decides which deliveries are offered instead.
+    const address = handed_over ? undefined : this.buyer.place();
+    const body = { lines, handed_over, address, shipping_method, shipping_price, discount_code };
+    const asked = JSON.stringify(body);
+    if ((asked === this.#asked && !isForced) || asked.includes('":null')) return;
+    this.#asked = asked;
+    try {
+      const quote = lines.length ? await api("POST", "/orders/quote", { body }) : null;
+      if (asked !== this.#asked) return;
+      this.quote = quote;
+      for (const { item, price } of quote?.lines ?? []) {
+        const row = this.lines.rows.get(item);
+        if (row && row.price.value === undefined) row.item.price = price;
+      }
+      if (quote) this.terms.showQuote(quote);
+      for (const field of [...this.terms.fields, ...this.buyer.fields]) field.showError(null);
+      this.problem.replaceChildren();
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      if (asked !== this.#asked) return;
+      this.quote = null;
+      if (error.details.field === "shipping_method" && this.terms.wanted)
+        this.terms.wanted = undefined;
+      else this.#showError(error, isForced);
+    }
+    await this.update(); // The response may have changed which fields apply.
+  }
+
+  /** Show an error at the field that it names, or else above the button. */
+  #showError(/** @type {ApiError} */ error, isFocused = true) {
+    const { field: path, reason } = error.details;
+    const name = { address: "address.line1", "address.name": "contact.name" }[String(path)] ?? path;
+    const isNamed = (/** @type {any} */ each) => each.name === name;
+    const field = this.#fields.find(isNamed) ?? this.buyer.fields.findLast(isNamed);
+    field?.element.removeAttribute("hidden");
+    if (!field || field.element.closest("[hidden]"))
+      return setChildren(this.problem, errorNotice(error, { read: true }));
+    if (reason === "missing") field.showError("The address needs this.");
+    else showFieldError(field, error);
+    field.element.closest("details")?.setAttribute("open", "");
+    if (isFocused) field.input.focus();
+  }
+
+  /** Return a new request, or show why the order is incomplete. */
+  async #prepare() {
+    const { quote, lines } = this;
+    await lines.scans;
+    const [invalid] = lines.rows.size
+      ? this.#fields.filter((each) => each.read() === null)
+      : [lines.search];
+    if (invalid === lines.search) invalid.showError("Add at least one product.");
+    invalid?.input.focus();
+    if (!invalid && !quote) await this.update(true);
+    if (invalid || !quote) return null;
+    const body = { ...this.#read(), expected_total: quote.total };
+    // An order without a parcel needs an address only in some shops, which the server knows.
+    if (body.address?.line1 || (body.address && quote.requires_shipping))
+      body.address.name = body.contact?.name;
+    else delete body.address;
+    return { body: this.view.complete(body), key: newIdempotencyKey() };
+  }
+
+  /** While the outcome is unknown, the form is locked: an edited order would be a second one. */
+  async #submit() {
+    if (this.button.hasAttribute("aria-busy")) return;
+    this.button.setAttribute("aria-busy", "true");
+    this.problem.replaceChildren();
+    let request = this.#unconfirmed;
+    try {
+      request ??= await this.#prepare();
+      this.inputs.disabled = request !== null;
+      if (request) return await this.view.done(await api("POST", "/orders", request));
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      const { code, details, isTransient } = error;
+      this.inputs.disabled = this.#unconfirmed
+        ? isTransient || code === "unauthenticated"
+        : isTransient && !details.upgrading;
+      this.#unconfirmed = this.inputs.disabled ? request : null;
+      for (const { item, stock } of details.shortages ?? [])
+        Object.assign(this.lines.rows.get(item)?.item, { stock });
+      if (code === "price_changed") await this.update(true);
+      if (code === "price_changed") error.message = NEW_TOTAL;
+      if (this.#unconfirmed) error.message = UNCONFIRMED;
+      this.#draw();
+      this.#showError(error);
+    }
+    this.button.removeAttribute("aria-busy");
+  }
+}
+
+function card(/** @type {string} */ title, /** @type {unknown[]} */ ...content) {
+  const heading = h("h2", { class: "card-title", tabindex: -1 }, title);
+  const header = h("div", { class: "row between" }, heading);
+  return h("section", { class: "card card-pad stack", "aria-label": title }, header, content);
+}

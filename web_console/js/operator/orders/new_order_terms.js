@@ -1,0 +1,75 @@
+// @ts-check
+// The fields for a new order's delivery and payment. Each is named by its path in the API call.
+
+import { CONTACT_CHARACTERS_MAX } from "../../../generated/constants.js";
+import { setText } from "../../lib/dom.js";
+import { formatAmount, formatMoney } from "../../lib/format.js";
+import { paymentMethodName } from "../../lib/invoice.js";
+import { moneyField, SelectField } from "../fields.js";
+import { CheckboxField, TextField } from "../form_dialog.js";
+
+const PAID_BY = { cash: "Cash", card: "Card terminal", transfer: "Bank transfer", other: "Other" };
+
+/** The delivery, discount code and payment of a new order. */
+export class OrderTerms {
+  handedOver = new CheckboxField("handed_over", "Handed over now", { isSwitch: true });
+  method = new SelectField("shipping_method", "Shipping method", []);
+  code = new TextField("discount_code", "Discount code", { spellcheck: "false" });
+  isPaid = new CheckboxField("", "Paid now", { isSwitch: true });
+  paidBy = new SelectField("paid.by", "Paid by", Object.entries(PAID_BY));
+  reference = new TextField("paid.reference", "Reference", { maxlength: CONTACT_CHARACTERS_MAX });
+  payment = new SelectField("payment_method", "Payment method", []);
+  /** @type {string | undefined} The shipping method that staff chose, or else the cheapest is used. */
+  wanted;
+
+  constructor(/** @type {import("./new_order.js").Context} */ { shop, mayCharge }) {
+    this.mayCharge = mayCharge;
+    this.shop = shop;
+    this.price = moneyField("shipping_price", "Shipping price", shop.info);
+    const { handedOver, method, price, code, paidBy, reference, payment } = this;
+    this.fields = [handedOver, method, price, code, paidBy, reference, payment];
+    method.setChoices(shop.info.shipping_methods.map(describeMethod));
+    handedOver.input.oninput = () => this.isPaid.showValue(paidBy.value === "moved");
+    method.input.addEventListener("input", () => {
+      this.wanted = method.value;
+    });
+  }
+
+  get isPickup() {
+    const isChosen = (/** @type {any} */ { id, pickup }) => pickup && id === this.method.value;
+    return !this.method.element.hidden && this.shop.info.shipping_methods.some(isChosen);
+  }
+
+  /** Offer the shipping and payment methods of a quote. */
+  showQuote(/** @type {any} */ quote) {
+    this.price.input.placeholder = formatAmount(quote.shipping ?? 0);
+    this.payment.setChoices(
+      quote.payment_methods.map((/** @type {any} */ each) => [each.id, paymentMethodName(each)]),
+    );
+    if (this.handedOver.value || !quote.requires_shipping) return;
+    const none = quote.shipping_method ? [] : [[undefined, "Enter the address first"]];
+    this.method.setChoices([...none, ...quote.shipping_options.map(describeMethod)]);
+    this.method.showValue(quote.shipping_method);
+  }
+
+  /** Show only the fields that apply. `isFree` means that the total is 0. */
+  draw(/** @type {Record<string, boolean>} */ { hasParcel, isFree, isMailed }) {
+    const { handedOver, isPaid, payment, mayCharge } = this;
+
+    if (handedOver.value) isPaid.showValue(true);
+    isPaid.input.disabled = handedOver.value;
+    handedOver.element.hidden = !mayCharge;
+    this.method.element.hidden = !hasParcel || this.shop.info.shipping_methods.length === 0;
+    this.price.element.hidden = !hasParcel || !mayCharge;
+    isPaid.element.hidden = !mayCharge || isFree;
+    this.paidBy.element.hidden = !isPaid.value || isFree;
+    this.reference.element.hidden = !isPaid.value || isFree || this.paidBy.value === "moved";
+    payment.element.hidden = isPaid.value || !payment.value;
+    const hint = isMailed ? "The email says how to pay." : "No email says how to pay.";
+    setText(payment.element.querySelector(".hint"), payment.value === "on_delivery" ? "" : hint);
+  }
+}
+
+function describeMethod(/** @type {any} */ { id, name, price, pickup }) {
+  return [id, `${name}${pickup ? " (pickup)" : ""} · ${formatMoney(price)}`];
+}
