@@ -33,7 +33,7 @@ _LAST_ORDERS: Final = """SELECT placed_at, log_index, CASE
     AND (later.placed_at, later.log_index) > (orders.placed_at, orders.log_index)
     AND later.contact IS NOT NULL)
   THEN buyer_email END
-FROM orders WHERE placed_at <= ? AND (placed_at < ? OR log_index < ?)
+FROM orders WHERE (placed_at, log_index) < (?, ?)
 ORDER BY placed_at DESC, log_index DESC LIMIT ?"""
 """Selects the orders before a position. A matching buyer's last one has her address."""
 
@@ -77,13 +77,11 @@ class BuyerOrders(msgspec.Struct, frozen=True):
 def list_last_orders(tables: Tables, args: FindBuyersArgs) -> LastOrders:
     """Return the buyers whose last order is among the next few before a position."""
     own_id = group.group_id(tables) or ""
-    time = below = INDEX_MAX
+    before = INDEX_MAX, 0
     if args.before is not None:
-        time, group_id, below = OrderPosition.parse(args.before)
-        if group_id != own_id:
-            below = INDEX_MAX if own_id < group_id else 0
+        before = OrderPosition.parse(args.before).bound_in(own_id)
     pattern = containing(contacts.normalise((args.text or "").strip()))
-    tables.cursor.execute(_LAST_ORDERS, (pattern, time, time, below, _ORDERS_PER_READ))
+    tables.cursor.execute(_LAST_ORDERS, (pattern, *before, _ORDERS_PER_READ))
     rows = tables.cursor.fetchall()
     examined = [(OrderPosition(at, own_id, index), email) for at, index, email in rows]
     return LastOrders(

@@ -106,6 +106,13 @@ class OrderPosition(NamedTuple):
         placed_at, group_id, index = text.split("-")
         return cls(int(placed_at), group_id, int(index))
 
+    def bound_in(self, group_id: str) -> tuple[int, int]:
+        """Return the time and log index below which a shard's orders are older."""
+        # Orders placed in the same second are sorted by group id, then by log index.
+        if group_id == self.group_id:
+            return self.placed_at, self.log_index
+        return self.placed_at, orders.INDEX_MAX if group_id < self.group_id else 0
+
     def __str__(self) -> str:
         return "-".join(map(str, self))
 
@@ -147,12 +154,7 @@ def find_rows(
     version, own_id = group.version(tables), group.group_id(tables) or ""
     before = orders.INDEX_MAX, 0
     if criteria.before is not None:
-        position = OrderPosition.parse(criteria.before)
-        # Orders placed in the same second are sorted by group id, then by log index.
-        below = position.log_index if own_id == position.group_id else 0
-        if own_id < position.group_id:
-            below = orders.INDEX_MAX
-        before = position.placed_at, below
+        before = OrderPosition.parse(criteria.before).bound_in(own_id)
     text = None if criteria.text is None else criteria.text.strip()
     exact = text if criteria.exact else None
     conditions, values = sql_conditions(replace(criteria, text=None), version)
