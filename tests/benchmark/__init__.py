@@ -30,5 +30,7 @@ files, so no result depends on an earlier load. Read in this order::
     books.py       a separate command: the tax report and the journal of a year
     tax_table.py   a separate command: uploads a tax table while orders continue
     order_list.py  a separate command: WooCommerce's order list at several sizes
+    order_search.py  a separate command: searches, buyers and a full sync, by size
+    order_copies.py  fills a stopped shop with copies of its orders, for that command
     hops.py        a separate command: counts the files that one call runs through
 """
