@@ -193,7 +193,7 @@ def test_a_phone_order_with_a_changed_price_and_a_code(browsers, shop, smtp):
     code.fill("welcome")
     press(code, "Enter")
     expect(page.locator(".new-totals dd")).to_have_text(
-        ["€100.00", "−€10.00", "€10.00", "€100.00", "€15.97"]
+        ["€100.00", "\N{MINUS SIGN}€10.00", "€10.00", "€100.00", "€15.97"]
     )
     create_button(page, "100.00").click()
     expect(field(page, "Name")).to_be_focused()
