@@ -405,3 +405,15 @@ def test_the_form_is_accessible(browsers, shop):
     expect(page.get_by_role("option", name="Green tea")).to_be_visible()
     page.keyboard.press("ArrowDown")
     check_accessibility(page)
+
+
+def test_a_long_copy_is_quoted_once(browsers, shop):
+    items = [shop.put_item(f"BEAD-{number}", "Bead", 10) for number in range(100)]
+    original = enter_order(shop, [{"item": item} for item in items])
+    page = open_page(browsers, shop, "orders")
+    urls = []
+    page.on("request", lambda request: urls.append(request.url))
+    page.goto(f"/operator#new-order?copy={original['id']}")
+
+    assert lines_of(create(page, shop, "15.90")) == lines_of(original)
+    assert sum(url.endswith("/quote") for url in urls) == 1

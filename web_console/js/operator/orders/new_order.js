@@ -46,7 +46,10 @@ export class NewOrder {
     document.addEventListener("keydown", this.#onKey);
     if (this.form) return;
     try {
-      [this.context.countries] = await Promise.all([loadCountries(), this.context.shop.refresh()]);
+      const { shop } = this.context;
+      [this.context.countries] = await Promise.all([loadCountries(), shop.refresh()]);
+      if (!shop.info)
+        throw new ApiError("unavailable", "The shop is not responding. Reload the page.");
       const form = new OrderForm(this.context, {
         pick: (email) => this.#showBuyer(form, email).catch((error) => toast(error.message)),
         complete: (body) => this.#complete(body),

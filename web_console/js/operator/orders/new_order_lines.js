@@ -13,7 +13,7 @@ import { findItems, isTracked, pictureUrl } from "../products/item_api.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
 
-/** The search field and the order's lines. Each edit fires an `input` event. */
+/** The search field and the order's lines. Each edit by staff fires an `input` event. */
 export class OrderLines {
   /** @type {Map<string, ReturnType<typeof createLine>>} */
   rows = new Map();
@@ -23,13 +23,13 @@ export class OrderLines {
   constructor(/** @type {Context} */ context) {
     this.context = context;
     this.search = combobox("Add a product", {
-      placeholder: "Search, or scan a barcode",
+      placeholder: "Search or scan",
       search: (text) => this.#find(text),
       describe: (item) => [
         describeItem(item, isTracked(item) && ` · ${formatInteger(item.stock)} in stock`),
         formatMoney(item.price),
       ],
-      pick: (item) => this.add(item),
+      pick: (item) => this.#pick(item),
       enter: (text) => {
         this.search.showValue("");
         this.search.show();
@@ -50,9 +50,12 @@ export class OrderLines {
     if (!this.rows.has(item.id)) this.list.append(row.element);
     this.rows.set(item.id, row);
     row.quantity.showValue((row.quantity.value ?? 0) + count);
-    announce(`${row.quantity.value} × ${item.name}`);
-    reportEdit(this.list);
     return row;
+  }
+
+  #pick(/** @type {any} */ item) {
+    announce(`${this.add(item).quantity.value} × ${item.name}`);
+    reportEdit(this.list);
   }
 
   /** @returns {Promise<any[]>} */
@@ -73,7 +76,7 @@ export class OrderLines {
         all.filter(({ id }) => id.toLowerCase() === text.toLowerCase()),
         all.filter(({ gtin }) => gtin?.replace(/^0+(?=\d{7})/, "") === digits),
       ].find(({ length }) => length === 1);
-      if (matches) this.add(matches[0]);
+      if (matches) this.#pick(matches[0]);
       else if (all.length && !input.value && input.matches(":focus")) this.search.show(all);
       else toast(`“${text}” was not added, because it matches no single product.`);
     } catch (error) {
@@ -98,9 +101,15 @@ function describeItem(/** @type {any} */ item, /** @type {unknown} */ stock) {
 
 /** @param {any} item @param {() => void} onclick @param {Context} context */
 function createLine(item, onclick, { shop, mayCharge }) {
-  const limits = { min: 1, max: QUANTITY_MAX, missing: "Enter a quantity." };
+  const limits = {
+    min: 1,
+    max: QUANTITY_MAX,
+    missing: "Enter 1 or more.",
+    expected: () => "1 or more",
+  };
   const quantity = integerField("", "Quantity", limits);
-  const price = moneyField("", "Price", { decimals: shop.info.decimals });
+  const { decimals } = shop.info;
+  const price = moneyField("", "Price", { decimals }, { expected: () => "a price" });
   price.element.hidden = !mayCharge;
   const amount = h("strong", { class: "num" });
   const shortage = h("span", { class: "field-error" });
