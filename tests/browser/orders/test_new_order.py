@@ -12,7 +12,7 @@ from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browse
 from tests.browser.german_shop import card
 from tests.browser.keyboard import keyboard_problems, press, type_text
 from tests.browser.operator_page import open_page, open_view
-from tests.browser.order_pages import fetch_order
+from tests.browser.order_pages import fetch_order, open_order
 from tests.browser.shops import BERLIN, BROOKLYN, GERMANY, set_up
 from tests.browser.storefront.steps import mail_with
 from tests.shop.notifications.smtp_server import SmtpServer
@@ -89,7 +89,10 @@ def open_form(browsers, shop, *codes, width=1280):
 
 
 def open_copy(browsers, shop, order):
-    return open_page(browsers, shop, f"new-order?copy={order['id']}")
+    page = open_order(browsers, shop, order)
+    page.get_by_role("button", name="Copy to new order").click()
+    expect(page.get_by_text("A copy of order")).to_be_visible()
+    return page
 
 
 def field(parent, label):
@@ -134,7 +137,7 @@ def test_a_market_sale_takes_at_most_five_clicks(browsers, shop):
     stock = shop.stock("MUG")
 
     open_view(page, "Orders")
-    page.evaluate("location.hash = '#new-order'")
+    page.get_by_role("link", name="New order").click()
     expect(page.get_by_label("Add a product").first).to_be_focused()
     scan(page, MUG_EAN, f"0{TEA_UPC}")
     page.get_by_label("Handed over now").check()

@@ -59,7 +59,10 @@ export function integerField(name, label, { min, max, ...options }) {
 /**
  * Create a field for an amount, which is typed in major units and has a value in minor units.
  *
+ * @param {string} name
+ * @param {string} label
  * @param money an object whose `currency` and `decimals` are read whenever they are needed
+ * @param {Record<string, any>} [options]
  */
 export function moneyField(name, label, money, { min = 0, ...options } = {}) {
   const format = (amount) => formatMoney(amount, { decimals: money.decimals });

@@ -96,8 +96,9 @@ export class NewOrder {
     if (!order.staff_entry?.handed_over) terms.wanted = order.shipping_method?.id;
     // The copy of a cancelled order takes its place, so it keeps the discount.
     if (order.status === "cancelled") terms.code.showValue(order.discount_code);
-    const { amount, refund, provider } = order.payment ?? {};
-    if (mayCharge && refund === "due" && provider !== "stripe" && order.refunds.length === 1) {
+    const { amount, provider } = order.payment ?? {};
+    const [refund] = order.refunds ?? [];
+    if (mayCharge && refund?.id === "cancellation" && refund.status === "due" && !provider) {
       const label = `Payment of order ${orderName(order)} · ${formatMoney(amount, order)}`;
       terms.paidBy.setChoices([["moved", label], ...terms.paidBy.choices]);
       terms.paidBy.showValue("moved");
