@@ -106,7 +106,8 @@ class RightsTests(MarketCase):
             self.assertEqual(self.code(call.name, self.ann), "forbidden", call.name)
             for right, token in tokens.items():
                 is_allowed = call.access == "staff" and call.right == right
-                is_allowed &= call.name != "export_guest"  # It needs two rights.
+                # These need two rights.
+                is_allowed &= call.name not in ("export_guest", "find_buyers")
                 is_allowed |= (call.name, right) == ("get_restore_review", "orders")
                 code = self.code(call.name, token)
                 self.assertEqual(code != "forbidden", is_allowed, (call.name, right))
