@@ -56,6 +56,7 @@ NEWER_CALLS = {
     "catalogue/size.py": 1,
     "discounts/rules.py": 3,
     "discounts/selection.py": 1,
+    "order_numbers/machine.py": 1,
     "orders/app_holds.py": 1,
     "orders/corrections.py": 4,
     "orders/fulfilment.py": 5,
