@@ -34,6 +34,7 @@ from tests.postgres import server as postgresql
 from tests.shop.books.bookshop import ADDRESS
 from tests.system.bookkeeping import Bookkeeper, running
 from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import eventually
 
 ORDERS_PER_BUYER, BUYERS_PER_PAGE = 4, 50
 TWICE, SHORT = "at most 2 x", "at most 200"
@@ -132,11 +133,16 @@ def time_lookups(shop: Bookkeeper) -> Iterator[Figure]:
     yield Figure("the first page of buyers: ms", milliseconds(first_page), TWICE)
 
 
-def sync(shop: Bookkeeper, port: int, size: int) -> None:
+def connect_app(shop: Bookkeeper, port: int) -> Callable[[int], list[int]]:
+    """Return a function that reads the page of a full sync at an offset."""
     app = shop.staff("create_app_key", name="sync", scope="read")
     key = b64encode(f"{app['consumer_key']}:{app['consumer_secret']}".encode()).decode()
-    pages = (read_page(port, key, SYNC, at) for at in range(0, size, PAGE))
-    assert [each for page in pages for each in page] == list(range(1, size + 1))
+    return partial(read_page, port, key, SYNC)
+
+
+def sync(read_at: Callable[[int], list[int]], size: int) -> None:
+    numbers = [each for offset in range(0, size, PAGE) for each in read_at(offset)]
+    assert numbers == list(range(1, size + 1))
 
 
 def measure(cluster: ProcessCluster, size: int, guests: list[str]) -> Iterator[Figure]:
@@ -150,8 +156,11 @@ def measure(cluster: ProcessCluster, size: int, guests: list[str]) -> Iterator[F
             yield Figure(f"{name}: ms", 1000 * seconds)
             yield Figure(f"{name}: slowest cart's read ms", slowest, SHORT)
 
-        for _ in range(4):  # The first requests wait for the end of the start.
-            buy(), read()
+        # The first requests would also measure the end of the start.
+        eventually(lambda: cluster.out("all").count("serving after") == 2, "it serves")
+        read_at = connect_app(shop, cluster.console_port)
+        probe_during(partial(read_at, 0), read, 4)
+        buy()
         yield from time_search("exact search, not indexed", "find_orders", exact=True)
         # The new buyers fill the first page, which is then alike at every size.
         seconds, slowest = probe_during(
@@ -167,9 +176,7 @@ def measure(cluster: ProcessCluster, size: int, guests: list[str]) -> Iterator[F
         yield from time_search("search in all orders", "find_orders")
         yield from time_search("search in all buyers", "find_buyers")
         yield from time_search("an app's search", "page_orders")
-        seconds, slowest = probe_during(
-            partial(sync, shop, cluster.console_port, size), buy
-        )
+        seconds, slowest = probe_during(partial(sync, read_at, size), buy)
         yield Figure("full sync: s", seconds, "at most 15 x")
         yield Figure("full sync: slowest checkout ms", slowest)
 
