@@ -172,6 +172,11 @@ def _as_of(sale: Json, time: int) -> Json:
 # --- Orders --------------------------------------------------------------------------
 
 
+def at_staff_price(item: Json, price: int | None) -> Json:
+    """Return an item at the price that staff gave it, which is no reduction."""
+    return item if price is None else {**item, "price": price, "compare_at_price": 0}
+
+
 def price_order(
     lines: Sequence[tuple[Json, int]],
     settings: Json,
@@ -181,9 +186,11 @@ def price_order(
 ) -> Amounts | set[str]:
     """Return an order's figures, or every reason for which it may be refused.
 
-    :param lines: the items as :func:`on_sale` returns them, with their quantities.
+    :param lines: the items as :func:`on_sale` or :func:`at_staff_price` returns them,
+        with their quantities.
     :param choice: the customer's ``country``, ``region``, ``postcode`` and
-        ``shipping_method``, each of which may be absent.
+        ``shipping_method``, and the staff's ``shipping_price``, ``handed_over`` and
+        ``paid``. Each may be absent.
     :param code: a discount code that has neither expired nor run out.
     """
     code = code or {}
@@ -193,6 +200,9 @@ def price_order(
     method = _choose_shipping(lines, sum(goods), settings, choice, code)
     if isinstance(method, set):
         return reasons | method
+    if choice.get("shipping_price") is not None:
+        method = {**method, "price": choice["shipping_price"]}
+        reasons |= set() if _shipped(lines) else {"shipping_method_unavailable"}
     place = _own_place(settings) if method.get("pickup") else choice
     if reasons := reasons | _missing_for_tax(settings, table, place):
         return reasons
@@ -205,6 +215,8 @@ def price_order(
             weights[local.shipping_rate(item)] += item["price"] * quantity
         charges += zip(_spread(shipping, [*weights.values()]), weights, strict=True)
     gross, taxes = _apply_tax(charges, is_included=settings["prices_include_tax"])
+    if choice.get("handed_over") and sum(gross) and not choice.get("paid"):
+        return {"payment_missing"}
     priced = [(gross[at], charges[at][1], off) for at, off in enumerate(discounts)]
     return Amounts(sum(gross), priced, method.get("id"), shipping, taxes, local.name)
 
@@ -245,6 +257,8 @@ def _choose_shipping(
         is_free = is_free or (free_from is not None and value >= free_from)
         return {**method, "price": 0} if is_free else method
 
+    if choice.get("handed_over"):
+        return {"id": "handed over", "pickup": True}
     if not (shipped := _shipped(lines)):
         return {}
     if not (methods := settings["shipping_methods"]):

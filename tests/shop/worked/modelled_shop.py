@@ -32,6 +32,7 @@ class ModelledShop(Bookshop):
         self.sales, self.codes, self.table = [], {}, []
         self.sales_job = SalesJob(self.job_context(self.logged))
         self.sales_job.on_elected()
+        self.includes_tax = seed % 2 == 0
         self.change_terms()
         for item in ITEMS:
             self.edit(item)
@@ -79,13 +80,14 @@ class ModelledShop(Bookshop):
 
     def change_terms(self):
         random = self.random
+        self.includes_tax = not self.includes_tax
         parcel = {"id": "parcel", "countries": ["DE", "US"], "max_weight_grams": 3_000}
         freight = {"id": "freight", "countries": ["US", "*"], "free_from": 9_000}
         methods = [each | offers.draw_regions(random) for each in (parcel, freight)]
         self.terms = self.change_settings(
             **offers.SHOP_ADDRESS,
             prior_prices=True,
-            prices_include_tax=random.random() < 0.5,
+            prices_include_tax=self.includes_tax,
             tax_rates=random.choice(
                 (TAX_RATES, [*TAX_RATES, {"country": "US", "rate": "3"}])
             ),
@@ -136,6 +138,63 @@ class ModelledShop(Bookshop):
         assert quote["shipping_method"] == model.shipping_method
         order = self.ask("checkout", self.ada, expected_total=model.total, **args)
         return order, model
+
+    def enter(self):
+        """Enter a paid order with changed prices as staff, in the manner of `sell`."""
+        random = self.random
+        lines = [
+            {"item": item, "quantity": random.choice((1, 2, 3, 7))}
+            for item in random.sample(ITEMS, random.randint(1, 4))
+        ]
+        for line in random.sample(lines, random.randint(1, len(lines))):
+            line["price"] = random.choice((0, 1, 333, random.randrange(20_000)))
+        place = random.choice((*ADDRESSES, *offers.US_ADDRESSES))
+        delivery = {
+            "shipping_method": random.choice((None, "freight", "pickup")),
+            "shipping_price": random.choice((None, 0, random.randrange(2_000))),
+        }
+        args = {
+            "lines": lines,
+            "address": {"name": "Ada", "line1": "1 Main St", **place},
+            "discount_code": random.choice((None, *CODES)),
+            "paid": {"by": "cash"},
+            **random.choice((delivery, delivery, {"handed_over": True})),
+        }
+        now = self.next_second()
+        priced = [
+            (
+                price_model.at_staff_price(
+                    self.on_sale(ln["item"], now), ln.get("price")
+                ),
+                ln["quantity"],
+            )
+            for ln in lines
+        ]
+        code = self.codes.get(args["discount_code"])
+        model = price_model.price_order(
+            priced, self.terms, place | args, code, self.table
+        )
+        key = f"order at {now}"
+        if not isinstance(model, Amounts):
+            for call in ("quote_order", "create_order"):
+                with pytest.raises(ApiError) as refused:
+                    self.staff(call, key=key, expected_total=0, **args)
+                assert refused.value.details["reason"] in model
+            return None
+        quote = self.staff("quote_order", **args)
+        assert_figures(quote, model)
+        assert quote["shipping_method"] == model.shipping_method
+        order = self.staff("create_order", key=key, expected_total=model.total, **args)
+        return order, model
+
+    def sell_for_money(self, by_staff):
+        """Return a paid order and its figures, unless it was refused or is free."""
+        sale = self.enter() if by_staff else self.sell()
+        if not (sale and sale[0]["total"]):
+            return None
+        if not by_staff:
+            self.pay(sale[0])
+        return sale
 
     def stop(self):
         self.sales_job.on_step_down()

@@ -38,13 +38,13 @@ def add_up(documents):
     return sums
 
 
-def test_invoices_and_refunds_add_up_to_the_cent(shop):
+@pytest.mark.parametrize("by_staff", [False, True])
+def test_invoices_and_refunds_add_up_to_the_cent(shop, by_staff):
     random, sold = shop.random, []
     while len(sold) < 12:
         shop.edit(random.choice(ITEMS))
         shop.add_sale(unit_seconds=1)
-        if (sale := shop.sell()) and sale[0]["total"]:
-            shop.pay(sale[0])
+        if sale := shop.sell_for_money(by_staff):
             sold.append(sale)
             # Invoices and refunds must keep the rates at which the order was sold.
             shop.change_terms()

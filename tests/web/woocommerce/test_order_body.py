@@ -91,22 +91,25 @@ def read(shop, order):
     return msgspec.convert(shop.staff("get_order", order=order["id"]), Order)
 
 
+@pytest.mark.parametrize("by_staff", [False, True])
 @pytest.mark.parametrize("seed", SEEDS)
-def test_random_shops(seed):
+def test_random_shops(seed, by_staff):
     shop, checked = ModelledShop(seed), 0
     while checked < 12:
         shop.change_terms()
         shop.edit(shop.random.choice(ITEMS))
         shop.add_sale(unit_seconds=1)
-        if (sale := shop.sell()) and sale[0]["total"]:
+        if sale := shop.sell_for_money(by_staff):
             order, model = sale
-            shop.pay(order)
             left = model.total - refund_units(shop, order, model)
             if goodwill := shop.random.choice((0, left // 3)):
                 shop.refund(order, amount=goodwill)
             if left:
                 shop.staff("cancel_order", order=order["id"])
             check(read(shop, order))
+            items = order_body(read(shop, order), {}, SITE)["line_items"]
+            paid = [cents([item], "total", "total_tax") for item in items]
+            assert paid == [amount for amount, _, _ in model.lines]
             checked += 1
     shop.stop()
 
