@@ -78,7 +78,7 @@ def check_orders(observations: Observations) -> list[TimedStep]:
             user,
         )
         if candidates:
-            step = models.sale_step(order)
+            step = models.sale_step(order, {})
             extra_steps.append(
                 TimedStep(step, candidates[0].invoked, None, describe_order(order))
             )

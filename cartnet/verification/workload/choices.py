@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
-from cartnet.verification.workload.offers import US_ADDRESSES
+from cartnet.verification.workload.offers import US_ADDRESSES, WELCOME_CODE
 from cartnet.verification.workload.orders import is_by_card
 from cartnet.verification.workload.owner import CODES
 
@@ -50,6 +50,8 @@ class CheckoutForm:
         if self._has_offers and self._has_seen_settings and random.random() < 0.3:
             # Ignore the quote, so that the inventory alone prices or declines the cart.
             contact = {"email": f"{self._user}@example.org"}
+            if random.random() < 0.3:
+                args["discount_code"] = WELCOME_CODE
             return {**args, "contact": contact, "payment_method": "on_delivery"}
         if quoted.outcome == "refused" and args.pop("discount_code", None):
             quoted = await client.call(self._user, "quote", args)

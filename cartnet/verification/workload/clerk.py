@@ -1,4 +1,4 @@
-"""A workload client that corrects and holds orders, and adds notes and parcels."""
+"""A workload client that enters, corrects and holds orders, and erases buyers."""
 
 from __future__ import annotations
 
@@ -8,9 +8,14 @@ from typing import TYPE_CHECKING, Any, Final
 from typing_extensions import override
 
 from cartnet.base.timeouts import gather
-from cartnet.verification.workload.caller import WorkloadClient
+from cartnet.verification.workload.caller import (
+    CHECKOUT_REPEAT_PROBABILITY,
+    WorkloadClient,
+)
 from cartnet.verification.workload.choices import ADDRESSES
+from cartnet.verification.workload.offers import WELCOME_CODE
 from cartnet.verification.workload.operator import NAME
+from cartnet.verification.workload.owner import CODES
 
 if TYPE_CHECKING:
     from cartnet.verification.workload.caller import ClientContext
@@ -29,7 +34,7 @@ number that the clerk picks.
 
 
 class Clerk(WorkloadClient):
-    """Changes orders after the sale. Never use it in a real shop.
+    """Enters orders, and changes them after the sale. Never use it in a real shop.
 
     :ivar stopping: set this to stop after the current operation.
     """
@@ -41,9 +46,10 @@ class Clerk(WorkloadClient):
         self._password = profile.operator_password
         self._numbers = count(1)
         self._uncertain_orders: set[str] = set()
+        self._has_seen_settings = False
 
     async def run(self) -> None:
-        """Log in, then change orders until ``stopping`` is set."""
+        """Log in, then enter and change orders until ``stopping`` is set."""
         args = {"username": NAME, "password": self._password}
         login = await self.call(NAME, "login", args, anonymous=True, keep_retrying=True)
         if login.outcome != "ok":
@@ -54,13 +60,71 @@ class Clerk(WorkloadClient):
             search = self.random.choice(({}, {"status": "placed"})) | {"limit": 10}
             found = await self.call(NAME, "find_orders", search)
             if found.outcome == "ok" and found.response["orders"]:
-                await self._random_operation(
-                    self.random.choice(found.response["orders"])
-                )
+                order = self.random.choice(found.response["orders"])
+                # Only orders that were sold under saved settings have a seller.
+                self._has_seen_settings |= "seller" in order
+                await self._random_operation(order)
+            if self.random.random() < 0.7:
+                await self._enter_order()
+
+    async def _enter_order(self) -> None:
+        """Enter an order, mostly at its quoted total, and sometimes erase its buyer."""
+        random, reached = self.random, self.tally.reached
+        args, key = self._draw_order(), self.new_key()
+        is_erased = random.random() < 0.3
+        if is_erased or random.random() < 0.8:
+            buyer = key if is_erased else random.choice(("user0", "User0", "Ann"))
+            args["contact"] = {"email": f"{buyer}@example.org"}
+        quote = await self.call(NAME, "quote_order", args)
+        if quote.outcome == "ok" and random.random() < 0.8:
+            args = {**args, "expected_total": quote.response["total"]}
+            if random.random() < 0.8:
+                paid = random.choice(({"by": "cash"}, {"by": "card", "reference": key}))
+                args["paid"] = paid
+        entered = await self.call(NAME, "create_order", args, key=key)
+        repeated = await self.maybe_reuse_key(entered, CHECKOUT_REPEAT_PROBABILITY)
+        if entered.outcome != "ok":
+            return
+        self.tally.require(
+            "S6 a repeated staff order returns the same order",
+            not (repeated and repeated.response)
+            or repeated.response["id"] == entered.response["id"],
+            *(entered, " but then ", repeated),
+        )
+        reached["staff handed an order over"] += "handed_over" in args
+        reached["a staff order awaited its payment"] += "pay_by" in entered.response
+        # Listing the buyers indexes the orders, which the job does only now and then.
+        calls = [self.call(NAME, "find_buyers")]
+        if is_erased:
+            calls.append(self.call(NAME, "erase_guest", args["contact"]))
+        done = await gather(calls)
+        reached["the buyers were listed"] += done[0].outcome == "ok"
+        reached["a buyer was erased"] += done[-1].response == {"erased": 1}
+
+    def _draw_order(self) -> dict[str, Any]:
+        random = self.random
+        items = random.sample(self.scope.items, random.randint(1, 2))
+        lines = [{"item": item, "quantity": random.randint(1, 3)} for item in items]
+        for line in lines:
+            if random.random() < 0.5:
+                line["price"] = random.choice((0, 1, 333, 1_299))
+        address = {"name": "A", "line1": "1 Main St", **random.choice(ADDRESSES)}
+        args: dict[str, Any] = {"lines": lines, "address": address}
+        if random.random() < 0.5:
+            args["handed_over"] = True
+        elif random.random() < 0.5:
+            args["shipping_price"] = random.choice((0, 777))
+        if self._has_seen_settings and random.random() < 0.5:
+            args["discount_code"] = random.choice([*CODES, WELCOME_CODE, WELCOME_CODE])
+        return args
 
     async def _random_operation(self, order: dict[str, Any]) -> None:
         random, number = self.random, next(self._numbers)
         match random.randrange(5):
+            case 0 | 1 if order.get("payment", {}).get("refund") == "due":
+                move = {"order": order["id"], "to": order["number"] + 1}
+                moved = await self.call(NAME, "move_payment", move)
+                self.tally.reached["a payment was moved"] += moved.outcome == "ok"
             case 0 if order["status"] == "placed":
                 args = {"delivery": "shipped", "another_parcel": True}
                 for tracking in random.sample(TRACKING_NUMBERS, 2):
@@ -117,6 +181,8 @@ class Clerk(WorkloadClient):
 
     @override
     def _different_arguments(self, operation: Operation) -> dict[str, Any]:
+        if operation.call == "create_order":
+            return {**operation.args, "notify": False}
         if operation.call == "correct_order":
             return {**operation.args, "vat_id": "DE123456789"}
         return {**operation.args, "internal_note": "Another"}

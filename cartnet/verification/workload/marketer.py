@@ -28,6 +28,7 @@ class Marketer(Owner):
         self._has_item_rates = True
         self._wall = context.environment.wall
         self._sales: list[dict[str, Any]] = []
+        self._order_number = 0
 
     @override
     async def _manage(self) -> None:
@@ -35,7 +36,9 @@ class Marketer(Owner):
         first = self._new_sale()
         while not self.stopping and (await self._schedule(first)).outcome != "ok":
             await self.pause(5 * self._think_seconds)
+        await self._change_welcome_code()
         steps = [self._change_settings, self._load_tax_table, self._restrict_code]
+        steps += [self._change_welcome_code, self._raise_order_number]
         steps += [self._change_sales, self._edit_item, self._write_back] * 2
         while not self.stopping:
             await self.random.choice(steps)()
@@ -105,6 +108,18 @@ class Marketer(Owner):
                 ([], ["parcel"], ["freight"])
             )
         await self._write("put_discount", code=code, **terms)
+
+    async def _change_welcome_code(self) -> None:
+        code = offers.WELCOME_CODE
+        if self.random.random() < 0.2:
+            await self._write("remove_discount", code=code)
+        await self._write("put_discount", code=code, amount=70, once_per_customer=True)
+
+    async def _raise_order_number(self) -> None:
+        """Set the next order number, which the orders may have passed already."""
+        self._order_number += self.random.randrange(1, 50)
+        done = await self._write("set_next_order_number", number=self._order_number)
+        self.tally.reached["the order number was raised"] += done.outcome == "ok"
 
     async def _load_tax_table(self) -> None:
         if self.random.random() < 0.1:

@@ -8,7 +8,11 @@ from typing_extensions import override
 
 from cartnet.verification.workload.caller import REPEAT_PROBABILITY, WorkloadClient
 from cartnet.verification.workload.operator import NAME
-from cartnet.verification.workload.orders import immutable_fields, is_by_card
+from cartnet.verification.workload.orders import (
+    ORDER_CALLS,
+    immutable_fields,
+    is_by_card,
+)
 
 if TYPE_CHECKING:
     from cartnet.verification.workload.caller import ClientContext
@@ -104,7 +108,7 @@ class Merchant(WorkloadClient):
             missing = {
                 each.response["id"]
                 for each in self.history.operations
-                if each.call == "checkout"
+                if each.call in ORDER_CALLS
                 and each.outcome == "ok"
                 and (each.returned or 0) < found.invoked
             } - {order["id"] for order in orders}

@@ -24,6 +24,7 @@ from cartnet.verification.workload.linearizable import (
     Step,
     TimedStep,
 )
+from cartnet.verification.workload.orders import ORDER_CALLS
 from cartnet.verification.workload.scope import INITIAL_STOCK, Stock
 
 if TYPE_CHECKING:
@@ -265,9 +266,9 @@ def _inventory_steps(operation: Operation) -> Iterator[TimedStep]:
     elif call in ("get_inventory", "get_items"):
         if outcome == "ok":
             yield timed(_read_inventory_step(operation))
-    elif call == "checkout":
+    elif call in ORDER_CALLS:
         if outcome == "ok":
-            yield timed(sale_step(operation.response))
+            yield timed(sale_step(operation.response, args))
         elif outcome == "refused" and operation.error is not None:
             yield from map(timed, _rejected_checkout_steps(operation.error, args))
     elif call == "change_items":
@@ -374,11 +375,20 @@ def _read_inventory_step(operation: Operation) -> Step:
     return lambda stock: stock if read.matches(_to_table(stock)) else None
 
 
-def sale_step(order: Any) -> Step:
-    """Return a step that removes an order's lines from stock at the current prices."""
+def _staff_prices(args: Mapping[str, Any]) -> dict[str, int]:
+    """Return the prices with which a call replaces the catalogue's, by item."""
+    return {ln["item"]: ln["price"] for ln in args.get("lines", ()) if "price" in ln}
+
+
+def sale_step(order: Any, args: Mapping[str, Any]) -> Step:
+    """Return a step that removes an order's lines from stock at the current prices.
+
+    :param args: the arguments of the call that created the order.
+    """
     ordered = {
         line["item"]: (line["quantity"], line["price"]) for line in order["lines"]
     }
+    staff_prices = _staff_prices(args)
 
     def step(stock: Any) -> Any:
         left = []
@@ -386,7 +396,7 @@ def sale_step(order: Any) -> Step:
         for item, price, count in stock:
             quantity, paid = ordered.get(item, (0, price))
             found += item in ordered
-            if count < quantity or paid != price:
+            if count < quantity or paid != staff_prices.get(item, price):
                 return None
             left.append((item, price, adjusted(count, -quantity)))
         return tuple(left) if found == len(ordered) else None
@@ -424,7 +434,7 @@ def _rejected_checkout_steps(error: Any, args: dict[str, Any]) -> Iterator[Step]
         details = error.details
 
         def has_prices(stock: Any) -> Any:
-            prices = {item: price for item, price, _ in stock}
+            prices = {item: price for item, price, _ in stock} | _staff_prices(args)
             lines = details["lines"]
             fits = all(prices.get(line["item"]) == line["price"] for line in lines)
             total = sum(line["quantity"] * line["price"] for line in lines)

@@ -13,6 +13,9 @@ if TYPE_CHECKING:
 PERCENTAGES: Final = ("60", "25", "25", "12.5", "33.33")
 """Percentages for sales. The first turns one of the workload's prices into another."""
 
+WELCOME_CODE: Final = "WELCOME"
+"""The discount code that each email address may use once."""
+
 CATEGORIES: Final = ("Men", "Men > Hats", "Men > Shirts", "Women > Shirts", "Mend")
 
 US_ADDRESSES: Final = tuple(

@@ -8,6 +8,7 @@ import msgspec
 
 from cartnet.verification.workload.caller import WorkloadClient
 from cartnet.verification.workload.operator import NAME
+from cartnet.verification.workload.orders import ERASED_USER
 
 if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import WatchHandle
@@ -130,7 +131,7 @@ class OrderFeedReader(WorkloadClient):
         known = self.events.setdefault(offset, order)
         self.tally.require(
             "F1 an order event is the same whenever it is read",
-            known == order,
+            known == order or order.get("user") == ERASED_USER,
             event,
             ", but earlier it was ",
             known,

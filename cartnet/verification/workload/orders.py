@@ -25,6 +25,11 @@ IMMUTABLE_FIELDS: Final = (
 do not return it.
 """
 
+ORDER_CALLS: Final = ("checkout", "create_order")
+
+ERASED_USER: Final = "~"
+"""The user of an order whose buyer's data has been erased."""
+
 
 def immutable_fields(order: dict[str, Any]) -> dict[str, Any]:
     return {name: order[name] for name in IMMUTABLE_FIELDS if name in order}

@@ -22,14 +22,15 @@ class LostReplyTests(SynchronousTestCase):
         self.shard.orders.begin("g-6", order)
         self.shard.keys["ann", "k"] = "checkout"
         self.history = OperationHistory()
+        self.inventory = InventoryModel()
 
     def record_checkout(self, expected_total: int | None) -> None:
         args = {"expected_total": expected_total}
         self.history.begin("ann", "checkout", args, "k")
 
     def check(self) -> list[str]:
-        inventory, shards = InventoryModel(), {"s1": self.shard}
-        found = operations.check(self.history, Tally(), shards, inventory)
+        shards = {"s1": self.shard}
+        found = operations.check(self.history, Tally(), shards, self.inventory)
         return [str(each.description) for each in found]
 
     def test_expected_order_passes(self) -> None:
@@ -39,6 +40,20 @@ class LostReplyTests(SynchronousTestCase):
             self.record_checkout(expected)
 
             self.assertEqual(self.check(), ["unacknowledged order g-6"])
+
+    def test_pending_order_with_stock(self) -> None:
+        """Reads show an order's allocation before its shard has placed it."""
+        order = self.shard.orders.known["g-6"]
+        self.inventory.allocations["g", 6], order.purchase = order.purchase, None
+        self.record_checkout(200)
+
+        self.assertEqual(self.check(), ["unacknowledged order g-6"])
+
+    def test_two_orders_of_one_call(self) -> None:
+        self.shard.orders.begin("h-6", self.shard.orders.known["g-6"])
+        self.record_checkout(200)
+
+        self.assertRaisesRegex(GuaranteeViolation, "O1 S10 .* h-6", self.check)
 
     def test_another_total(self) -> None:
         """An order at a total other than the expected one is detected (O3)."""

@@ -18,6 +18,7 @@ from tests.simulator.mutants import (
     books_scripts,
     scripts,
     shard_scripts,
+    staff_scripts,
     stripe_scripts,
 )
 from tests.simulator.profiles import DEFAULTS, Profile, random_faults, scripted
@@ -78,6 +79,9 @@ PROFILES: dict[str, Profile] = {
     ),
     "accountant": random_faults(
         seconds=8, sizes=SINGLE, terms=HOLD, users=3, stock=1_000, books=True
+    ),
+    "clerk with two shards": random_faults(
+        seconds=8, sizes=TWO_SHARDS, terms=HOLD, users=1, stock=1_000, books=True
     ),
     "importer": random_faults(
         seconds=8, sizes=SINGLE, users=3, stock=1_000, catalogue=CatalogueLimits()
@@ -144,6 +148,10 @@ PROFILES: dict[str, Profile] = {
     "lost numbers": scripted(
         books_scripts.crash_while_numbering, sizes=SINGLE, terms=HOLD, stock=1_000
     ),
+    "erased while indexing": scripted(
+        staff_scripts.erase_while_indexing, sizes=SINGLE, users=0
+    ),
+    "welcome code": scripted(staff_scripts.reuse_welcome_code, sizes=SINGLE, users=0),
     "repeated refusal": scripted(scripts.repeat_refused_call, sizes=SINGLE),
     "slow checkout": scripted(scripts.shop_during_checkout, sizes=SINGLE),
     "wrong total": scripted(scripts.check_out_at_wrong_total, sizes=SINGLE),
@@ -371,4 +379,13 @@ PLANS = {
     "M391": Plan("marketer", "C7"),
     "M392": Plan("marketer", "C8"),
     "M393": Plan("marketer and importer", "C4"),
+    "M400": Plan("marketer", "C1"),
+    "M401": Plan("accountant", "I3"),
+    "M402": Plan("marketer", "C1"),
+    "M403": Plan("accountant", "B3"),
+    "M404": Plan("clerk with two shards", "S6 O1"),
+    "M405": Plan("welcome code", "C1 C9"),
+    "M406": Plan("welcome code", "C9"),
+    "M407": Plan("erased while indexing", "O6"),
+    "M408": Plan("accountant", "O6"),
 }

@@ -17,6 +17,7 @@ import msgspec
 from cartnet.base import versions
 from cartnet.base.limits import STOCK_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.verification import price_model
 from cartnet.verification.price_model import Amounts, Json, price_order, round_half_up
 from cartnet.verification.simulator.checks.import_model import ImportModel
 from cartnet.verification.simulator.checks.log_model import LogModel
@@ -38,6 +39,9 @@ DAY_SECONDS: Final = 24 * 3600
 
 OrderKey = tuple[str, int]
 """The id of an order's shard, and the log index of its checkout."""
+
+_STAFF_FIELDS: Final = ("prices", "shipping_price", "paid", "handed_over")
+"""The first elements of the array that holds the terms of a staff order."""
 
 
 class TokenModel(NamedTuple):
@@ -85,6 +89,7 @@ class InventoryModel(LogModel):
     :ivar restocked_units: the units of each order that are back in stock.
     :ivar settings: the saved settings; empty while the configuration file applies.
     :ivar code_uses: the discount code that each order currently counts towards.
+    :ivar single_uses: the code and address of those uses that cannot be repeated.
     :ivar sales: the new sales in the last entry, as the production code decided them.
         Only sales under saved settings are included.
     :ivar batch: the kinds of decision that the last entry made, if it was a batch.
@@ -111,6 +116,7 @@ class InventoryModel(LogModel):
         self.contacts: dict[OrderKey, Json] = {}
         self.checkouts: list[PricedCheckout] = []
         self.code_uses: dict[OrderKey, str] = {}
+        self.single_uses: dict[OrderKey, tuple[str, str]] = {}
         self.sales: list[dict[str, Any]] = []
         self.batch: set[str] = set()
         self._settings_version = 0
@@ -196,6 +202,8 @@ class InventoryModel(LogModel):
             case (
                 "save_settings"
                 | "put_discount"
+                | "remove_discount"
+                | "set_next_order_number"
                 | "put_sale"
                 | "remove_sale"
                 | "switch_tax_table"
@@ -206,7 +214,7 @@ class InventoryModel(LogModel):
                 self.offers.change_sales(kind, command, self.date)
             case "stage_tax_rates":
                 self.offers.stage_rates(**command)
-            case "discard_tax_rates":
+            case "discard_tax_rates" | "forget_code_uses":
                 pass
             case (
                 "record_unmatched_payment"
@@ -256,6 +264,13 @@ class InventoryModel(LogModel):
         self.keys[command["key"]] = kind
         if kind == "put_discount":
             self.offers.put_code(command)
+        elif kind == "remove_discount":
+            self.offers.codes.pop(name := command["code"], None)
+            uses = self.single_uses.items()
+            self.single_uses = {order: use for order, use in uses if use[0] != name}
+        elif kind == "set_next_order_number":
+            last = max(self._last_order_number, command["number"] - 1)
+            self._last_order_number = last
         elif kind in ("put_sale", "remove_sale"):
             self.offers.change_sales(kind, command, self.date)
         elif kind in ("switch_tax_table", "remove_tax_table"):
@@ -395,8 +410,9 @@ class InventoryModel(LogModel):
         shipping_free_from: int | None = None,
         tax: int | None = None,
         itemised: bool = False,
-        choice: dict[str, str] | None = None,
+        choice: Json | None = None,
         place: dict[str, Any] | None = None,
+        code_use: Json | None = None,
     ) -> None:
         self._finished[group_id] = max(self._finished[group_id], finished)
         order = group_id, index
@@ -405,34 +421,36 @@ class InventoryModel(LogModel):
         if index <= self._finished[group_id] or order in self._refused:
             return
         tax_batch = None if place is None else place["batch"]
-        if decision is None and tax_batch != self.offers.tax_batch:
-            return  # The shard tries again, with the new tax table.
+        chosen = self._choices(order, choice or {})
+        code = self.offers.codes.get(name := chosen.get("discount_code", ""), {})
+        looked_up = tax_batch, (code_use or {}).get("salt")
+        if decision is None and looked_up != (self.offers.tax_batch, code.get("salt")):
+            return  # The shard tries again, with the new tax table or salt.
         requested = [(line["item"], line["quantity"]) for line in lines]
         if any(self.table.get(item, (0, 0))[1] < count for item, count in requested):
             self._refused.add(order)
             return
         cart = [(self.offers.on_sale(item, self.date), n) for item, n in requested]
+        for at, price in enumerate(chosen.get("prices", ())):
+            cart[at] = price_model.at_staff_price(cart[at][0], price), cart[at][1]
         priced = [(item["id"], count, item["price"]) for item, count in cart]
         if self.settings:
             assert decision is not None
             if self.version >= versions.V8:  # Version 7 taxes shipping differently.
-                postcode = self.contacts.get(order, {}).get("postcode")
-                chosen = {**(choice or {}), "postcode": postcode}
                 self._price(decision, cart, chosen, tax_batch)
             purchase = self._accept_amounts(decision, priced)
         else:
-            purchase = _flat_purchase(priced, shipping, shipping_free_from, tax)
-            if expected_total not in (None, purchase.total):
-                purchase = None
-        if purchase is None:
+            purchase = _flat_purchase(priced, chosen, shipping, shipping_free_from, tax)
+        if purchase is None or expected_total not in (None, purchase.total):
             self._refused.add(order)
             return
         if numbered:
             self._last_order_number += 1
             purchase = purchase._replace(number=self._last_order_number)
-        code = (choice or {}).get("discount_code")
-        if code and self._is_used(self.offers.codes.get(code, {}), decision or {}):
-            self.code_uses[order] = code
+        if name and self._is_used(code, chosen, decision or {}):
+            self.code_uses[order] = name
+            if code.get("once_per_customer"):
+                self.single_uses[order] = name, chosen["email"]
         self.allocations[order] = purchase
         for item, count in requested:
             price, stock = self.table[item]
@@ -440,10 +458,22 @@ class InventoryModel(LogModel):
             self.sold_items.append(item)
             self.sold[item] += count
 
-    def _is_used(self, code: Json, decision: Json) -> bool:
+    def _choices(self, order: OrderKey, choice: Json) -> Json:
+        """Return the choices of a customer or of staff, with the buyer's details."""
+        contact = self.contacts.get(order, {})
+        return {
+            **choice,
+            **dict(zip(_STAFF_FIELDS, choice.get("staff", ()), strict=False)),
+            "postcode": contact.get("postcode"),
+            "email": contact.get("email", "").lower(),
+        }
+
+    def _is_used(self, code: Json, choice: Json, decision: Json) -> bool:
         """Return whether an allocated order counts towards its code."""
         if self.version < versions.V10 or not code.get("free_shipping"):
             return True
+        if choice.get("handed_over") or choice.get("shipping_price") is not None:
+            return False
         method = decision.get("breakdown", {}).get("shipping_method", {}).get("id")
         covered = code.get("shipping_methods") or [method]
         return decision.get("shipping") is not None and method in covered
@@ -462,6 +492,11 @@ class InventoryModel(LogModel):
             expected = {"code_unknown"}
         elif "uses" in code and [*self.code_uses.values()].count(name) >= code["uses"]:
             expected = {"code_used_up"}
+        elif code.get("once_per_customer") and isinstance(expected, Amounts):
+            if not choice["email"]:
+                expected = {"code_needs_email"}
+            elif (name, choice["email"]) in self.single_uses.values():
+                expected = {"code_already_used"}
         items = [item for item, _ in cart]
         self.checkouts.append(
             PricedCheckout(decision, expected, items, choice, code, tax_batch)
@@ -493,6 +528,7 @@ class InventoryModel(LogModel):
         self.restocked_units[order].update(units)
         if self.restocked_units[order] == ordered:
             self.code_uses.pop(order, None)
+            self.single_uses.pop(order, None)
         for item, count in units.items():
             self.sold[item] -= count
             if item in self.table:
@@ -502,13 +538,20 @@ class InventoryModel(LogModel):
 
 def _flat_purchase(
     lines: list[tuple[str, int, int]],
+    choice: Json,
     shipping: int | None,
     free_from: int | None,
     tax: int | None,
-) -> Purchase:
-    """Price an order with flat shipping and one tax rate, included in the prices."""
+) -> Purchase | None:
+    """Price an order with flat shipping and one included tax rate, or refuse it."""
     total = sum(count * price for _, count, price in lines)
-    if shipping and free_from is not None and total >= free_from:
+    if choice.get("handed_over"):
+        if total and not choice["paid"]:
+            return None
+        shipping = 0
+    elif choice.get("shipping_price") is not None:
+        shipping = choice["shipping_price"]
+    elif shipping and free_from is not None and total >= free_from:
         shipping = 0
     total += shipping or 0
     if tax is not None:

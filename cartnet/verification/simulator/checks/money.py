@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from cartnet.verification.simulator.checks import disputes
+from cartnet.verification.workload.orders import ORDER_CALLS
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -23,7 +24,8 @@ if TYPE_CHECKING:
 def check_totals(history: OperationHistory, tally: Tally) -> None:
     """Check that each quote and each new order adds up as its customer sees it."""
     for operation in history.operations:
-        if operation.call not in ("quote", "checkout") or operation.outcome != "ok":
+        is_priced = operation.call in ("quote", "quote_order", *ORDER_CALLS)
+        if not is_priced or operation.outcome != "ok":
             continue
         shown = operation.response
         lines, taxes = shown["lines"], shown.get("taxes", ())

@@ -1,4 +1,4 @@
-"""Checks orders and items against the price model (invariants C1 to C8)."""
+"""Checks orders and items against the price model (invariants C1 to C9)."""
 
 from __future__ import annotations
 
@@ -119,7 +119,7 @@ def check_checkout(
         tally.reached[f"a checkout was declined with {reason}"] += 1
         tally.require(
             "C1 a checkout is declined only for one of the model's reasons",
-            reason.startswith("payment_")
+            (reason.startswith("payment_") and reason != "payment_missing")
             or (isinstance(expected, set) and reason in expected),
             *details,
         )
@@ -187,7 +187,7 @@ def read_contacts(shards: Iterable[CommittedLog]) -> dict[OrderKey, Json]:
         for index, command in _commands(log):
             if command["do"] == "found":
                 group_id = group_id or command["group_id"]
-            elif command["do"] == "begin_checkout" and command.get("contact"):
+            elif command["do"].startswith("begin_") and command.get("contact"):
                 contact = msgspec.json.decode(command["contact"])
                 contacts[group_id, index] = contact | contact.get("postal_address", {})
     return contacts
@@ -197,7 +197,7 @@ def check_privacy(
     inventory: CommittedLog, contacts: Mapping[OrderKey, Json], tally: Tally
 ) -> None:
     """Search the inventory's log for customers' details, except in the owner's data."""
-    emails = {each["email"] for each in contacts.values() if "email" in each}
+    emails = {each["email"].lower() for each in contacts.values() if "email" in each}
     postcodes = {
         each["postcode"][:5] for each in contacts.values() if "postcode" in each
     }
@@ -209,7 +209,7 @@ def check_privacy(
             tally.require(
                 "C7 the inventory's log holds no customer's email address or postcode",
                 postcodes.isdisjoint(words)
-                and not any(each in texts for each in emails),
+                and not any(each in texts.lower() for each in emails),
                 *("at ", index, ": ", command),
             )
 

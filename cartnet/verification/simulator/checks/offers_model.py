@@ -122,8 +122,9 @@ class OffersModel:
 
     def put_code(self, command: Json) -> None:
         old = self.codes.get(command["code"], {})
-        kept = _given(old, (*SELECTION_FIELDS, "shipping_methods"))
-        self.codes[command["code"]] = kept | _given(command, command)
+        kept = _given(old, (*SELECTION_FIELDS, "shipping_methods", "once_per_customer"))
+        given = _given(command, command) | _given(old, ["salt"])
+        self.codes[command["code"]] = kept | given
 
     def stage_rates(self, batch: str, rates: list[Any]) -> None:
         for country, region, postcodes, tax_class, rate, taxes_shipping, name in rates:

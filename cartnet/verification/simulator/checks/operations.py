@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 from cartnet.verification.simulator.checks.order_model import Purchase
 from cartnet.verification.workload import models
 from cartnet.verification.workload.linearizable import TimedStep
-from cartnet.verification.workload.orders import check_total
+from cartnet.verification.workload.orders import ORDER_CALLS, check_total
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -28,7 +28,7 @@ def check(
     """Check that acknowledged operations are in the logs and rejected ones are not.
 
     :return: a step for the inventory's linearizability check for each order that was
-        placed without its customer getting a response.
+        allocated without its customer getting a response.
     :raises GuaranteeViolation: a check failed.
     """
     used = {key for model in shards.values() for key in model.keys}
@@ -61,10 +61,10 @@ def check(
                 key in used,
                 operation,
             )
-        if operation.call == "checkout" and operation.outcome == "ok":
+        if operation.call in ORDER_CALLS and operation.outcome == "ok":
             _check_order(operation, tally, orders)
             acknowledged.add(operation.response["id"])
-    return _unacknowledged_orders(history, tally, orders, acknowledged)
+    return _unacknowledged_orders(history, tally, orders, acknowledged, inventory)
 
 
 def _check_account(
@@ -101,7 +101,7 @@ def _check_order(
     tally.require(
         "O1 O2 an acknowledged order exists and matches its response",
         order is not None
-        and (order.user, order.key) == (operation.user, operation.key)
+        and order.request == (operation.user, operation.key)
         and order.purchase == _purchase(response),
         operation,
         ", but ",
@@ -148,17 +148,20 @@ def _unacknowledged_orders(
     tally: Tally,
     orders: Mapping[str, OrderModel],
     acknowledged: set[str],
+    inventory: InventoryModel,
 ) -> list[TimedStep]:
     unknown = {
         (each.user, each.key): each
         for each in history.operations
-        if each.call == "checkout" and each.outcome == "unknown" and not each.is_repeat
+        if each.call in ORDER_CALLS and each.outcome == "unknown" and not each.is_repeat
     }
     steps = []
     for number, order in orders.items():
-        if number in acknowledged or order.purchase is None:
+        group_id, _, index = number.rpartition("-")
+        purchase = order.purchase or inventory.allocations.get((group_id, int(index)))
+        if number in acknowledged or purchase is None:
             continue
-        operation = unknown.get((order.user, order.key))
+        operation = unknown.pop(order.request, None)
         tally.require(
             "O1 S10 every order comes from a checkout that was not rejected",
             operation is not None,
@@ -168,12 +171,12 @@ def _unacknowledged_orders(
             order,
         )
         assert operation is not None
-        check_total(operation, order.purchase.total, tally)
+        check_total(operation, purchase.total, tally)
         lines = [
             {"item": item, "quantity": count, "price": price}
-            for item, count, price in order.purchase.lines
+            for item, count, price in purchase.lines
         ]
-        step = models.sale_step({"lines": lines})
+        step = models.sale_step({"lines": lines}, operation.args)
         steps.append(
             TimedStep(step, operation.invoked, None, f"unacknowledged order {number}")
         )

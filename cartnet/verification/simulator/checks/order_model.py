@@ -62,7 +62,7 @@ class PaymentModel:
     reference: str
     amount: int
     event: int
-    due: bool
+    due: bool = False
     provider: str | None = None
 
 
@@ -71,6 +71,7 @@ class OrderModel:
     """The expected state of one order.
 
     :ivar contact: the customer's details as JSON, if there are any.
+    :ivar entry: the terms on which staff entered it; empty if a customer ordered it.
     :ivar purchase: the allocated lines and amounts; None while the order is pending.
     :ivar status: ``pending``, ``unpaid``, ``placed`` or ``cancelled``.
     :ivar parcels: the tracking number of each parcel, oldest first.
@@ -90,6 +91,7 @@ class OrderModel:
     key: str | None
     lines: list[tuple[str, int]]
     contact: str | None = None
+    entry: dict[str, Any] = field(default_factory=dict)
     purchase: Purchase | None = None
     status: str = "pending"
     delivery: str | None = None
@@ -104,6 +106,12 @@ class OrderModel:
     pays_on_delivery: bool = False
     is_clearing: bool = False
     holders: list[str] = field(default_factory=list)
+    is_erased: bool = False
+
+    @property
+    def request(self) -> tuple[str, str | None]:
+        """The caller who created it, and that call's idempotency key."""
+        return self.entry.get("by", self.user), self.key
 
     @property
     def tracking(self) -> str | None:
@@ -173,7 +181,14 @@ class ShardOrdersModel:
         if purchase is None:
             del self.known[name]
             return
-        order.purchase = purchase
+        order.purchase, paid_by = purchase, order.entry.get("paid_by")
+        if order.entry.get("handed_over"):
+            order.delivery = "shipped"
+        if paid_by or (order.entry and not purchase.total):
+            ends_at = None
+        if paid_by and purchase.total:
+            reference, event = order.entry.get("reference"), len(self.events) + 1
+            order.payment = PaymentModel(reference or paid_by, purchase.total, event)
         order.status = "placed" if ends_at is None else "unpaid"
         order.held_until = ends_at
         if has_events:
@@ -199,6 +214,8 @@ class ShardOrdersModel:
             return True
         if order.purchase is None:
             return False
+        if kind == "correct_order" and order.is_erased:
+            return True
         if kind == "correct_order":
             contact_digest = sha256((order.contact or "").encode()).hexdigest()
             if command["replaces"] != contact_digest:
@@ -212,6 +229,7 @@ class ShardOrdersModel:
             "cancel_order": self._cancel_if_allowed,
             "confirm_payment": self._pay,
             "confirm_refund": self._refund,
+            "move_payment": self._move_payment,
         }
         if kind in handlers:
             handlers[kind](order, by, command, date, is_staff)
@@ -366,6 +384,14 @@ class ShardOrdersModel:
         if is_whole and order.payment is not None and order.payment.due:
             order.payment.due = False
             self._record(command["order"], date, "refunded", by, command.get("note"))
+
+    def _move_payment(
+        self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
+    ) -> None:
+        payment = order.payment
+        if payment and payment.due and not (payment.provider or order.has_refunds):
+            payment.due = False
+            self._record(command["order"], date, "refund_moved", by, str(command["to"]))
 
     def _record(
         self, name: str, date: int, kind: str, by: str | None, note: str | None

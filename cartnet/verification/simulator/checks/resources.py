@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 IDLE_TIMERS_MAX: Final = 25
 """The most timers that an idle replica needs for ticks, pings, polls and feeds."""
 
-TIMERS_PER_SHARD_MAX: Final = 4
+TIMERS_PER_SHARD_MAX: Final = 5
 """The extra timers that the inventory's leader needs for each shard that it polls."""
 
 

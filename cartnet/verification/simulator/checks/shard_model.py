@@ -82,6 +82,11 @@ class ShardModel(LogModel):
                     self._sessions[command["session"]] = user
             case "close_session":
                 self._sessions.pop(command["session"], None)
+            case "begin_staff_order":
+                self._begin_staff_order(index, command)
+            case "erase_guest_order":
+                if getattr(self.outcome.result, "erased", 0):
+                    self.orders.known[command["order"]].is_erased = True
             case "finish_checkout":
                 self._finish_checkout(**command)
             case "expire_order":
@@ -171,13 +176,21 @@ class ShardModel(LogModel):
             self.carts[user] = cart
         return True
 
+    def _begin_staff_order(self, index: int, command: dict[str, Any]) -> None:
+        user, key, entry = command["username"], command["key"], command["entry"]
+        if self.group_id is not None and (entry["by"], key) not in self.keys:
+            self.keys[entry["by"], key] = "create_order"
+            lines = [(line["item"], line["quantity"]) for line in command["lines"]]
+            order = OrderModel(user, key, lines, command.get("contact"), entry)
+            self.orders.begin(f"{self.group_id}-{index}", order)
+
     def _finish_checkout(
         self, order: str, decision: dict[str, Any], payment_seconds: int = 0
     ) -> None:
         model = self.orders.known.get(order)
         if model is None or model.purchase is not None:
             return
-        cart = self.carts[model.user]
+        cart = CartModel() if model.entry else self.carts[model.user]
         cart.pending = None
         purchase = None
         if decision["type"] == "taken":

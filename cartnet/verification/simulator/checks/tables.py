@@ -7,10 +7,11 @@ from typing import TYPE_CHECKING, Any, assert_never
 
 from cartnet.base import versions
 from cartnet.base.arithmetic import normalise_percent
-from cartnet.verification.simulator.checks import catalogue, offers
+from cartnet.verification.simulator.checks import catalogue, lookups, offers
 from cartnet.verification.simulator.checks.directory_model import DirectoryModel
 from cartnet.verification.simulator.checks.inventory_model import InventoryModel
 from cartnet.verification.simulator.checks.shard_model import ShardModel
+from cartnet.verification.workload.orders import ERASED_USER
 
 if TYPE_CHECKING:
     from cartnet.verification.simulator.checks.order_model import OrderModel
@@ -54,6 +55,8 @@ def check_entry(model: GroupModel, cursor: Any, index: int, tally: Tally) -> Non
             _check_accounts(model, cursor, index, tally)
             _check_carts(model, cursor, index, tally)
             _check_holds(model, cursor, index, tally)
+            if model.version >= versions.V10:
+                lookups.check_entry(cursor, index, tally)
         case _:
             assert_never(model)
 
@@ -189,6 +192,13 @@ def _check_codes(model: InventoryModel, cursor: Any, index: int, tally: Tally) -
             used,
             " != ",
             model.code_uses,
+        )
+    if model.version >= versions.V10:
+        uses = {*cursor.execute("SELECT group_id, order_index FROM code_uses")}
+        tally.require(
+            "C9 each use of a once-only code is recorded, at every index",
+            uses == model.single_uses.keys(),
+            *("after ", index, ": ", uses, " != ", model.single_uses),
         )
 
 
@@ -393,11 +403,12 @@ def _expected(name: str, order: OrderModel) -> _Order:
     """Return the row that the model predicts. Pending orders have no prices."""
     state = order.status, order.delivery, order.tracking, order.changes
     taken = order.purchase
+    owner = (ERASED_USER, None) if order.is_erased else (order.user, order.key)
     if taken is None:
         lines: list[Any] = [(item, quantity, None) for item, quantity in order.lines]
-        return name, order.user, order.key, lines, (None, None, 0, None), state
+        return name, *owner, lines, (None, None, 0, None), state
     amounts = taken.total, taken.number, taken.shipping or 0, taken.tax
-    return name, order.user, order.key, [*taken.lines], amounts, state
+    return name, *owner, [*taken.lines], amounts, state
 
 
 def _status(status: str) -> str | None:
