@@ -24,6 +24,7 @@ from tests.browser.shops import (
     GERMANY,
     apply_code,
     change_settings,
+    fill_address,
     open_guest_checkout,
     set_up,
 )
@@ -32,10 +33,14 @@ from tests.system.clusters import temporary_cluster
 LAMP = [{"item": "LAMP", "quantity": 1}]
 
 
-@pytest.fixture(scope="module")
-def shop(tmp_path_factory):
+@pytest.fixture(scope="module", params=["replicas", "postgresql"])
+def shop(request, tmp_path_factory):
     folder = tmp_path_factory.mktemp("buyers") / "cluster"
-    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
+    groups, options = UNREPLICATED, {}
+    if request.param == "postgresql":
+        engine = request.getfixturevalue("server").database(folder.parent.name)
+        groups, options = {"lb": 1}, {"engine": engine}
+    with temporary_cluster(folder, groups, console=True, **options) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:
             shop = ShopHelper(cluster, operator)
@@ -240,6 +245,7 @@ def test_a_code_for_one_use_asks_for_an_address_and_refuses_it_again(browsers, s
         line = {"item": "COURSE", "quantity": 1}
         assert page.request.post("/api/v1/cart/items", data=line).ok
         page.goto("/#/checkout")
+        fill_address(page, BERLIN)
         apply_code(page, "WELCOME")
         expect(page.locator(".applied-code")).to_be_visible()
         page.locator("#confirm").click()
@@ -249,9 +255,10 @@ def test_a_code_for_one_use_asks_for_an_address_and_refuses_it_again(browsers, s
         expect(page.locator(".receipt")).to_contain_text("WELCOME")
 
         page = open_guest_checkout(browsers.page(), {"COURSE": 1})
+        fill_address(page, BERLIN)
         apply_code(page, "WELCOME")
         expect(page.locator(".applied-code")).to_be_visible()
         page.locator("#confirm").click()
-        expect(page.locator(".discount")).to_contain_text("already used this code")
+        expect(page.locator("form.discount")).to_contain_text("already used this code")
     finally:
         change_settings(shop, GERMANY)

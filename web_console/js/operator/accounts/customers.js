@@ -57,7 +57,7 @@ export class Customers {
 
   #customerSection() {
     this.search = searchField(
-      this.account.hasPermission("orders") ? "Name, email or order" : "Username",
+      this.account.hasPermission("orders") ? "Name or email" : "Username",
       () => this.search.value || this.#find(),
     );
     this.find = h("button", { type: "submit", class: "button" }, "Search");
