@@ -121,3 +121,10 @@ def test_deletion_at_version_7_stores_the_same_row_as_release_0_6_0():
     country = exported(market, ["Country"])
     market.stop()
     assert (rows, country) == ([(None, None)], [""])
+
+
+def test_an_order_that_staff_entered_as_paid_shows_how_it_was_paid(market):
+    sale = {"paid": {"by": "cash"}, "handed_over": True, "expected_total": 119}
+    lines = [{"item": "A", "quantity": 1}]
+    market.ask("create_order", market.operator, key="k", lines=lines, **sale)
+    assert exported(market, ("Payment method", "Paid")) == ["cash", "1.19"]
