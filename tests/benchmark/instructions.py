@@ -5,8 +5,9 @@ One guest sends one HTTP request at a time. An order is three additions and a ch
 
 The counts cover all threads of the server, but not the kernel. Its clock nearly stands
 still, so they leave out work that waits for a timer, such as background jobs. With
---jobs, the clock leaps after each batch, so that every job runs once and is counted. To
-see the remaining noise, compare this checkout with itself: --against .
+--jobs, there are further batches, after which the clock leaps by a minute, so that
+every job runs once. To see the remaining noise, compare this checkout with itself:
+--against .
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ import time
 from collections.abc import Iterator, Sequence
 from configparser import ConfigParser
 from contextlib import closing
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -37,7 +39,7 @@ from tests.system.customers import RetryingClient
 
 TITLES: Final = {"add": "an addition to a cart", "order": "a whole order"}
 ITEMS: Final = 3
-TIMING: Final = {"heartbeat": "5", "election_timeout": "30", "request_timeout": "60"}
+TIMING: Final = {"election_timeout": "30", "request_timeout": "60"}
 """Long timeouts, because the server starts slowly under Valgrind."""
 
 LIMITS: Final = "all=6000 checkout=6000"
@@ -128,20 +130,23 @@ def measure(
             with closing(guest):
                 for _ in range(count * STEPS[kind]):
                     guest.call(CONDITION_SECONDS_MAX)
-            if jobs:
-                callgrind.run_jobs()
 
         callgrind = Callgrind(cluster)
         cluster.processes["all"].send_signal(signal.SIGUSR2)
         send_batch("order")  # Python specialises code during its first runs.
         callgrind.command("instrumentation", "on")
-        for kind, title in TITLES.items():
-            send_batch(kind)
-            callgrind.read()
-            for _ in range(repeats):
-                send_batch(kind)
+        batches = {title: [partial(send_batch, kind)] for kind, title in TITLES.items()}
+        if jobs:
+            with_jobs = [partial(send_batch, "order"), callgrind.run_jobs]
+            batches["a whole order, with the jobs"] = with_jobs
+            batches["of that, the jobs of an idle shop"] = [callgrind.run_jobs]
+        for title, steps in batches.items():
+            for is_warm in [False, *[True] * repeats]:
+                for step in steps:
+                    step()
                 each = callgrind.read() / count
-                yield title, [Figure("1,000 instructions", each / 1e3, "<= 1.05 x")]
+                if is_warm:
+                    yield title, [Figure("1,000 instructions", each / 1e3, "<= 1.05 x")]
 
 
 def main() -> None:

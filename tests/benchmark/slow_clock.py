@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import Final
 
 SLOWDOWN: Final = 1000
-LEAP_SECONDS: Final = 31
+LEAP_SECONDS: Final = 61
 
 
 class Clock:
