@@ -12,6 +12,7 @@ from typing import Any, Final
 
 import psycopg
 
+from cartnet.base import versions
 from tests.benchmark.filling import sqlite
 from tests.postgres.shop import BY_HAND
 from tests.system.clusters import ProcessCluster
@@ -59,14 +60,15 @@ def _copy_rows(cursor: Any, table: str, copies: int, **changes: str) -> None:
 
 def _copy_shard(cursor: Any, copies: int) -> None:
     (events,) = cursor.execute("SELECT MAX(number) FROM order_events").fetchone()
-    (group_id,) = cursor.execute("SELECT group_id FROM machine").fetchone()
+    group_id, version = cursor.execute(
+        "SELECT group_id, version FROM machine"
+    ).fetchone()
     age = (copies + 1) * _SECONDS_APART
-    cursor.execute("DELETE FROM order_lookups")
+    if versions.ORDER_LOOKUPS.is_available(version):
+        cursor.execute("DELETE FROM order_lookups")
+        cursor.execute("UPDATE orders SET buyer_email = NULL, lookup_revision = 0")
     cursor.execute(f'UPDATE order_events SET "at" = "at" - {age}')
-    cursor.execute(
-        f"UPDATE orders SET placed_at = placed_at - {age},"
-        " buyer_email = NULL, lookup_revision = 0"
-    )
+    cursor.execute(f"UPDATE orders SET placed_at = placed_at - {age}")
     order_id = f"'{group_id}-' || ({_CHANGES['log_index']})"
     number = f"number + n * {ORIGINALS}"
     _copy_rows(cursor, "orders", copies, order_id=order_id, number=number)
@@ -90,12 +92,11 @@ def _copy_ledger(cursor: Any, copies: int) -> None:
 
 
 def copy_in_files(cluster: ProcessCluster, size: int) -> None:
-    """Grow a shop to a number of orders. Its groups must have one replica each."""
+    """Grow a shop to a number of orders. A group's replicas must have equal rows."""
     times = size // ORIGINALS
-    for group in (*_SHARDS, "it"):
-        (member,) = cluster.members(group)
+    for member in [m for group in (*_SHARDS, "it") for m in cluster.members(group)]:
         with closing(sqlite.connect(cluster.folder / "db" / f"{member}.db")) as file:
-            if group == "it":
+            if member in cluster.members("it"):
                 _copy_ledger(file.cursor(), times - 1)
                 file.execute(f"UPDATE order_counts SET numbers = {size}")
             else:
