@@ -154,6 +154,7 @@ class Market:
             TIMEOUT,
             Logger(observer=self._events.append),
             settings=self.settings,
+            mail=mail_link is not None,
         )
         self.catalogue.start()
         self.settings.start(self.clients["it"], self.clock)

@@ -111,7 +111,8 @@ _ERRORS: Final[dict[Reason, tuple[Code, str | None, str]]] = {
     "payment_needs_mail": (
         "bad_request",
         "contact.email",
-        "The buyer needs a mail with the link from which she can pay by card.",
+        "The buyer can pay by card only from a link in an email. Set up the shop's mail"
+        " and send her one, or choose another payment method.",
     ),
     "payment_method_unavailable": (
         "bad_request",

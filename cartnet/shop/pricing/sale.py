@@ -193,6 +193,9 @@ def quote_cart(
         if prices.reason == "code_not_applicable":
             _explain_reduced(prices, _skipped_as_reduced(tables, now, lines, choice))
         return prices
+    is_by_card = choice.payment_method == "stripe" and prices.total > 0
+    if is_by_card and choice.staff is not None and not choice.staff.is_mailed:
+        return Declined("payment_needs_mail")
     quoted = [
         QuotedLine(
             item.item,

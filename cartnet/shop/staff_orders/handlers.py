@@ -44,15 +44,20 @@ def guest_name(caller: CallerId, key: str | None) -> str:
     return GUEST_PREFIX + digest[:32]
 
 
-def staff_choice_from(args: StaffOrderArgs, language: str) -> Choice:
-    """Return everything but the lines that the inventory needs to price an order."""
+def staff_choice_from(args: StaffOrderArgs, language: str, *, mail: bool) -> Choice:
+    """Return everything but the lines that the inventory needs to price an order.
+
+    :param mail: Whether the shop can mail links to its pages.
+    """
     with use_language(language):
         staff = StaffChoice(
             tuple([line.price for line in args.lines]) if args.prices else (),
             args.shipping_price,
             is_paid=args.paid is not None,
             handed_over=_("Handed over") if args.handed_over else None,
-            is_mailed=bool(args.notify and args.contact and args.contact.email),
+            is_mailed=bool(
+                mail and args.notify and args.contact and args.contact.email
+            ),
         )
     return replace(choice_from(args, args.payment_method), staff=staff)
 
@@ -66,7 +71,10 @@ class StaffOrderHandlers:
         coordinator: Coordinator,
         settings: SettingsCache,
         currency: ShopCurrency,
+        *,
+        mail: bool,
     ) -> None:
+        self._mail = mail
         self._dispatcher = dispatcher
         self._coordinator = coordinator
         self._settings = settings
@@ -101,7 +109,7 @@ class StaffOrderHandlers:
             currency=currency.code,
             decimals=currency.decimals,
             seller=None if settings.address is None else settings.seller,
-            choice=staff_choice_from(args, settings.language),
+            choice=staff_choice_from(args, settings.language, mail=self._mail),
             username=guest_name(caller, key),
             lines=tuple([RequestedLine(ln.item, ln.quantity) for ln in args.lines]),
             entry=StaffEntry(

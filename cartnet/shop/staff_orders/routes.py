@@ -23,9 +23,10 @@ if TYPE_CHECKING:
 class StaffOrderRoutes:
     """Sends a new order to its guest's shard, and a quote to the inventory."""
 
-    def __init__(self, routes: Routes, settings: SettingsCache) -> None:
+    def __init__(self, routes: Routes, settings: SettingsCache, *, mail: bool) -> None:
         self._routes = routes
         self._settings = settings
+        self._mail = mail
         routes.add(CREATE_ORDER, self._create)
         routes.add(QUOTE_ORDER, self._quote)
 
@@ -43,7 +44,8 @@ class StaffOrderRoutes:
     async def _quote(self, context: RequestContext[StaffOrderArgs]) -> Raw:
         await self._check(context)
         args, inventory = context.args, self._routes.forwarder.inventory
-        choice = staff_choice_from(args, (await self._settings.get()).language)
+        language = (await self._settings.get()).language
+        choice = staff_choice_from(args, language, mail=self._mail)
         lines = [(line.item, line.quantity) for line in args.lines]
         terms = self._settings.config.terms
         call = bind_price_lines(0, lines, choice, args.address, terms)

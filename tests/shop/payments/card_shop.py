@@ -52,7 +52,9 @@ class CardShop(market.Market):
     :ivar job_log: The events that the background job has logged.
     """
 
-    def __init__(self, stripe: FakeStripe, version: int = versions.NEWEST) -> None:
+    def __init__(
+        self, stripe: FakeStripe, version: int = versions.NEWEST, **options: Any
+    ) -> None:
         self.stripe = stripe
 
         def environment(clock: Any, token_bytes: Any) -> Any:
@@ -65,7 +67,9 @@ class CardShop(market.Market):
             return replace(plain, wall=wall, stripe=inline_library(stripe))
 
         with mock.patch.object(market, "memory_seams", environment):
-            super().__init__(ShopConfig(url=URL), has_stripe=True, version=version)
+            super().__init__(
+                ShopConfig(url=URL), has_stripe=True, version=version, **options
+            )
         self.change(currency="EUR", payment_methods=[{"id": "stripe"}])
         self.staff("put_item", item="A", name="A", price=1000, stock=1000)
         self.ada = self.log_in("s1", "ada")

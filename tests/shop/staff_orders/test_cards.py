@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from unittest.mock import Mock
+
 import pytest
 
 from tests.fake_stripe.server import FakeStripe
@@ -13,9 +15,11 @@ ORDER = {"lines": [{"item": "A", "quantity": 1}], "contact": {"email": "e@exampl
 
 
 @pytest.fixture
-def shop():
+def shop(request):
+    """A shop that sends mail, unless the test's parameter is false."""
+    mail_link = Mock() if getattr(request, "param", True) else None
     with FakeStripe() as stripe:
-        shop = CardShop(stripe)
+        shop = CardShop(stripe, mail_link=mail_link)
         yield shop
         shop.stop()
 
@@ -31,9 +35,24 @@ def test_buyer_pays_without_a_session(shop):
     assert (paid["status"], paid["payment"]["provider"]) == ("placed", "stripe")
 
 
-@pytest.mark.parametrize("changes", [{"contact": None}, {"notify": False}])
+@pytest.mark.parametrize(
+    ("shop", "changes"),
+    [(True, {"contact": None}), (True, {"notify": False}), (False, {})],
+    indirect=["shop"],
+)
 def test_card_payment_needs_the_mail(shop, changes):
-    assert refusal(enter, shop, ORDER, **changes) == ("bad_request", "contact.email")
+    args, refused = ORDER | changes, ("bad_request", "contact.email")
+
+    assert refusal(enter, shop, args) == refused
+    assert (
+        refusal(shop.staff, "quote_order", payment_method="stripe", **args) == refused
+    )
+    assert shop.staff("quote_order", **args)["total"] == 1000
+    assert enter(shop, args, paid={"by": "cash"}, expected_total=1000)["payment"]
+
+
+def test_card_payment_is_quoted(shop):
+    assert shop.staff("quote_order", payment_method="stripe", **ORDER)["total"] == 1000
 
 
 def test_card_terminal_is_not_stripe(shop):

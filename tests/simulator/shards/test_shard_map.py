@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import msgspec
 import pytest
 from twisted.internet.defer import Deferred
 from twisted.logger import Logger
@@ -40,6 +41,29 @@ class JoiningTests(ShopTestCase):
 
         self.call("close_shard", name="s1")
         self.assertEqual(self.new_homes(), {"s2"})
+
+    def test_staff_order_is_not_repeated_on_the_new_shard(self) -> None:
+        args = {
+            "lines": [{"item": "A", "quantity": 1, "price": 0}],
+            "handed_over": True,
+        }
+
+        def enter(key: str) -> str:
+            response = self.client.call(
+                "create_order", args, session=self.operator, key=key, resend=True
+            )
+            return str(
+                msgspec.json.decode(self.shop.run_until_complete(response))["id"]
+            )
+
+        first = enter("k")
+        self.add()
+        self.call("close_shard", name="s1")
+
+        self.assertEqual(enter("k"), first)
+        second = enter("other")
+        self.assertCountEqual(self.found(), [first, second])
+        self.assertNotEqual(first.rpartition("-")[0], second.rpartition("-")[0])
 
     def test_console_without_balancers_uses_its_configuration(self) -> None:
         """Only the first guest waits for the map, and only briefly."""
