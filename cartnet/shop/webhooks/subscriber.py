@@ -112,7 +112,7 @@ def _topics_of(order: Order) -> tuple[str, ...]:
     if order.changes:
         # A workflow that adds a note to each updated order would never end.
         return () if order.changes[-1].what == NOTED else ("order.updated",)
-    if status_of(order) == "processing":
+    if status_of(order) in ("processing", "completed"):
         # WooCommerce creates every order as pending, so apps wait for this update.
         return ("order.created", "order.updated")
     return ("order.created",)

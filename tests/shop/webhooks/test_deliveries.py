@@ -17,6 +17,7 @@ from cartnet.shop.webhooks.job import WebhooksJob
 from cartnet.shop.webhooks.succession import BOOKMARK_SECONDS
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.market import PASSWORD
+from tests.shop.staff_orders.entries import CASH_SALE, enter
 
 pytestmark = pytest.mark.standard
 
@@ -177,3 +178,13 @@ def test_events_wait_while_the_second_factor_cannot_be_checked(shop, monkeypatch
         assert shop.received == []
     shop.run(7)
     assert shop.received == [("created", 1)]
+
+
+def test_an_order_that_is_handed_over_sends_both_topics(shop):
+    shop.connect("created")
+    shop.connect("updated", topic="order.updated")
+
+    enter(shop, CASH_SALE)
+    shop.run(7)
+
+    assert sorted(shop.received) == [("created", 1), ("updated", 1)]
