@@ -5,9 +5,9 @@ One guest sends one HTTP request at a time. An order is three additions and a ch
 
 The counts cover all threads of the server, but not the kernel. Its clock nearly stands
 still, so they leave out work that waits for a timer, such as background jobs. With
---jobs, there are further batches, after which the clock leaps by a minute, so that
-every job runs once. To see the remaining noise, compare this checkout with itself:
---against .
+--jobs, there are further batches, after which the clock leaps by half a minute, so that
+every job runs once. Add --count 128 to give the jobs full batches, as under load. To
+see the remaining noise, compare this checkout with itself: --against .
 """
 
 from __future__ import annotations
@@ -138,8 +138,10 @@ def measure(
         batches = {title: [partial(send_batch, kind)] for kind, title in TITLES.items()}
         if jobs:
             with_jobs = [partial(send_batch, "order"), callgrind.run_jobs]
-            batches["a whole order, with the jobs"] = with_jobs
-            batches["of that, the jobs of an idle shop"] = [callgrind.run_jobs]
+            # This comes first, or the jobs would have to catch up with other batches.
+            batches = {"a whole order, with the jobs": with_jobs, **batches}
+            for _ in range(2):  # The last scrub is due within a minute.
+                callgrind.run_jobs()
         for title, steps in batches.items():
             for is_warm in [False, *[True] * repeats]:
                 for step in steps:

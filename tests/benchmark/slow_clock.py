@@ -2,18 +2,20 @@
 
 ``instructions.py`` installs this as the server's ``sitecustomize``. Under Valgrind,
 timers would otherwise execute more instructions than the requests do. Each further
-SIGUSR2 moves the clocks forward, so that every background job takes its turn.
+SIGUSR2 moves the clocks forward, so that every background job takes its turn. Scrubs
+stop, because their cost depends on the stored data and has a limit of its own.
 """
 
 from __future__ import annotations
 
 import signal
+import sys
 import time
 from collections.abc import Callable
 from typing import Final
 
 SLOWDOWN: Final = 1000
-LEAP_SECONDS: Final = 61
+LEAP_SECONDS: Final = 31
 
 
 class Clock:
@@ -41,6 +43,7 @@ def install() -> None:
         timeout = reactor.timeout
         reactor.timeout = lambda: (seconds := timeout()) and seconds * SLOWDOWN
         signal.signal(signal.SIGUSR2, leap)
+        sys.modules["cartnet.replication.replica.scrubber"].SCRUB_INTERVAL_SECONDS = 1e9
 
     def leap(*_: object) -> None:
         from twisted.internet import reactor
