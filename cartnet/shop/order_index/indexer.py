@@ -7,7 +7,7 @@ The shard's leader folds the addresses, because a state machine must not.
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import defaultdict
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -33,6 +33,17 @@ _BATCH_BYTES: Final = 64 * 1024
 """A batch is full once its terms have this size. Each counts as 64 bytes longer than it
 is, which also limits their number.
 """
+
+# Numbering a document is no change, so its order must stay outdated until then.
+_REVISION: Final = """changes + documents + 1 - CASE WHEN documents = 0 THEN 0 ELSE (
+  SELECT COUNT(*) - COUNT(day) FROM documents WHERE order_index = orders.log_index)
+END"""
+
+_BATCH: Final = f"""SELECT log_index, changes + documents, {_REVISION}, contact
+FROM orders WHERE {NOT_INDEXED} AND placed_at IS NOT NULL
+AND (lookup_revision <> {_REVISION} OR buyer_email IS NOT NULL AND contact IS NULL)
+ORDER BY placed_at DESC, log_index DESC LIMIT ?"""
+"""Selects the newest outdated orders, except those that only wait for a number."""
 
 
 class IndexProgress(msgspec.Struct, frozen=True):
@@ -66,31 +77,21 @@ async def index_batch(dispatcher: Dispatcher, deadline: float) -> bool:
 
 def read_batch(tables: Tables) -> tuple[IndexOrders, bool]:
     """Return the command for the next batch, and whether another should follow."""
-    tables.cursor.execute(
-        "SELECT log_index, changes + documents, contact, lookup_revision, buyer_email"
-        f" FROM orders WHERE {NOT_INDEXED} AND placed_at IS NOT NULL"
-        " ORDER BY placed_at DESC, log_index DESC LIMIT ?",
-        (BATCH_ORDERS_MAX,),
-    )
+    tables.cursor.execute(_BATCH, (BATCH_ORDERS_MAX,))
     if not (orders := tables.cursor.fetchall()):
         return IndexOrders(()), False
-    terms, unnumbered = _read_terms(tables, padded([row[0] for row in orders]))
+    terms = _read_terms(tables, padded([row[0] for row in orders]))
     entries, size = [], 0
-    for index, seen, contact, *stored in orders:
-        # Numbering a document is no change, so its order must come up again.
-        revision, email = seen + 1 - unnumbered[index], buyer_email(contact)
-        if stored != [revision, email] and size < _BATCH_BYTES:
+    for index, seen, revision, contact in orders:
+        if size < _BATCH_BYTES:
             own = sorted(terms[index])
-            entries.append(IndexEntry(index, seen, revision, email, own))
+            entries.append(IndexEntry(index, seen, revision, buyer_email(contact), own))
             size += sum([len(term.encode()) + 64 for term in own])
     is_full = len(orders) == BATCH_ORDERS_MAX or size >= _BATCH_BYTES
-    return IndexOrders(tuple(entries)), is_full and bool(entries)
+    return IndexOrders(tuple(entries)), is_full
 
 
-def _read_terms(
-    tables: Tables, indexes: list[int]
-) -> tuple[dict[int, set[str]], Counter[int]]:
-    """Return each order's terms, and the count of its documents without a number."""
+def _read_terms(tables: Tables, indexes: list[int]) -> dict[int, set[str]]:
     among, cursor = f"IN ({', '.join('?' * len(indexes))})", tables.cursor
     terms: dict[int, set[str]] = defaultdict(set)
     cursor.execute(
@@ -102,13 +103,10 @@ def _read_terms(
     )
     for index, term in cursor.fetchall():
         terms[index].add(fold_term(term))
-    unnumbered: Counter[int] = Counter()
     cursor.execute(
-        f"SELECT order_index, day, content FROM documents WHERE order_index {among}",
-        indexes,
+        f"SELECT order_index, content FROM documents WHERE order_index {among}", indexes
     )
-    for index, day, content in cursor.fetchall():
-        unnumbered[index] += day is None
+    for index, content in cursor.fetchall():
         if number := msgspec.json.decode(content, type=DocumentSummary).number:
             terms[index].add(fold_term(number))
-    return terms, unnumbered
+    return terms

@@ -58,6 +58,17 @@ def test_order_waits_for_its_invoice_number_without_further_entries(shop):
     assert invoice["number"].lower() in shop.terms()
 
 
+def test_orders_that_wait_for_numbers_do_not_hide_older_ones(shop, monkeypatch):
+    monkeypatch.setattr(indexer, "BATCH_ORDERS_MAX", 1)
+    shop.job.on_step_down()
+    shop.sell("old@example.com", shop.ada)
+    shop.pay(shop.sell("new@example.com", shop.ada))
+
+    buyers = shop.staff("find_buyers")["buyers"]
+
+    assert [each["email"] for each in buyers] == ["new@example.com", "old@example.com"]
+
+
 def test_erasure_clears_the_address(shop):
     order = shop.sell("ada@example.com", shop.ada)
     shop.index()
