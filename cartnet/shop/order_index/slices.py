@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Any, Final, TypeAlias
 from cartnet.shop.orders.contacts import fold_email, fold_term, normalise
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.orders.rules import parse_log_index
-from cartnet.shop.orders.tables import NOT_INDEXED
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -21,7 +20,7 @@ SLICE_ORDERS_MAX: Final = 1000
 """The most orders that one read takes from each source."""
 
 SCANNED_ORDERS_MAX: Final = 4000
-"""The most orders in which one read looks for part of a text."""
+"""The most orders that one read tests in each scan."""
 
 Sql: TypeAlias = tuple[str, list[Any]]
 """A piece of SQL, and its parameters."""
@@ -42,25 +41,24 @@ _BY_NUMBER_OR_ID: Final = (
 
 
 def indexed_sources(buyer: str | None, text: str) -> list[Sql]:
-    """Return sources that include all orders of a buyer, or else of an exact value."""
-    sources: list[Sql] = [
-        (f"orders WHERE {NOT_INDEXED}", []),
-        ("orders WHERE buyer_email = ?", [fold_email(buyer or text)]),
-    ]
+    """Return the sources of the indexed orders of a buyer, or else of a whole value."""
+    sources: list[Sql] = [("orders WHERE buyer_email = ?", [fold_email(buyer or text)])]
     if buyer is None:
-        sources += [(_BY_TERM, [t]) for t in sorted({fold_term(text), normalise(text)})]
+        plain = normalise(text)
+        sources += [(_BY_TERM, [term]) for term in sorted({fold_term(text), plain})]
         sources += [
-            (_BY_NUMBER_OR_ID, [parse_order_number(text), parse_log_index(text)])
+            (_BY_NUMBER_OR_ID, [parse_order_number(text), parse_log_index(plain)])
         ]
     return sources
 
 
 def read(
-    tables: Tables, sources: list[Sql], before: SortKey, scan: Sql | None
+    tables: Tables, sources: list[Sql], scans: dict[str, Sql], before: SortKey
 ) -> tuple[list[int], SortKey | None]:
     """Return the log indexes of the sources' newest orders that precede a sort key.
 
-    :param scan: A cheap condition without an index, which serves as another source.
+    :param scans: More sources. Each key is a condition that an index serves. Its value
+        is a condition without an index, which is tested on a limited number of orders.
     :return: Also the key at which the slice ends, or None if no orders are left.
     """
 
@@ -74,10 +72,13 @@ def read(
         return tables.cursor.fetchall()
 
     ends, keys = [], set()
-    if scan is not None:
-        ends = newest(("orders WHERE TRUE", []), 1, SCANNED_ORDERS_MAX - 1)
-        source = f"orders WHERE {scan[0]} AND (placed_at, log_index) >= (?, ?)"
-        sources = [*sources, (source, [*scan[1], *max(ends, default=(0, 0))])]
+    for scope in scans:
+        ends += newest((f"orders WHERE {scope}", []), 1, SCANNED_ORDERS_MAX - 1)
+    # With a needless lower bound, PostgreSQL may walk the index of all orders.
+    bound = " AND (placed_at, log_index) >= (?, ?)" if ends else ""
+    for scope, (test, values) in scans.items():
+        source = f"orders WHERE {scope} AND {test}{bound}"
+        sources = [*sources, (source, [*values, *max(ends, default=())])]
     for each in sources:
         keys.update(rows := newest(each, SLICE_ORDERS_MAX))
         ends += rows[SLICE_ORDERS_MAX - 1 :]

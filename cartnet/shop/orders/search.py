@@ -17,7 +17,7 @@ from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.contacts import buyer_email, fold_email, fold_term, normalise
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.orders.responses import prefetch
-from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.orders.tables import NOT_INDEXED, OrderRow
 from cartnet.shop.refunds.shipping_hold import held_orders
 
 if TYPE_CHECKING:
@@ -162,13 +162,15 @@ def find_rows(
     if criteria.status == "pending":
         parts.append(("(COALESCE(placed_at, 0), log_index) < (?, ?)", [*before]))
     elif text is not None or criteria.buyer is not None:
-        sources = [(f"orders WHERE {parts[0][0]}", values)]
-        scan = None
+        buyer = criteria.buyer
+        likely = _with_text(text or "") if buyer is None else _with_part(buyer)
+        sources, scans = [], {"TRUE": _join("AND", [*parts, likely])}
         if versions.ORDER_LOOKUPS.is_available(version):
-            sources = slices.indexed_sources(criteria.buyer, text or "")
-            if exact is None and criteria.buyer is None:
-                scan = _with_part(text or "")
-        indexes, end = slices.read(tables, sources, before, scan)
+            sources = slices.indexed_sources(buyer, text or "")
+            scans = {NOT_INDEXED: likely}
+            if exact is None and buyer is None:
+                scans["TRUE"] = _join("AND", [*parts, _with_part(text or "")])
+        indexes, end = slices.read(tables, sources, scans, before)
         parts.append(_among(indexes))
     elif criteria.before is not None:
         parts.append(("(placed_at, log_index) < (?, ?)", [*before]))

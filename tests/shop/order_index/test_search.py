@@ -62,6 +62,7 @@ def test_same_results_before_during_and_after_indexing(shop, monkeypatch, size):
         "Bank": [2],
         invoice["number"]: [2],
         orders[3]["id"]: [4],
+        orders[4]["id"].replace("-", "\N{FULLWIDTH HYPHEN-MINUS}"): [5],
         "#5": [5],
         "Order 5": [5],
         " ": [],
@@ -152,3 +153,27 @@ def test_steps_of_a_read_do_not_grow_with_the_shop(monkeypatch):
 
     for small, large in zip(*counts, strict=True):
         assert large < 1.2 * small, counts
+
+
+@pytest.mark.parametrize(
+    "filters",
+    [
+        {"text": "rr7"},
+        {"text": "rr7", "exact": True},
+        {"buyer": "buyer3@example.org"},
+        {"text": "example", "numbers": (6, 7)},
+    ],
+)
+def test_scan_returns_only_likely_matches(monkeypatch, filters):
+    """Fetching every order by its key is so slow that a large shop would time out."""
+    group, fetched, among = shard(), set(), search._among
+    monkeypatch.setattr(search, "_among", lambda k: fetched.update(k) or among(k))
+    for statement in [*add_orders(1, 50), "UPDATE orders SET lookup_revision = 0"]:
+        group.replica.cursor.execute(statement)
+    if "numbers" in filters:
+        group.replica.cursor.execute("UPDATE orders SET lookup_revision = 1")
+
+    page = group.read(lambda t: search.find(t, search.OrderFilter(**filters)))
+
+    assert page.orders[0].number == 7
+    assert len(fetched) == len(page.orders)
