@@ -42,11 +42,8 @@ class KeyCache:
             key: each for key, each in self._lists.items() if now < each.expires_at
         }
         criteria = replace(args, offset=0, limit=1, count=0, stride=1, after=None)
-        if criteria not in lists and (args.text, args.after, args.stride) == (
-            None,
-            None,
-            1,
-        ):
+        is_early_page = args.after is None and args.stride == 1
+        if is_early_page and args.text is None and criteria not in lists:
             query = partial(queries.list_keys, args=args)
             return await self._dispatcher.read_linearizable(context, query)
         keys = lists.pop(criteria, None) or _KeyList(now + _LIST_SECONDS_MAX)
