@@ -262,6 +262,50 @@ def test_a_lost_reply_and_a_double_click_make_one_order(browsers, shop):
     assert shop.stock(item) == 18
 
 
+@pytest.mark.parametrize("has_arrived", [True, False])
+def test_an_unknown_outcome_survives_a_reload(browsers, shop, has_arrived):
+    browsers.allow_error("ERR_FAILED|409")
+    item = add_item(shop, f"JUG{int(has_arrived)}")
+    page = open_form(browsers, shop, item)
+    page.on("dialog", lambda dialog: dialog.accept())
+    page.get_by_label("Handed over now").check()
+
+    def lose(route):
+        if has_arrived:
+            assert route.fetch().ok
+        route.abort()
+
+    page.route(CREATE, lose, times=1)
+    create_button(page, "10.00").click()
+    expect(page.locator(".dock")).to_contain_text("not known yet")
+    shop.put_item(item, "Jug", 1000, 0)
+    page.reload()
+    expect(page.locator(".dock")).to_contain_text("order for €10.00")
+    page.get_by_role("button", name="Check again").click()
+
+    if has_arrived:
+        assert lines_of(created_order(page, shop)) == [(item, 1, 1000)]
+        page.goto("/operator#new-order")
+    else:
+        expect(page.get_by_label("Handed over now")).to_be_enabled()
+        expect(page.locator(".dock")).to_contain_text("stock")
+        page.reload()
+    expect(page.get_by_label("Add a product").first).to_be_focused()
+
+
+def test_a_scan_does_not_end_up_in_a_price(browsers, shop):
+    page = open_form(browsers, shop, "MUG")
+    page.get_by_label("Handed over now").check()
+    price = field(line(page, "<b>Mug</b>"), "Price")
+    price.fill("9")
+    # The page tells a scanner by its speed, so stop the clock on a busy machine.
+    page.clock.set_fixed_time(page.evaluate("Date.now() / 1000"))
+    scan(page, TEA_UPC)
+
+    expect(price).to_have_value("9")
+    expect(create_button(page, "13.50 · Cash")).to_be_visible()
+
+
 def test_a_new_price_or_too_little_stock_is_shown_before_anything_is_sold(
     browsers, shop
 ):
@@ -361,6 +405,8 @@ def test_a_replacement_is_free_and_an_exchange_has_another_item(browsers, shop):
     replacement = create(page, shop, "0.00")
     assert (replacement["status"], replacement["delivery"]) == ("placed", "open")
     assert replacement["address"] == BERLIN
+    expect(card(page, "Payment")).to_contain_text("Nothing to pay.")
+    expect(page.get_by_role("button", name="Mark as paid")).to_have_count(0)
 
     page = open_copy(browsers, shop, original)
     page.get_by_role("button", name="Remove <b>Mug</b>").click()
@@ -395,6 +441,15 @@ def test_a_late_transfer_moves_to_the_copy(browsers, shop, is_interrupted):
     assert is_due == is_interrupted
     reminder = page.locator(".toast", has_text="still shows a refund")
     expect(reminder).to_have_count(int(is_interrupted))
+
+
+def test_a_late_transfer_is_not_recorded_as_cash(browsers, shop):
+    late = enter_order(shop, [{"item": "MUG"}])
+    shop.operator.call("cancel_order", {"order": late["id"]})
+    page = open_copy(browsers, shop, late)
+    page.get_by_label("Paid now").check()
+
+    assert create(page, shop, "17.90")["staff_entry"]["paid_by"] == "transfer"
 
 
 def test_the_form_is_accessible(browsers, shop):

@@ -12,6 +12,7 @@ import { backLink } from "../sections.js";
 import { loadCountries } from "../settings/place_fields.js";
 import { formatList } from "../words.js";
 import { OrderForm } from "./new_order_form.js";
+import { readRequest } from "./new_order_request.js";
 import { findOrders, getOrder } from "./order_api.js";
 import { orderName } from "./order_labels.js";
 
@@ -53,10 +54,12 @@ export class NewOrder {
       const form = new OrderForm(this.context, {
         pick: (email) => this.#showBuyer(form, email).catch((error) => toast(error.message)),
         complete: (body) => this.#complete(body),
-        done: (order) => this.#done(order, form.terms.paidBy.value === "moved"),
+        done: (order, isMoved) => this.#done(order, isMoved),
       });
-      const notice = query.has("copy") && (await this.#copy(form, query.get("copy")));
-      if (query.has("buyer")) await this.#showBuyer(form, query.get("buyer"));
+      const request = readRequest(form.user);
+      if (request) form.lock(request);
+      const notice = !request && query.has("copy") && (await this.#copy(form, query.get("copy")));
+      if (!request && query.has("buyer")) await this.#showBuyer(form, query.get("buyer"));
       this.form = form;
       setChildren(this.element, notice, form.element);
       if (!this.#original) form.lines.search.input.focus();
@@ -96,6 +99,7 @@ export class NewOrder {
     if (!order.staff_entry?.handed_over) terms.wanted = order.shipping_method?.id;
     // The copy of a cancelled order takes its place, so it keeps the discount.
     if (order.status === "cancelled") terms.code.showValue(order.discount_code);
+    if (order.payment_method?.id === "bank_transfer") terms.paidBy.showValue("transfer");
     const { amount, provider } = order.payment ?? {};
     const [refund] = order.refunds ?? [];
     if (mayCharge && refund?.id === "cancellation" && refund.status === "due" && !provider) {
@@ -138,7 +142,7 @@ export class NewOrder {
 
   async #done(/** @type {any} */ order, /** @type {boolean} */ isMoved) {
     if (isMoved && order.payment) {
-      const path = `orders/${this.#original.id}`;
+      const path = `orders/${order.staff_entry.copied_from}`;
       const text = "The original still shows a refund as due. Move its payment to this order.";
       await api("POST", `/${path}/move-payment`, { body: { to: order.number } }).catch(() =>
         toast(text, ["Open it", () => location.assign(`#${path}`)], { persistent: true }),

@@ -11,17 +11,17 @@ import { fieldRow } from "../fields.js";
 import { showFieldError } from "../form_dialog.js";
 import { buyerFields } from "./new_order_buyer.js";
 import { OrderLines } from "./new_order_lines.js";
-import { OrderTerms } from "./new_order_terms.js";
+import { storeRequest } from "./new_order_request.js";
+import { OrderTerms, PAID_BY } from "./new_order_terms.js";
 import { includedTaxes } from "./order_detail.js";
 
-const UNCONFIRMED = "It is not known yet whether the order was created. Checking again is safe.";
 const NEW_TOTAL = "The total has changed. Check it, and create the order again.";
 
 /** The form. It has no `form` element, so that a scanner's Enter cannot submit it. */
 export class OrderForm {
   /** @type {any} The latest quote, or null. */
   quote = null;
-  /** @type {{ body: any, key: string } | null} The request whose outcome is unknown. */
+  /** @type {import("./new_order_request.js").OrderRequest | null} The request whose outcome is unknown. */
   #unconfirmed = null;
   #asked = "";
   totals = h("dl", { class: "new-totals" });
@@ -31,10 +31,11 @@ export class OrderForm {
   /**
    * @param {import("./new_order.js").Context} context
    * @param {{ pick: (email: string) => void, complete: (body: any) => any,
-   *   done: (order: any) => Promise<void> }} view
+   *   done: (order: any, isMoved: boolean) => Promise<void> }} view
    */
   constructor(context, view) {
     this.view = view;
+    this.user = context.account.user;
     this.lines = new OrderLines(context);
     this.buyer = buyerFields(context, view.pick);
     this.terms = new OrderTerms(context);
@@ -104,7 +105,11 @@ export class OrderForm {
       row([quote?.needs ? "Estimated total" : "Total", quote?.total], "order-name"),
       quote && includedTaxes(shown).map((/** @type {any} */ part) => row(part, "hint")),
     );
-    const label = quote ? `Create order · ${formatMoney(quote.total)}` : "Create order";
+    // On a phone, the button is visible while the Payment card is not.
+    const paidBy = !terms.paidBy.element.hidden && PAID_BY[terms.paidBy.value];
+    const label = ["Create order", quote && formatMoney(quote.total), paidBy]
+      .filter(Boolean)
+      .join(" · ");
     setText(this.button, this.#unconfirmed ? "Check again" : label);
   }
 
@@ -174,7 +179,23 @@ export class OrderForm {
     if (body.address?.line1 || (body.address && quote.requires_shipping))
       body.address.name = body.contact?.name;
     else delete body.address;
-    return { body: this.view.complete(body), key: newIdempotencyKey() };
+    const isMoved = body.paid?.by === "moved";
+    return {
+      body: this.view.complete(body),
+      key: newIdempotencyKey(),
+      isMoved,
+      sentAt: Date.now(),
+    };
+  }
+
+  /** Lock the form until the outcome of a request is known. */
+  lock(/** @type {import("./new_order_request.js").OrderRequest} */ request) {
+    this.#unconfirmed = request;
+    this.inputs.disabled = true;
+    const total = formatMoney(request.body.expected_total);
+    const text = `It is not known yet whether the order for ${total} was created. Checking again creates it at most once.`;
+    this.#draw();
+    this.#showError(new ApiError("unavailable", text));
   }
 
   /** While the outcome is unknown, the form is locked: an edited order would be a second one. */
@@ -186,7 +207,12 @@ export class OrderForm {
     try {
       request ??= await this.#prepare();
       this.inputs.disabled = request !== null;
-      if (request) return await this.view.done(await api("POST", "/orders", request));
+      if (request) {
+        storeRequest(this.user, request);
+        const order = await api("POST", "/orders", request);
+        storeRequest(this.user, null);
+        return await this.view.done(order, request.isMoved);
+      }
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const { code, details, isTransient } = error;
@@ -194,13 +220,14 @@ export class OrderForm {
         ? isTransient || code === "unauthenticated"
         : isTransient && !details.upgrading;
       this.#unconfirmed = this.inputs.disabled ? request : null;
+      if (request) storeRequest(this.user, this.#unconfirmed);
       for (const { item, stock } of details.shortages ?? [])
-        Object.assign(this.lines.rows.get(item)?.item, { stock });
+        Object.assign(this.lines.rows.get(item)?.item ?? {}, { stock });
       if (code === "price_changed") await this.update(true);
       if (code === "price_changed") error.message = NEW_TOTAL;
-      if (this.#unconfirmed) error.message = UNCONFIRMED;
       this.#draw();
-      this.#showError(error);
+      if (this.#unconfirmed) this.lock(this.#unconfirmed);
+      else this.#showError(error);
     }
     this.button.removeAttribute("aria-busy");
   }

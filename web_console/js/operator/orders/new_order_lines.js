@@ -13,12 +13,16 @@ import { findItems, isTracked, pictureUrl } from "../products/item_api.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
 
+const SCAN_GAP_MS = 50; // A scanner's keys follow each other faster than this.
+const SCAN_CHARACTERS_MIN = 4;
+
 /** The search field and the order's lines. Each edit by staff fires an `input` event. */
 export class OrderLines {
   /** @type {Map<string, ReturnType<typeof createLine>>} */
   rows = new Map();
   scans = Promise.resolve(); // Resolves when all codes scanned so far have been looked up.
   list = h("ul", { class: "new-lines", "aria-label": "Order items" });
+  #keys = { target: null, before: "", text: "", at: 0 }; // The latest run of fast keys in a line.
 
   constructor(/** @type {Context} */ context) {
     this.context = context;
@@ -36,7 +40,24 @@ export class OrderLines {
         this.scans = this.scans.then(() => this.#scan(text));
       },
     });
+    this.list.onkeydown = this.#catchScan;
   }
+
+  /** Take a scanned code back out of the quantity or price that had the focus. */
+  #catchScan = (/** @type {any} */ { key, target }) => {
+    if (!target.matches("input")) return;
+    if (target !== this.#keys.target || Date.now() - this.#keys.at > SCAN_GAP_MS)
+      this.#keys = { target, before: target.value, text: "", at: 0 };
+    this.#keys.at = Date.now();
+    if (key.length === 1) this.#keys.text += key;
+    const { before, text } = this.#keys;
+    if (key !== "Enter" || text.length < SCAN_CHARACTERS_MIN) return;
+    this.#keys.target = null;
+    target.value = before;
+    reportEdit(target);
+    this.search.input.focus();
+    this.scans = this.scans.then(() => this.#scan(text));
+  };
 
   /** Add units of an item, and return its line. */
   add(/** @type {any} */ item, count = 1) {

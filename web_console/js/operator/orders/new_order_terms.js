@@ -8,7 +8,13 @@ import { paymentMethodName } from "../../lib/invoice.js";
 import { moneyField, SelectField } from "../fields.js";
 import { CheckboxField, TextField } from "../form_dialog.js";
 
-const PAID_BY = { cash: "Cash", card: "Card terminal", transfer: "Bank transfer", other: "Other" };
+/** @type {Record<string, string>} */
+export const PAID_BY = {
+  cash: "Cash",
+  card: "Card terminal",
+  transfer: "Bank transfer",
+  other: "Other",
+};
 
 /** The delivery, discount code and payment of a new order. */
 export class OrderTerms {
@@ -65,7 +71,9 @@ export class OrderTerms {
     this.paidBy.element.hidden = !isPaid.value || isFree;
     this.reference.element.hidden = !isPaid.value || isFree || this.paidBy.value === "moved";
     payment.element.hidden = isPaid.value || !payment.value;
-    const hint = isMailed ? "The email says how to pay." : "No email says how to pay.";
+    const hint = isMailed
+      ? "The email says how to pay."
+      : "Tell the customer how to pay: no email is sent.";
     setText(payment.element.querySelector(".hint"), payment.value === "on_delivery" ? "" : hint);
   }
 }

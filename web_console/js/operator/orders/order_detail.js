@@ -474,7 +474,9 @@ export class OrderDetail {
       ? [formatMoney(payment.amount, order), reference && [", reference ", h("bdi", {}, reference)]]
       : payBy
         ? `Unpaid. Stock is reserved until ${this.shop.formatDeadline(payBy)}.`
-        : "No payment recorded.";
+        : order.total === 0
+          ? "Nothing to pay."
+          : "No payment recorded.";
     return card(
       "payment",
       "Payment",

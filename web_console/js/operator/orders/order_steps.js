@@ -70,7 +70,7 @@ export function paymentSteps(order, account) {
   const { amount, lines } = new Refundable(order);
   const isRefundable = amount > 0 || lines.some(({ left }) => left > 0);
   const steps = [
-    !payment && !isAwaited && !order.clearing && CONFIRM_PAYMENT,
+    !payment && !isAwaited && !order.clearing && order.total > 0 && CONFIRM_PAYMENT,
     status === "unpaid" && EXTEND,
     status === "placed" && !isAwaited && !order.refunding && isRefundable && REFUND,
   ];
