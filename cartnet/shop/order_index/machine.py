@@ -13,6 +13,7 @@ from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
+from cartnet.shop.orders.contacts import fold_term
 from cartnet.shop.orders.tables import OrderRow
 
 
@@ -57,7 +58,7 @@ class IndexOrders(Command, frozen=True, tag="index_orders"):
 
 def _index(tables: Tables, index: int, now: int, command: IndexOrders) -> None:
     tables.load(OrderRow, command.order_indexes)
-    rows = []
+    lookups = {}
     for entry in command.entries:
         order = tables.get(OrderRow, entry.order_index)
         if order is None or order.placed_at is None:
@@ -68,15 +69,16 @@ def _index(tables: Tables, index: int, now: int, command: IndexOrders) -> None:
             tables.put(
                 replace(order, buyer_email=email, lookup_revision=entry.revision)
             )
-            store = tables.put if order.lookup_revision else tables.add
             key = order.placed_at, order.log_index
-            rows += [(store, (term, *key)) for term in entry.terms]
-    if tables.is_shared:
-        # This saves round trips. Besides, an order with the revision 0 may have lookups
-        # there, because deleting an account rewrites its orders without locking them.
-        tables.load(LookupRow, [columns for _, columns in rows])
-    for store, columns in rows:
-        store(LookupRow(*columns))
+            first = fold_term(order.lines[0].item), *key
+            lookups[first] = [(term, *key) for term in entry.terms]
+    if tables.is_shared:  # This saves round trips.
+        tables.load(LookupRow, [row for rows in lookups.values() for row in rows])
+    for first, rows in lookups.items():
+        # An order without a lookup for its first SKU has none, which saves reads.
+        store = tables.add if tables.get(LookupRow, first) is None else tables.put
+        for row in rows:
+            store(LookupRow(*row))
 
 
 SHARD: Final = Part((LookupRow,), (_index,))

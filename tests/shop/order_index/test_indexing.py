@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from cartnet.base import versions
-from cartnet.shop.order_index import indexer
+from cartnet.shop.order_index import indexer, machine
 from cartnet.shop.order_index.job import INDEX_SECONDS, OrderIndexJob
 from tests.shop.market import Market
 from tests.shop.order_index.indexed_shop import IndexedShop
@@ -67,6 +67,20 @@ def test_orders_that_wait_for_numbers_do_not_hide_older_ones(shop, monkeypatch):
     buyers = shop.staff("find_buyers")["buyers"]
 
     assert [each["email"] for each in buyers] == ["new@example.com", "old@example.com"]
+
+
+def test_lookups_of_an_order_that_lost_its_revision_enter_the_digest_once(shop):
+    """PostgreSQL can store such an order, and a restore can bring it to replicas."""
+    shop.sell("ada@example.com", shop.ada)
+    shop.index()
+
+    def index_again(tables):
+        tables.cursor.execute("UPDATE orders SET lookup_revision = 0")
+        machine._index(tables, 0, 0, indexer.read_batch(tables)[0])
+        return tables.take_changes()[machine.LookupRow]
+
+    ((old, new),) = shop.groups["s1"].query(index_again)
+    assert old == new
 
 
 def test_erasure_clears_the_address(shop):
