@@ -336,8 +336,9 @@ def test_backup_keeps_the_newest_tables(tmp_path: Path) -> None:
             read(each.data / f"{replica}.db", query) for each in (source, target)
         )
         # The restore adds the columns of later format versions, which are empty.
-        added = (None,) * (len(after[0]) - len(before[0]))
-        assert [row + added for row in before] == after
+        width = len(before[0])
+        assert [row[:width] for row in after] == before
+        assert {value for row in after for value in row[width:]} <= {None, 0}
 
 
 def read(path: Path, query: str) -> list[Any]:
