@@ -260,5 +260,6 @@ def test_a_code_for_one_use_asks_for_an_address_and_refuses_it_again(browsers, s
         expect(page.locator(".applied-code")).to_be_visible()
         page.locator("#confirm").click()
         expect(page.locator("form.discount")).to_contain_text("already used this code")
+        expect(page.locator("#changed-title")).to_have_text("The total has changed")
     finally:
         change_settings(shop, GERMANY)

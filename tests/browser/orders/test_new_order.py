@@ -148,6 +148,8 @@ def test_a_market_sale_takes_at_most_five_clicks(browsers, shop):
     assert (order["delivery"], order["payment"]["amount"]) == ("shipped", 1650)
     assert order["staff_entry"]["paid_by"] == "cash"
     assert shop.stock("MUG") == stock - 1
+    expect(page.get_by_role("row", name="Total €16.50")).to_be_visible()
+    expect(page.get_by_role("row", name="Shipping")).to_have_count(0)
     page.locator(".toast").get_by_role("button", name="New order").click()
     expect(page.get_by_label("Add a product").first).to_be_focused()
     expect(page.locator(".new-lines li")).to_have_count(0)

@@ -82,7 +82,8 @@ export function totalParts(order) {
       : gettext("Discount");
     parts.push([label, -discount]);
   }
-  if (Number.isInteger(shipping)) parts.push([gettext("Shipping"), shipping]);
+  if (Number.isInteger(shipping) && !order.staff_entry?.handed_over)
+    parts.push([gettext("Shipping"), shipping]);
   if (order.prices_include_tax === false) {
     for (const { rate, tax } of taxes) {
       parts.push([interpolate(gettext("Tax %(rate)s"), { rate: formatPercent(rate) }), tax]);

@@ -29,9 +29,6 @@ export function changesNotice(differences, before, after, accept) {
       h("td", { class: "num" }, h("strong", {}, describeLine(now, old))),
     ),
   );
-  const onlyPrices = differences.every(
-    ({ before: old, now }) => old && now && old.quantity === now.quantity,
-  );
   const totals = { before: formatMoney(before), after: formatMoney(after) };
   return h(
     "section",
@@ -43,16 +40,12 @@ export function changesNotice(differences, before, after, accept) {
       h(
         "div",
         {},
-        h(
-          "h3",
-          { class: "title", id: "changed-title" },
-          onlyPrices ? gettext("Prices have changed") : CHANGED_ELSEWHERE,
-        ),
+        h("h3", { class: "title", id: "changed-title" }, title(differences)),
         h("p", { class: "muted" }, interpolate(explanation(before, after), totals)),
       ),
       h(
         "table",
-        { class: "table" },
+        { class: "table", hidden: rows.length === 0 },
         h(
           "thead",
           {},
@@ -85,6 +78,14 @@ export function changesNotice(differences, before, after, accept) {
       ),
     ),
   );
+}
+
+function title(differences) {
+  if (differences.length === 0) return gettext("The total has changed");
+  const onlyPrices = differences.every(
+    ({ before, now }) => before && now && before.quantity === now.quantity,
+  );
+  return onlyPrices ? gettext("Prices have changed") : CHANGED_ELSEWHERE;
 }
 
 function explanation(before, after) {

@@ -84,6 +84,7 @@ export function paymentPanel(order, { settings, cardPayment, timeLeft, ownerButt
       text,
       h("p", { class: "small muted" }, gettext("This page will update when your payment arrives.")),
       !ownerButtons &&
+        !order.staff_entry &&
         h(
           "p",
           { class: "small muted" },
