@@ -61,7 +61,7 @@ def find(cluster, **filters):
 
 
 def index(cluster):
-    """Have the new host index all orders, which listing the buyers does."""
+    """Index all orders, by listing the buyers through the new host."""
     assert not staff(cluster, 0, "find_buyers").get("incomplete")
 
 

@@ -1,4 +1,4 @@
-"""The background job that has each shard index its new and changed orders."""
+"""The background job that indexes each shard's new and changed orders."""
 
 from __future__ import annotations
 

@@ -117,7 +117,7 @@ class _KeyList:
                 insort(self._sorted, key)
 
     def select(self, args: calls.OrderKeysArgs) -> queries.OrderKeys:
-        """Return what :func:`queries.list_keys` would."""
+        """Return the requested keys, as :func:`queries.list_keys` does from SQL."""
         keys, skipped = self._sorted, 0
         ranks = range(len(keys))[:: -1 if args.descending else 1]
         if args.after is not None and args.descending:

@@ -97,7 +97,9 @@ class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
-    """How staff entered an order. Customers see only ``paid_by`` and ``handed_over``.
+    """The record of an order that staff entered.
+
+    Customers see only ``paid_by`` and ``handed_over``.
 
     :ivar by: The staff member or API token. Customers see ``staff``.
     :ivar paid_by: ``cash``, ``card``, ``transfer`` or ``other``, if paid at once.

@@ -31,7 +31,7 @@ order's own log index.
 """
 
 MOVED: Final = "refund_moved"
-"""The change that closes that refund unpaid. Its note is the other order's number."""
+"""The change that moves a cancelled order's payment to the order in its note."""
 
 BY_ORDER: Final = "order_index = ? ORDER BY refund"
 """The SQL condition that selects all refunds of one order."""

@@ -14,7 +14,7 @@ class IndexedShop(Bookshop):
         return self.order(session, item, address=ADDRESS, contact={"email": email})
 
     def index(self):
-        """Have each shard index one batch."""
+        """Index one batch of orders in each shard."""
         for shard in self.shards.values():
             self.wait(shard.call(INDEX_ORDERS.name, {}, resend=True))
 
