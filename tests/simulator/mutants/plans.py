@@ -309,7 +309,7 @@ PLANS = {
     "M133": Plan("owner", "S7 S8 P4 B3"),
     "M134": Plan("owner", "S7 F3"),
     "M135": Plan("owner", "P5"),
-    "M136": Plan("owner", "O3"),
+    "M136": Plan("owner", "S7"),
     "M137": Plan("owner", "P6"),
     "M138": Plan("owner", "S8"),
     "M139": Plan("owner", "P3"),

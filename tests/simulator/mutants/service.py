@@ -53,11 +53,11 @@ def _(replace: Replace) -> None:
 
 @mutant("M42", "a checkout is rejected if the inventory's reply is lost")
 def _(replace: Replace) -> None:
-    async def allocate(self: Any, command: Any, postcode: Any) -> Any:
+    async def allocate(self: Any, command: Any, begun: Any) -> Any:
         args = msgspec.to_builtins(command)
         del args["do"]
-        if postcode:
-            args["postcode"] = postcode
+        if begun.postcode:
+            args["postcode"] = begun.postcode
         try:
             answer = await self._inventory.call("take", args, resend=False)
         except ApiError:
@@ -210,9 +210,9 @@ def _(replace: Replace) -> None:
 
 @mutant("M68", "a coordinator drops the expected total")
 def _(replace: Replace) -> None:
-    async def allocate(self: Any, command: Any, postcode: Any) -> Any:
+    async def allocate(self: Any, command: Any, begun: Any) -> Any:
         return await original(
-            self, msgspec.structs.replace(command, expected_total=None), postcode
+            self, msgspec.structs.replace(command, expected_total=None), begun
         )
 
     original = replace(Coordinator, "_allocate", allocate)

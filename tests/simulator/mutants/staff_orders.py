@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from itertools import count
 from typing import Any
 
@@ -96,7 +95,5 @@ def _(replace: Replace) -> None:
 
 @mutant("M408", "an order counts as indexed before its invoice has a number")
 def _(replace: Replace) -> None:
-    def read_terms(tables: Any, indexes: Any) -> Any:
-        return original(tables, indexes)[0], Counter()
-
-    original = replace(indexer, "_read_terms", read_terms)
+    query = indexer._BATCH.replace(indexer._REVISION, "changes + documents + 1")
+    replace(indexer, "_BATCH", query)
