@@ -20,7 +20,7 @@ from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.documents.results import DocumentSummary
 from cartnet.shop.order_index.machine import IndexEntry, IndexOrders
 from cartnet.shop.orders.contacts import buyer_email, fold_term
-from cartnet.shop.orders.tables import NOT_INDEXED
+from cartnet.shop.orders.tables import NOT_INDEXED, NOT_INDEXED_TIME
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -42,7 +42,7 @@ END"""
 _BATCH: Final = f"""SELECT log_index, changes + documents, {_REVISION}, contact
 FROM orders WHERE {NOT_INDEXED} AND placed_at IS NOT NULL
 AND (lookup_revision <> {_REVISION} OR buyer_email IS NOT NULL AND contact IS NULL)
-ORDER BY placed_at DESC, log_index DESC LIMIT ?"""
+ORDER BY {NOT_INDEXED_TIME} DESC, log_index DESC LIMIT ?"""
 """Selects the newest outdated orders, except those that only wait for a number."""
 
 

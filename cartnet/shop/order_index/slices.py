@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeAlias
 from cartnet.shop.orders.contacts import fold_email, fold_term, normalise
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.orders.rules import parse_log_index
+from cartnet.shop.orders.tables import NOT_INDEXED, NOT_INDEXED_TIME
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -62,25 +63,32 @@ def read(
     :return: Also the key at which the slice ends, or None if no orders are left.
     """
 
-    def newest(source: Sql, count: int, offset: int = 0) -> list[SortKey]:
+    def newest(
+        source: Sql, time: str, count: int, offset: int = 0, end: SortKey | None = None
+    ) -> list[SortKey]:
+        # SQLite cannot search an index of an expression for a pair, only for the time.
+        where = f"{source[0]} AND {time} <= ? AND ({time}, log_index) < (?, ?)"
+        values = [*source[1], before[0], *before]
+        if end is not None:
+            where += f" AND {time} >= ? AND ({time}, log_index) >= (?, ?)"
+            values += [end[0], *end]
         tables.cursor.execute(
-            f"SELECT placed_at, log_index FROM {source[0]}"
-            " AND (placed_at, log_index) < (?, ?)"
-            " ORDER BY placed_at DESC, log_index DESC LIMIT ? OFFSET ?",
-            [*source[1], *before, count, offset],
+            f"SELECT {time}, log_index FROM {where}"
+            f" ORDER BY {time} DESC, log_index DESC LIMIT ? OFFSET ?",
+            [*values, count, offset],
         )
         return tables.cursor.fetchall()
 
-    ends, keys = [], set()
-    for scope in scans:
-        ends += newest((f"orders WHERE {scope}", []), 1, SCANNED_ORDERS_MAX - 1)
-    # With a needless lower bound, PostgreSQL may walk the index of all orders.
-    bound = " AND (placed_at, log_index) >= (?, ?)" if ends else ""
+    times = {s: NOT_INDEXED_TIME if s == NOT_INDEXED else "placed_at" for s in scans}
+    ends = []
+    for scope, time in times.items():
+        ends += newest((f"orders WHERE {scope}", []), time, 1, SCANNED_ORDERS_MAX - 1)
+    found = [newest(source, "placed_at", SLICE_ORDERS_MAX) for source in sources]
     for scope, (test, values) in scans.items():
-        source = f"orders WHERE {scope} AND {test}{bound}"
-        sources = [*sources, (source, [*values, *max(ends, default=())])]
-    for each in sources:
-        keys.update(rows := newest(each, SLICE_ORDERS_MAX))
-        ends += rows[SLICE_ORDERS_MAX - 1 :]
+        scan = f"orders WHERE {scope} AND {test}", values
+        end = max(ends, default=None)
+        found.append(newest(scan, times[scope], SLICE_ORDERS_MAX, end=end))
+    ends += [keys[-1] for keys in found if len(keys) == SLICE_ORDERS_MAX]
     end = max(ends, default=None)
-    return sorted([key[1] for key in keys if end is None or key >= end]), end
+    kept = {key[1] for keys in found for key in keys if end is None or key >= end}
+    return sorted(kept), end

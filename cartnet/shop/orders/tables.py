@@ -19,6 +19,12 @@ NOT_INDEXED: Final = (
 Every release counts changes and documents, so this also finds older releases' writes.
 """
 
+NOT_INDEXED_TIME: Final = "(placed_at + 0)"
+"""The time by which such orders are sorted. Only their own index has this expression.
+
+PostgreSQL overestimates their number, and would otherwise walk the index of all orders.
+"""
+
 
 class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
     """One line of an order. Name and price are null until stock has been allocated."""
@@ -44,7 +50,8 @@ class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
             Since(versions.V10),
         ),
         (
-            f"orders_to_index ON orders (placed_at, log_index) WHERE {NOT_INDEXED}",
+            f"orders_to_index ON orders ({NOT_INDEXED_TIME}, log_index)"
+            f" WHERE {NOT_INDEXED}",
             Since(versions.V10),
         ),
         (

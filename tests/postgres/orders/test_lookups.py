@@ -18,6 +18,11 @@ ROWS_READ = (
 )
 
 
+def count_rows(tables):
+    transaction = tables.cursor.transaction
+    return transaction.rows(transaction.queue(ROWS_READ.encode(), ()))[0][0]
+
+
 class LookupTests(TwoProcessTestCase):
     async def open(self):
         await super().open()
@@ -41,10 +46,6 @@ class LookupTests(TwoProcessTestCase):
         self.patch(slices, "SLICE_ORDERS_MAX", 20)
         self.patch(slices, "SCANNED_ORDERS_MAX", 20)
 
-        def count_rows(tables):
-            transaction = tables.cursor.transaction
-            return transaction.rows(transaction.queue(ROWS_READ.encode(), ()))[0][0]
-
         def find(tables, filters):
             before = count_rows(tables)
             page = search.find(tables, search.OrderFilter(**filters))
@@ -60,6 +61,26 @@ class LookupTests(TwoProcessTestCase):
             for filters in SLICES:
                 await self.shard.read(partial(find, filters=filters))
             self.sql("ANALYZE")
+
+    async def test_no_read_walks_all_orders_after_an_upgrade_has_indexed_them(self):
+        """The planner expects that a third of the orders are still not indexed."""
+        await self.open()
+        self.add(1, 50_000)
+        self.sql("ALTER TABLE orders SET (autovacuum_enabled = false)")
+        self.sql("UPDATE orders SET lookup_revision = 0, key = repeat('x', 600)")
+        self.sql("VACUUM ANALYZE")
+        self.sql("UPDATE orders SET lookup_revision = 1")
+        self.sql("ANALYZE")
+
+        def count_read(tables, read):
+            read(tables)  # This marks the dead entries of the index.
+            before = count_rows(tables)
+            read(tables)
+            return count_rows(tables) - before
+
+        by_tracking = search.OrderFilter(text="rr7", exact=True)
+        for read in (partial(search.find, criteria=by_tracking), read_batch):
+            self.assertLess(await self.shard.read(partial(count_read, read=read)), 500)
 
     async def test_two_processes_index_the_same_orders(self):
         await self.open()
