@@ -246,7 +246,9 @@ def sql_conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list
         conditions.append("REPLACE(breakdown, ?, '') <> breakdown")
         values.append(f'"shipping_method":{{"id":"{criteria.shipping_method}"')
     if criteria.text is not None:
-        condition, texts = _with_text(criteria.text.strip())
+        text = criteria.text.strip()
+        has_lookups = versions.ORDER_LOOKUPS.is_available(version)
+        condition, texts = (_with_indexed_text if has_lookups else _with_text)(text)
         conditions.append(condition)
         values += texts
     return conditions, values
@@ -274,6 +276,18 @@ def _with_email(tables: Tables, email: str, scope: Sql) -> Sql:
 
 def _with_text(typed: str) -> Sql:
     return _join("OR", [_with_part(typed), *_whole_values(typed)])
+
+
+def _with_indexed_text(typed: str) -> Sql:
+    """Match like :func:`_with_text`, but with one subquery for most indexed orders."""
+    by_number, by_id, *by_children = _whole_values(typed)
+    may_match = (
+        f"({NOT_INDEXED} OR (SELECT 1 FROM order_lookups WHERE term IN (?, ?)"  # noqa: S608
+        " AND placed_at = orders.placed_at AND order_index = log_index LIMIT 1) = 1)",
+        [fold_term(typed), normalise(typed)],
+    )
+    by_term = _join("AND", [may_match, _join("OR", by_children)])
+    return _join("OR", [_with_part(typed), by_number, by_id, by_term])
 
 
 def _with_part(typed: str) -> Sql:

@@ -81,6 +81,9 @@ def test_same_results_before_during_and_after_indexing(shop, monkeypatch, size):
         for filters, numbers in searches:
             (found,) = pages(shop, **filters)
             assert sorted(found, reverse=True) == numbers, filters
+        for text in exact:
+            listed = shop.staff("page_orders", text=text)["numbers"]
+            assert listed == sorted(pages(shop, text=text)[0]), text
         for _ in range(batches):
             shop.index()
     assert shop.waiting() == 0
