@@ -97,24 +97,27 @@ class _KeyList:
         )
         for start in range(0, len(changed), queries.ORDERS_PER_READ):
             among = changed[start : start + queries.ORDERS_PER_READ]
-            self._store(await read(partial(queries.read_keys, args=args, among=among)))
+            keys = await read(partial(queries.read_keys, args=args, among=among))
+            self._remove(among)
+            self._add(keys)
         self._settled = settled
         self._events = {event for event in events if event[0] >= settled}
-        while rows := await read(
-            partial(queries.read_keys, args=args, after=self._scanned_through)
-        ):
-            self._store(rows)
-            self._scanned_through = rows[-1][0]
-            if len(rows) < queries.ORDERS_PER_READ:
-                break
+        has_more = True
+        while has_more:
+            keys, self._scanned_through, has_more = await read(
+                partial(queries.scan_keys, args=args, after=self._scanned_through)
+            )
+            self._add(keys)
 
-    def _store(self, rows: list[tuple[int, queries.Key | None]]) -> None:
-        for order_index, key in rows:
-            if (old := self._by_order.pop(order_index, None)) is not None:
-                del self._sorted[bisect_left(self._sorted, old)]
-            if key is not None:
-                self._by_order[order_index] = key
-                insort(self._sorted, key)
+    def _remove(self, order_indexes: list[int]) -> None:
+        for order_index in order_indexes:
+            if (key := self._by_order.pop(order_index, None)) is not None:
+                del self._sorted[bisect_left(self._sorted, key)]
+
+    def _add(self, keys: dict[int, queries.Key]) -> None:
+        self._by_order |= keys
+        for key in keys.values():
+            insort(self._sorted, key)
 
     def select(self, args: calls.OrderKeysArgs) -> queries.OrderKeys:
         """Return the requested keys, as :func:`queries.list_keys` does from SQL."""

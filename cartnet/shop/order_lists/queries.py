@@ -98,29 +98,45 @@ def list_keys(tables: Tables, args: OrderKeysArgs) -> OrderKeys:
 
 
 def read_keys(
-    tables: Tables, args: OrderKeysArgs, among: Sequence[int] = (), after: int = 0
-) -> list[tuple[int, Key | None]]:
-    """Return the log indexes of some orders, each with its key if the order matches.
+    tables: Tables, args: OrderKeysArgs, among: Sequence[int]
+) -> dict[int, Key]:
+    """Return the keys of the matching orders among some, by their log indexes."""
+    indexes = padded(among)
+    return _select_keys(tables, args, f"IN ({', '.join('?' * len(indexes))})", indexes)
 
-    The orders are those in ``among``, or else the next few that follow ``after``.
+
+def scan_keys(
+    tables: Tables, args: OrderKeysArgs, after: int
+) -> tuple[dict[int, Key], int, bool]:
+    """Return the keys of the matching orders among the next few after a log index.
+
+    :return: Also the last log index that was examined, and whether more may follow.
     """
+    tables.cursor.execute(
+        "SELECT MAX(log_index), COUNT(*) FROM (SELECT log_index FROM orders"
+        " WHERE log_index > ? ORDER BY log_index LIMIT ?) AS slice",
+        (after, ORDERS_PER_READ),
+    )
+    last, count = tables.cursor.fetchall()[0]
+    bounds = [after + 1, last or after]
+    keys = _select_keys(tables, args, "BETWEEN ? AND ?", bounds)
+    return keys, bounds[1], count == ORDERS_PER_READ
+
+
+def _select_keys(
+    tables: Tables, args: OrderKeysArgs, scope: str, bounds: Sequence[int]
+) -> dict[int, Key]:
     where, values = _condition(args, group.version(tables))
     period = _period(args)
-    scope, bounds = "> ? ORDER BY log_index LIMIT ?", [after, ORDERS_PER_READ]
-    if among:
-        bounds = padded(among)
-        scope = f"IN ({', '.join('?' * len(bounds))})"
+    # CASE keeps the database from using any index but that of the scope.
     tables.cursor.execute(
-        f"SELECT log_index, number, placed_at, CASE WHEN {where}"
-        f" THEN {_MODIFIED_AT if period else 0} END"
-        f" FROM orders WHERE log_index {scope}",
-        [*values, *period, *bounds],
+        f"SELECT log_index, number, placed_at, {_MODIFIED_AT if period else 0}"
+        f" FROM orders WHERE log_index {scope} AND CASE WHEN {where} THEN 1 END = 1",
+        [*period, *bounds, *values],
     )
     column = ("number", "placed_at", "modified_at").index(args.sort) + 1
-    return [
-        (row[0], None if row[3] is None else (row[column], row[1]))
-        for row in tables.cursor.fetchall()
-    ]
+    rows = tables.cursor.fetchall()
+    return {row[0]: (row[column], row[1]) for row in rows if row[3] is not None}
 
 
 def read_events(

@@ -279,11 +279,11 @@ def _with_text(typed: str) -> Sql:
 
 
 def _with_indexed_text(typed: str) -> Sql:
-    """Match like :func:`_with_text`, but with one subquery for most indexed orders."""
+    """Match like :func:`_with_text`, but faster if no lookup has the text."""
     by_number, by_id, *by_children = _whole_values(typed)
     may_match = (
-        f"({NOT_INDEXED} OR (SELECT 1 FROM order_lookups WHERE term IN (?, ?)"  # noqa: S608
-        " AND placed_at = orders.placed_at AND order_index = log_index LIMIT 1) = 1)",
+        f"({NOT_INDEXED} OR"  # noqa: S608
+        " (SELECT 1 FROM order_lookups WHERE term IN (?, ?) LIMIT 1) = 1)",
         [fold_term(typed), normalise(typed)],
     )
     by_term = _join("AND", [may_match, _join("OR", by_children)])

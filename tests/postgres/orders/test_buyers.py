@@ -55,9 +55,9 @@ def measure(cost_of, tables):
     assert own.has_more
     queries.list_orders(observed, BuyerOrdersArgs(("regular",), (newest - 3_000, 0)))
     args = OrderKeysArgs(statuses=("processing",), modified_since=1)
-    rows = lists.read_keys(observed, args, after=100)
-    lists.read_keys(observed, args, among=[index for index, _ in rows[:20]])
-    lists.read_keys(observed, OrderKeysArgs(text="r-1"), after=100)
+    keys, _, _ = lists.scan_keys(observed, args, after=100)
+    lists.read_keys(observed, args, among=list(keys)[:20])
+    lists.scan_keys(observed, OrderKeysArgs(text="r-1"), after=100)
     assert 60 <= len(lists.read_events(observed, newest - 60, None)[1]) < 70
     return costs
 

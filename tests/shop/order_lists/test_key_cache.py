@@ -27,15 +27,15 @@ def shop(monkeypatch):
 
 @pytest.fixture
 def examined(monkeypatch):
-    """Collect the number of orders that each read of keys returns."""
-    counts, read_keys = [], queries.read_keys
+    """Collect the number of orders that each read of keys examines."""
+    counts, select_keys = [], queries._select_keys
 
-    def observe(*args, **named):
-        rows = read_keys(*args, **named)
-        counts.append(len(rows))
-        return rows
+    def observe(tables, args, scope, bounds):
+        tables.cursor.execute(f"SELECT 1 FROM orders WHERE log_index {scope}", bounds)
+        counts.append(len(tables.cursor.fetchall()))
+        return select_keys(tables, args, scope, bounds)
 
-    monkeypatch.setattr(queries, "read_keys", observe)
+    monkeypatch.setattr(queries, "_select_keys", observe)
     return counts
 
 
