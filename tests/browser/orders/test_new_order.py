@@ -10,7 +10,7 @@ from playwright.sync_api import expect
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browsers
 from tests.browser.german_shop import card
-from tests.browser.keyboard import keyboard_problems, press, type_text
+from tests.browser.keyboard import focus, keyboard_problems, press, type_text
 from tests.browser.operator_page import open_page, open_view
 from tests.browser.order_pages import fetch_order, open_order
 from tests.browser.shops import BERLIN, BROOKLYN, GERMANY, set_up
@@ -166,7 +166,7 @@ def test_no_scan_is_lost_and_none_submits(browsers, shop):
     expect(line(page, "Work")).to_be_visible()
     expect(field(line(page, "<b>Mug</b>"), "Quantity")).to_have_value("2")
     expect(page.locator(".toast")).to_contain_text(["NO-SUCH-CODE", MUG_EAN[3:11]])
-    create_button(page, "34.00").focus()
+    focus(create_button(page, "34.00"))
     scan(page, TEA_UPC)
     expect(create_button(page, "38.50")).to_be_visible()
     assert page.url.endswith("#new-order")
