@@ -19,6 +19,7 @@ Read in this order::
     translations.py    reads and checks the .po files
     i18n.py            texts, money, numbers and dates in the shop's language
     contact.py         the fields of an order's contact
+    path_segments.py   item ids and category names in the paths of pages
     categories.py      the paths of nested categories
     logs/              log files, the audit log and terminal output
 """

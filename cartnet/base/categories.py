@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Final
+
+from cartnet.base.path_segments import encode_segment
 
 CATEGORY_SEPARATOR: Final = " > "
 
@@ -34,3 +36,8 @@ def category_paths(category: str, extra_categories: Iterable[str]) -> list[str]:
     """Return the distinct, non-empty paths of an item's categories, in order."""
     paths = map(category_path, (category, *extra_categories))
     return list(dict.fromkeys(filter(None, paths)))
+
+
+def category_url(levels: Sequence[str]) -> str:
+    """Return the path of a category, or of the home page if there are no levels."""
+    return f"/categories/{'/'.join(map(encode_segment, levels))}" if levels else "/"

@@ -240,6 +240,12 @@ ORDER_LOOKUPS: Final = Capability(V10)
 ONCE_PER_CUSTOMER: Final = Capability(V10)
 """A discount code can be limited to one use for each email address."""
 
+CATEGORY_RENAMES: Final = Capability(V10)
+"""An import job can rename a category."""
+
+POSITIONS: Final = Capability(V10)
+"""An item can have a position in the shop's lists."""
+
 HASHED_KEY_ARGUMENTS: Final = Capability(V9)
 """Anonymising an order replaces the arguments in its idempotency keys with a hash."""
 

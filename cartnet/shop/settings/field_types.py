@@ -27,6 +27,9 @@ METHOD_REGIONS_MAX: Final = 250
 SHOP_PAGES_MAX: Final = 20
 """The most links to pages such as the shop's terms."""
 
+MENU_LINKS_MAX: Final = 8
+"""The most links in the header's menu."""
+
 SETTING_TEXT_CHARACTERS_MAX: Final = 1_000
 """The longest text or URL in the settings, such as payment instructions."""
 
@@ -85,6 +88,14 @@ PageUrl = Annotated[
         max_length=SETTING_TEXT_CHARACTERS_MAX,
         description="/pages/SLUG, or a URL that starts with https:// or http:// and has"
         " no spaces",
+    ),
+]
+ShopPath = Annotated[
+    str,
+    Meta(
+        pattern=r"\A/(?![/\\])[!-~]*\Z",
+        max_length=SETTING_TEXT_CHARACTERS_MAX,
+        description="a path of this shop without spaces, such as /offers",
     ),
 ]
 Rate = Annotated[

@@ -41,6 +41,7 @@ from cartnet.shop.api.field_types import (
 from cartnet.shop.api.marks import Logged
 from cartnet.shop.pictures.calls import PictureName
 from cartnet.shop.settings.field_types import (
+    MENU_LINKS_MAX,
     SHIPPING_METHODS_MAX,
     SHOP_PAGES_MAX,
     TAX_RATES_MAX,
@@ -61,6 +62,7 @@ from cartnet.shop.settings.field_types import (
     Regions,
     ShippingMethodId,
     ShippingMethodIds,
+    ShopPath,
     StripeMethods,
     TaxClass,
     Text,
@@ -111,6 +113,13 @@ class ShopPage(msgspec.Struct, frozen=True):
 
     name: str
     url: str
+
+
+class MenuLink(msgspec.Struct, frozen=True):
+    """A link in the header, to a path of this shop."""
+
+    label: str
+    path: str
 
 
 class TaxRate(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -189,6 +198,11 @@ class PageArgs(Arguments, frozen=True):
     url: PageUrl
 
 
+class MenuLinkArgs(Arguments, frozen=True):
+    label: SingleLine
+    path: ShopPath
+
+
 class TaxRateArgs(Arguments, frozen=True):
     country: Country
     rate: Rate
@@ -220,6 +234,7 @@ class PaymentMethodArgs(Arguments, frozen=True):
 
 
 Pages = Annotated[tuple[PageArgs, ...], at_most(SHOP_PAGES_MAX, "pages")]
+Menu = Annotated[tuple[MenuLinkArgs, ...], at_most(MENU_LINKS_MAX, "links")]
 TaxRates = Annotated[tuple[TaxRateArgs, ...], at_most(TAX_RATES_MAX, "tax rates")]
 ShippingMethods = Annotated[
     tuple[ShippingMethodArgs, ...], at_most(SHIPPING_METHODS_MAX, "shipping methods")
@@ -284,6 +299,9 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar iban: The account for bank transfers, for e-invoices.
     :ivar prior_prices: Whether a reduced item shows its lowest price in the 30 days
         before the reduction.
+    :ivar menu: The links in the header.
+    :ivar home_categories: Whether the home page shows the top categories with pictures.
+    :ivar home_offers: Whether the home page shows some reduced products.
     """
 
     version: int = 0
@@ -342,6 +360,9 @@ class Settings(msgspec.Struct, frozen=True):
     city: Annotated[str | None, Accepts(AddressText), Since(versions.V9)] = None
     iban: Annotated[str | None, Accepts(AddressText), Since(versions.V9)] = None
     prior_prices: Annotated[bool, Accepts(Flag), Public(), Since(versions.V9)] = False
+    menu: Annotated[tuple[MenuLink, ...], Accepts(Menu), Since(versions.V10)] = ()
+    home_categories: Annotated[bool, Accepts(Flag), Since(versions.V10)] = False
+    home_offers: Annotated[bool, Accepts(Flag), Since(versions.V10)] = False
 
     @property
     def seller(self) -> Seller:

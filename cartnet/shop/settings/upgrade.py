@@ -43,7 +43,7 @@ def omit_newer_defaults(values: Mapping[str, Any]) -> dict[str, Any]:
     return {
         name: value
         for name, value in values.items()
-        if name not in NEWER_SETTINGS or value not in (None, _DEFAULTS[name])
+        if name not in NEWER_SETTINGS or value not in (None, [], _DEFAULTS[name])
     }
 
 

@@ -11,6 +11,7 @@ import msgspec
 from cartnet.base.categories import CATEGORY_SEPARATOR
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_PART_BYTES_MAX
+from cartnet.base.path_segments import decode_segment
 from cartnet.shop.redirects.calls import (
     CHECK_REDIRECT_TARGETS,
     LIST_REDIRECTS,
@@ -25,7 +26,6 @@ from cartnet.web.files.csv_format import CSV_TYPE, CsvFormat
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import header, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
-from cartnet.web.pages.urls import decode_segment
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence

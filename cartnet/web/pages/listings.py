@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Final, cast
 
-from cartnet.base.categories import CATEGORY_SEPARATOR, category_levels
+from cartnet.base.categories import CATEGORY_SEPARATOR, category_levels, category_url
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
@@ -21,7 +21,6 @@ from cartnet.web.pages.structured_data import breadcrumb_list
 from cartnet.web.pages.templates import Link, Page
 from cartnet.web.pages.urls import (
     all_products_url,
-    category_url,
     picture_url,
     with_query,
 )

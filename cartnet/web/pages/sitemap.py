@@ -6,7 +6,7 @@ import re
 from html import escape
 from typing import TYPE_CHECKING, Final
 
-from cartnet.base.categories import category_levels
+from cartnet.base.categories import category_levels, category_url
 from cartnet.base.errors import ApiError
 from cartnet.shop.pages.calls import LIST_PAGES
 from cartnet.shop.search.calls import LIST_CATEGORIES, LIST_ITEM_IDS
@@ -15,7 +15,7 @@ from cartnet.web.http.responses import respond
 from cartnet.web.pages.catalogue import CatalogueReader
 from cartnet.web.pages.static_files import StaticFile
 from cartnet.web.pages.storefront import outage_response
-from cartnet.web.pages.urls import category_url, item_url, origin, page_url
+from cartnet.web.pages.urls import item_url, origin, page_url
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping

@@ -9,6 +9,7 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
+from cartnet.base.path_segments import decode_segment
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.page_revision import PageCaller
@@ -174,13 +175,13 @@ class Storefront:
 
     async def category(self, request: HttpRequest, params: Mapping[str, str]) -> bytes:
         segments = params["levels"].split("/")
-        levels = [urls.decode_segment(each) for each in segments if each]
+        levels = [decode_segment(each) for each in segments if each]
         return await self._serve(
             request, lambda visit: category_page(visit, levels), "category"
         )
 
     async def item(self, request: HttpRequest, params: Mapping[str, str]) -> bytes:
-        item = urls.decode_segment(params["item"])
+        item = decode_segment(params["item"])
         return await self._serve(
             request, lambda visit: item_page(visit, item, self._descriptions), "item"
         )

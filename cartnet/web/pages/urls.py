@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import re
 from typing import TYPE_CHECKING, Final
-from urllib.parse import parse_qsl, quote, unquote, urlencode
+from urllib.parse import parse_qsl, quote, urlencode
 
 from cartnet.base.errors import ApiError
+from cartnet.base.path_segments import encode_segment
 from cartnet.web.http.requests import header, is_proxied
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
-
     from cartnet.config.shop import ShopConfig
     from cartnet.shop.settings.model import Settings
     from cartnet.web.http.channel import HttpRequest
@@ -20,33 +19,13 @@ _HOST: Final = re.compile(r"([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?")
 
 _PARAMETERS: Final = frozenset({"after", "choose", "in_stock", "parent", "q", "sort"})
 
-# Browsers resolve the path segments "." and "..", even if they are percent-encoded. An
-# item id or category with such a name therefore gets a space appended. This is
-# unambiguous, because no real name ends in a space.
-_DOTS: Final = (".", "..")
-
-
-def _encode_segment(name: str) -> str:
-    return f"{name}%20" if name in _DOTS else quote(name, safe="")
-
-
-def decode_segment(segment: str) -> str:
-    """Return the item id or category name in one segment of a path."""
-    name = segment.removesuffix("%20")
-    return name if name in _DOTS else unquote(segment)
-
 
 def item_url(item: str) -> str:
-    return f"/items/{_encode_segment(item)}"
+    return f"/items/{encode_segment(item)}"
 
 
 def page_url(slug: str) -> str:
     return f"/pages/{slug}"
-
-
-def category_url(levels: Sequence[str]) -> str:
-    """Return the path of a category, or of the home page if there are no levels."""
-    return f"/categories/{'/'.join(map(_encode_segment, levels))}" if levels else "/"
 
 
 def all_products_url(shop: Settings) -> str:

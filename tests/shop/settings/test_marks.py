@@ -110,3 +110,10 @@ class TestNewerSetting:
         retried = market.ask("change_settings", market.operator, low_stock=5, **change)
 
         assert retried == saved
+
+
+def test_an_empty_menu_shuts_out_no_older_process():
+    link = {"label": "Offers", "path": "/offers"}
+    assert upgrade.version_for({"menu": []}) == upgrade.version_for({})
+    assert upgrade.version_for({"menu": ()}) == upgrade.version_for({})
+    assert upgrade.version_for({"menu": [link]}) == versions.V10
