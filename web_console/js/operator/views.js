@@ -82,7 +82,7 @@ export class Views {
       return { view: this.current, isSubpage };
     this.leave();
     const kept = this.#unsaved.get(key); // It may have finished saving since it was left.
-    const subpage = () => (kept?.unsaved ? kept : this.#createSubpage(name, id));
+    const subpage = () => (kept?.unsaved ? kept : this.#createSubpage(name, id, query));
     const view = isSubpage ? subpage() : this.topLevel[name];
     this.#unsaved.delete(key);
     this.#dismissToast.get(view)?.();
@@ -112,7 +112,7 @@ export class Views {
     }
   }
 
-  #createSubpage(name, id) {
+  #createSubpage(name, id, query) {
     const { model, socket, shop, slips, retitle } = this.page;
     const onTitle = () => retitle(view);
     const view = {
@@ -125,7 +125,8 @@ export class Views {
           retitle: onTitle,
         }),
       items: () => new ProductPage(socket, { id, shop, retitle: onTitle }),
-      "add-item": () => new ProductPage(socket, { shop, retitle: onTitle }),
+      "add-item": () =>
+        new ProductPage(socket, { shop, retitle: onTitle, copy: query.get("copy") }),
       "approve-app": () => new AppApproval(),
       "dated-sales": () => new Sales(shop),
       google: () => new GoogleFeed(),
