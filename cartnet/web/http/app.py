@@ -94,8 +94,6 @@ OLD_SESSION_SECONDS_MAX: Final = 0.5
 
 STRIPE_WEBHOOK: Final = "/webhooks/stripe"
 
-_LITERAL_PATH_METHODS: Final = {b"/api/v1/inventory/reset": ("POST",)}
-
 _Handler: TypeAlias = "Callable[[HttpRequest, Mapping[str, str]], Awaitable[bytes]]"
 
 
@@ -354,10 +352,10 @@ class HttpApp:
         if isinstance(error, MethodNotAllowed):
             # A literal path may also match a pattern such as /inventory/{item}. Report
             # only the literal path's methods.
-            methods = (
-                _LITERAL_PATH_METHODS.get(request.path) or error.valid_methods or ()
-            )
-            allowed = ", ".join(sorted(methods))
+            methods = {m.decode() for m, p in self._literal_routes if p == request.path}
+            if "GET" in methods:
+                methods.add("HEAD")
+            allowed = ", ".join(sorted(methods or error.valid_methods or ()))
             api_error = HttpStatusError(
                 405,
                 f"{path} accepts the methods {allowed}, not "

@@ -143,6 +143,7 @@ class HeaderTests(SiteTestCase):
             ("OPTIONS", "/api/v1/checkout", "POST"),
             ("BREW", "/api/v1/inventory/A", "DELETE, PATCH, PUT"),
             ("GET", "/api/v1/inventory/reset", "POST"),
+            ("OPTIONS", "/api/v1/orders/quote", "POST"),
             ("POST", "/ws", "GET"),
         ):
             response = self.console.request(method, path, Upgrade="websocket")
