@@ -20,6 +20,19 @@ def change(shop: ShopHelper, **settings: object) -> None:
     shop.operator.call("change_settings", {**settings, "expected_version": version})
 
 
+def open_settings(page: Page, name: str) -> None:
+    """Open a page of the Settings tab by its name in the URL, and wait for its form."""
+    link = page.locator(f'.settings-links a[href="#settings?show={name}"]')
+    if link.count() == 0:
+        page.get_by_role("link", name="Settings", exact=True).click()
+        link.wait_for(state="attached")
+    if not link.is_visible():
+        click(page, "All settings")
+    title = link.inner_text()
+    link.click()
+    expect(section(page, title)).to_be_visible()
+
+
 def section(page: Page, title: str) -> Locator:
     return page.get_by_role("region", name=title, exact=True)
 

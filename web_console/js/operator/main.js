@@ -21,6 +21,7 @@ import { watchRestoreReview } from "./orders/restore_review.js";
 import { watchStripe } from "./orders/stripe_notices.js";
 import { DEMO_IDS } from "./products/demo_items.js";
 import { showCurrencyNotice } from "./settings/currency_notice.js";
+import { SettingsMenu } from "./settings/settings_menu.js";
 import { showShopSectionNotice } from "./settings/shop_section_notice.js";
 import { SetupChecklist } from "./setup.js";
 import { Shop } from "./shop.js";
@@ -52,6 +53,7 @@ class OperatorPage {
     this.shop = new Shop();
     this.slips = new PackingSlips(this.shop);
     this.navigation = new Navigation(byId("nav"), byId("cluster-nav"));
+    this.settingsMenu = new SettingsMenu((hash) => this.navigation.mayOpen(hash));
     setText(byId("shop-name"), this.#shopName);
     byId("theme").append(themeSwitch());
     byId("theme-below").append(themeSwitch()); // Used when the header is too narrow.
@@ -191,6 +193,7 @@ class OperatorPage {
     this.#stopWatches = [];
     this.#views?.leave(false);
     this.navigation.hide();
+    this.settingsMenu.element.remove();
     byId("setup").hidden = true;
     showShopSectionNotice(null, byId("shop-section"));
     this.#updateSubtitle();
@@ -235,11 +238,15 @@ class OperatorPage {
     const route = this.navigation.find(location.hash);
     const before = this.#views.current;
     const { view, isSubpage } = this.#views.show(route);
+    this.settingsMenu.show(route);
     if (view === before) {
       view.opened?.(route.query); // The view is unchanged, so keep its DOM and focus.
       return;
     }
     this.navigation.show(route.name, isSubpage);
+    if (this.navigation.current === "settings")
+      byId("cluster-nav").after(this.settingsMenu.element);
+    else this.settingsMenu.element.remove();
     byId("setup").hidden = route.name !== "sales";
     this.#setHeader(view.title, view);
     setChildren(byId("view"), view.element);

@@ -56,6 +56,7 @@ function parseHash(hash) {
   // Links in emails have a slash after the `#`, like the shop's own URLs.
   const [path, query = ""] = hash.replace(/^#\/?/, "").split("?", 2);
   const [first, id = ""] = path.split("/", 2);
+  if (first === "settings" && query === "show=redirects") return parseHash("#redirects");
   const name = first === "buyers" && !id ? "people" : (ALIASES[first] ?? first);
   return {
     name,
@@ -102,6 +103,11 @@ export class Navigation {
     const route = parseHash(hash);
     if (this.#allowedTabs.includes(tabOf(route.name, this.#allowedTabs))) return route;
     return parseHash(`#${this.#allowedTabs[0]}`);
+  }
+
+  /** Return whether the user may open a URL hash. */
+  mayOpen(hash) {
+    return this.find(hash).name === parseHash(hash).name;
   }
 
   /** Highlight the current view. `isSubpage` is true on a page such as that of one order. */

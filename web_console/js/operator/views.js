@@ -28,6 +28,7 @@ import { Sales } from "./sales/sales.js";
 import { SalesOverview } from "./sales_overview.js";
 import { Discounts } from "./settings/discounts.js";
 import { Redirects } from "./settings/redirects.js";
+import { PAGES, pageOf } from "./settings/settings_menu.js";
 import { SettingsPage } from "./settings/settings_page.js";
 import { TaxTable } from "./settings/tax_table.js";
 
@@ -54,7 +55,6 @@ export class Views {
       people: new Customers(shop, account),
       books: new Books(shop, account),
       discounts: new Discounts(shop, account),
-      settings: new SettingsPage(shop),
       apps: new Apps(shop),
       programs: new ApiTokens(shop),
       overview: new Overview(model, menu),
@@ -62,6 +62,8 @@ export class Views {
       charts: new Charts(model, page.socket, account),
       timeline: new Timeline(model, page.socket),
     };
+    for (const page of PAGES.filter(({ section }) => section))
+      this.topLevel[page.href] = new SettingsPage(shop, page);
     this.account = account;
     addEventListener("beforeunload", (event) => {
       if (this.unsaved) event.preventDefault();
@@ -75,7 +77,9 @@ export class Views {
   }
 
   /** Switch to the view for a route, and return `{ view, isSubpage }`. */
-  show({ name, id, query }) {
+  show(route) {
+    const { id, query } = route;
+    const name = route.name === "settings" ? pageOf(route).href : route.name;
     const isSubpage = id !== null || !Object.hasOwn(this.topLevel, name);
     const key = isSubpage ? `#${name}/${id}?${query}` : null;
     if (!isSubpage && this.current === this.topLevel[name])

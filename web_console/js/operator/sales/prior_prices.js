@@ -64,7 +64,6 @@ export function reductionsSection({ shop }) {
   );
   const history = h("div", { class: "stack", role: "status", hidden: true });
   return {
-    title: "Reductions",
     description:
       "In the EU, a reduction must be based on the lowest price in the 30 days before it.",
     fields: [field],

@@ -42,7 +42,7 @@ export class BrandPreview {
       return;
     }
     this.#styles.href = new URL(`../../../accents/${accent.slice(1)}.css`, import.meta.url);
-    if (!this.#styles.isConnected) document.head.append(this.#styles);
+    if (!this.#styles.parentNode) this.element.append(this.#styles);
   }
 }
 

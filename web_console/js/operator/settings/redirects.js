@@ -10,7 +10,7 @@ import { DropZone } from "../drop_zone.js";
 import { errorNotice } from "../error_notice.js";
 import { openFormDialog } from "../form_dialog.js";
 import { formatBytes } from "../numbers.js";
-import { backLink, searchField, table } from "../sections.js";
+import { searchField, table } from "../sections.js";
 import { upload } from "../upload.js";
 import { addressText, readable, redirectReport } from "./redirects_report.js";
 
@@ -28,7 +28,6 @@ export class Redirects {
   #isUploading = false;
 
   constructor() {
-    this.backLink = backLink("Settings", "#settings?show=redirects");
     this.actions = [
       button("Download", () => this.#attempt(() => downloadFile("/redirects.csv"), true)),
       button("Remove all …", () => this.#removeAll()),

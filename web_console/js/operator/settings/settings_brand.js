@@ -11,48 +11,28 @@ import { TextField } from "../form_dialog.js";
 import { pictureUrl } from "../products/item_api.js";
 import { upload } from "../upload.js";
 import { BrandPreview } from "./brand_preview.js";
-import { HomeCategoryField } from "./home_category_field.js";
 
 export function brandSection({ draft }) {
   const logo = new PictureField("logo", "Logo", "A wide logo replaces the name in the header.");
-  const picture = new PictureField(
-    "home_picture",
-    "Home page picture",
-    "Best at 1200 × 640 px, or 1200 × 375 px without a headline. The edges may be cropped.",
-  );
   const accent = new ColourField("accent", "Accent colour", {
     hint: "Links get a lighter or darker shade where they would be hard to read.",
   });
-  const headline = new TextField("headline", "Headline", { hint: "At the top of the home page." });
   const footer = new TextField("footer", "Footer text", {
     lines: 2,
     hint: "At the bottom of every page, such as your opening hours.",
   });
-  const category = new HomeCategoryField();
   const preview = new BrandPreview();
   return {
-    title: "Brand",
     description: "Give the shop your own look. Emails use the logo and the colour too.",
-    fields: [logo, picture, accent, headline, category, footer],
-    content: [
-      fieldRow(logo, picture),
-      fieldRow(accent, headline),
-      category.element,
-      footer.element,
-      preview.element,
-    ],
-    opened: () => category.load(),
-    update() {
-      category.update();
-      preview.show(draft);
-    },
+    fields: [logo, accent, footer],
+    content: [fieldRow(logo, accent), footer.element, preview.element],
+    update: () => preview.show(draft),
   };
 }
 
 export function languageSection() {
   const field = new LanguageField();
   return {
-    title: "Language",
     description: "For the shop, its emails and its invoices. Your own texts are not translated.",
     fields: [field],
     content: fieldRow(field.language, field),
@@ -93,7 +73,7 @@ class ColourField extends TextField {
 }
 
 /** One uploaded picture. Its value is the picture's name. */
-class PictureField {
+export class PictureField {
   value = undefined;
   #upload = null; // The AbortController of the latest upload.
 

@@ -16,7 +16,6 @@ export function checkoutSection({ draft }) {
     "Set the next order number …",
   );
   return {
-    title: "Checkout",
     description: "Customers get order confirmations only if you have their email address.",
     fields: [ask, guests],
     content: [ask.element, guests.element, h("div", {}, numbers)],

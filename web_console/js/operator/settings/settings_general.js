@@ -56,7 +56,6 @@ export function detailsSection({ countries }) {
   );
   timezone.input.after(useLocalZone);
   return {
-    title: "Shop details",
     description: "Customers see these on your pages, emails and invoices.",
     fields: [name, address, country, region, taxNumber, timezone],
     content: [
@@ -92,7 +91,6 @@ export function currencySection({ draft }) {
     decimals.showValue(code === saved.currency ? saved.decimals : isoDecimals(code));
   });
   return {
-    title: "Currency",
     description: "All prices are in this currency.",
     fields: [currency, decimals],
     content: [fieldRow(currency, decimals), warning],
@@ -136,7 +134,6 @@ export function stockSection() {
       "Anyone who uses the shop's API can still read the numbers.",
   });
   return {
-    title: "Stock",
     description: "An order reserves its stock while it waits for payment.",
     fields: [...fields, isPublic],
     content: [fieldRow(...fields), isPublic.element],

@@ -59,7 +59,6 @@ export function invoicesSection({ shop }) {
     hint: mailHint,
   });
   return {
-    title: "Invoices",
     description: "Changes apply to future invoices. One that has its number never changes.",
     fields: [vatId, invoiceAt, note, untaxedNote, exemptNote, years, mail, ...address, iban],
     content: [

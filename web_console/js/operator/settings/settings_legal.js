@@ -24,7 +24,6 @@ export function legalSection({ draft }) {
   const pages = new PagesField(draft);
   const accept = new SelectField("accept", "Page that customers must accept at checkout", []);
   return {
-    title: "Legal pages",
     description:
       "Most countries require a legal notice, terms and a privacy policy. Write them here, or " +
       "link to another site. They appear in the shop's footer.",

@@ -40,7 +40,6 @@ export function mailSection() {
   }
 
   return {
-    title: "Email",
     description: "The mail server is set in cartnet.ini. Check that its emails arrive.",
     fields: [],
     content: [to.element, h("div", {}, button), result],

@@ -67,7 +67,6 @@ export function paymentSection({ draft, shop }) {
   const note = h("p", { class: "notice" }, "Without a method, orders are placed without payment.");
   const gaps = h("p", { class: "notice warn wrap-anywhere" });
   return {
-    title: "Payment",
     description: "Customers choose from the methods that you turn on.",
     fields: [methods, stripeMethods, url, text, minutes],
     content: [note, methods.element, gaps, fieldRow(minutes)],

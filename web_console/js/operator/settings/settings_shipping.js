@@ -30,7 +30,6 @@ export function shippingSection({ countries, draft }) {
   ];
   const note = h("p", { class: "notice" });
   return {
-    title: "Shipping",
     description: "Customers choose from the methods that serve their country.",
     fields: [methods, ...flat],
     content: [note, fieldRow(...flat), methods.element],

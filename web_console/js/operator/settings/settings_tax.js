@@ -70,7 +70,6 @@ export function taxSection({ countries, draft }) {
     setChildren(warning, codes.length > 0 && untaxedNotice(codes, countries, add));
   };
   return {
-    title: "Tax",
     description:
       "The delivery address decides the rate. Each product has a tax class, which is standard " +
       "unless you choose another.",

@@ -30,7 +30,6 @@ export function withdrawalSection({ draft }) {
     ),
   );
   return {
-    title: "Withdrawal",
     description:
       "Consumers in the EU must be able to withdraw from an order online, and must be told of " +
       "that right in a form that they can keep.",

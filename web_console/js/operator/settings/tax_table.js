@@ -40,7 +40,7 @@ export async function warnOfUnusablePostcodes(element, link = null) {
 
 export class TaxTable {
   title = "Rates by postcode";
-  backLink = backLink("Settings", "#settings?show=tax");
+  backLink = backLink("Tax", "#settings?show=tax");
   #rows = 0;
 
   constructor() {

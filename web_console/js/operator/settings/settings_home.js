@@ -1,0 +1,29 @@
+// @ts-check
+// The section of the Settings view for the shop's home page.
+
+import { TextField } from "../form_dialog.js";
+import { BrandPreview } from "./brand_preview.js";
+import { HomeCategoryField } from "./home_category_field.js";
+import { PictureField } from "./settings_brand.js";
+
+/** @param {{ draft: any }} context */
+export function homeSection({ draft }) {
+  const headline = new TextField("headline", "Headline", { hint: "At the top of the home page." });
+  const picture = new PictureField(
+    "home_picture",
+    "Home page picture",
+    "Best at 1200 × 640 px, or 1200 × 375 px without a headline. The edges may be cropped.",
+  );
+  const category = new HomeCategoryField();
+  const preview = new BrandPreview();
+  return {
+    description: "Choose what customers see first.",
+    fields: [headline, picture, category],
+    content: [headline.element, picture.element, preview.element, category.element],
+    opened: () => category.load(),
+    update() {
+      category.update();
+      preview.show(draft);
+    },
+  };
+}
