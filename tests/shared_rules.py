@@ -24,7 +24,11 @@ from cartnet.base.resources import resource
 from cartnet.importer.fields.cells import money
 from cartnet.shop.api.field_types import Email, is_valid
 from cartnet.shop.catalogue import gtin
+from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.fields import updated
+from cartnet.shop.catalogue.sale_prices import DatedSale, Exclusion
 from cartnet.shop.discounts.calls import Percent, normalise_code
+from cartnet.shop.discounts.selection import Selection
 from cartnet.shop.settings.model import Settings
 from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.prices import list_price_note
@@ -71,6 +75,18 @@ def parse_price(text: str, decimals: int) -> int | None:
     except ValueError:
         return None
     return None if rounded else amount
+
+
+def is_in_sale(sale: dict[str, Any], item: dict[str, Any]) -> bool:
+    """Return whether a sale applies to an item. Both have the API's fields."""
+    change = msgspec.convert(
+        {"item": "A", "name": "Tea", "price": 100, **item}, StagedItem
+    )
+    names = ("categories", "groups", "items")
+    excluded = Selection(*(sale.get(f"excluded_{name}", ()) for name in names))
+    exclusions = (Exclusion(0, excluded),) if excluded.entry_count else ()
+    dated = DatedSale("s", "10", 0, None, msgspec.convert(sale, Selection), exclusions)
+    return dated.applies_to(updated(None, change, 1))
 
 
 def display_item(**fields: object) -> DisplayItem:
@@ -230,6 +246,29 @@ RULES: Final = {
             ("Garden > > Chairs >", "Garden > Chairs"),
             ("> Garden", "Garden"),
             ("USB->HDMI", "USB->HDMI"),
+        ],
+    ),
+    "items of a sale": Rule(
+        is_in_sale,
+        "operator/products/category_moves.js",
+        """(m, sale, item) =>
+          m.appliesTo(sale, { id: "A", name: "Tea", price: 100, ...item })""",
+        [
+            ({}, {}, True),
+            ({"categories": ["Home"]}, {}, False),
+            ({"categories": ["Home"]}, {"category": "Home  >  Pots"}, True),
+            ({"categories": ["Home"]}, {"category": "Homeware"}, False),
+            ({"categories": ["Home > Pots"]}, {"category": "Home"}, False),
+            ({"categories": ["Home"]}, {"extra_categories": ["X", "Home > Y"]}, True),
+            ({"categories": ["Home"], "items": ["A"]}, {}, True),
+            ({"groups": ["Tea"]}, {"group": "Tea"}, True),
+            ({"groups": ["Tea"]}, {}, False),
+            ({"exclude_reduced": True}, {"compare_at_price": 101}, False),
+            ({"exclude_reduced": True}, {"compare_at_price": 100}, True),
+            ({"excluded_categories": ["Home"]}, {"category": "Home > Pots"}, False),
+            ({"excluded_categories": ["Home"]}, {"category": "Garden"}, True),
+            ({"items": ["A"], "excluded_groups": ["Tea"]}, {"group": "Tea"}, False),
+            ({"excluded_items": ["A"]}, {}, False),
         ],
     ),
     "check digit": Rule(

@@ -51,7 +51,7 @@ export class Views {
     this.topLevel = {
       sales: new SalesOverview({ model, shop, account }),
       orders: new Orders(model, shop, slips, account),
-      items: new Products(model, page.socket, shop),
+      items: new Products(model, page.socket, shop, account),
       people: new Customers(shop, account),
       books: new Books(shop, account),
       discounts: new Discounts(shop, account),

@@ -8,6 +8,7 @@ import { toast } from "../../lib/toast.js";
 import { errorNotice, warningNotice } from "../error_notice.js";
 import { CheckboxField, openFormDialog } from "../form_dialog.js";
 import { regularPrice } from "../sales/sale_api.js";
+import { listPromotions } from "./category_moves.js";
 import { getItems as fetchItems, findAllItems, getRevision } from "./item_api.js";
 import { changeItems } from "./item_changes.js";
 import { listVariants } from "./product_api.js";
@@ -34,8 +35,8 @@ export class ProductSelection {
    * @param changed called when the selection has changed
    * @param reload called when an action has changed the items
    */
-  constructor(socket, changed, reload) {
-    Object.assign(this, { socket, changed, reload });
+  constructor(socket, account, changed, reload) {
+    Object.assign(this, { socket, account, changed, reload });
     this.all = h("input", {
       type: "checkbox",
       onchange: () => this.select(this.#items, this.all.checked),
@@ -53,7 +54,7 @@ export class ProductSelection {
       { class: "row-s" },
       this.hideButton,
       this.showButton,
-      button("Move …", moveDialog),
+      button("Move …", moveDialog, () => this.#collectForMove()),
       button("Reprice …", repriceDialog),
       button("Remove …", removeDialog),
     );
@@ -100,15 +101,21 @@ export class ProductSelection {
     this.showButton.hidden = !selected.some(({ hidden }) => hidden);
   }
 
-  /** Offer to reprice all items that a query finds. It is null if they fit on one page. */
-  setQuery(query) {
+  /** Set the list's query. If it has several pages, offer to reprice all of them. */
+  setQuery(query, hasPages) {
     this.#query = query;
-    this.repriceAll.hidden = query === null;
+    this.repriceAll.hidden = !hasPages;
   }
 
   async #collectSelected() {
     const selected = this.#items.filter((item) => this.has(item));
     return { selected, ...(await otherVariants(selected)) };
+  }
+
+  async #collectForMove() {
+    const [from, withCodes] = [this.#query.category, this.account.hasPermission("settings")];
+    const found = await this.#collectSelected();
+    return { ...found, from, withCodes, promotions: await listPromotions(withCodes) };
   }
 
   async #collectAll() {
@@ -137,10 +144,12 @@ export class ProductSelection {
     }
   }
 
-  #confirm(createDialog, { selected, others, isComplete, query }) {
+  #confirm(createDialog, { selected, others, isComplete, query, ...data }) {
     const getItems = () => (include.value ? [...selected, ...others] : selected);
-    const { verb, edit, outcome, update, columns, includesVariants, ...options } =
-      createDialog(getItems);
+    const { verb, edit, outcome, update, columns, includesVariants, ...options } = createDialog(
+      getItems,
+      data,
+    );
     const { fields = [], content = fields.map(({ element }) => element) } = options;
     const canInclude = others.length > 0 && selected.length + others.length <= ITEM_IDS_MAX;
     const include = new CheckboxField(

@@ -13,9 +13,9 @@ export class ProductTable {
   #found = [];
   #shown = [];
 
-  constructor(socket, shop, drawn, reload) {
+  constructor(socket, shop, account, drawn, reload) {
     this.drawn = drawn;
-    this.selection = new ProductSelection(socket, () => this.#draw(), reload);
+    this.selection = new ProductSelection(socket, account, () => this.#draw(), reload);
     this.live = new LiveItems(socket, () => this.#draw());
     const body = h("tbody", { role: "rowgroup" });
     this.element = h(

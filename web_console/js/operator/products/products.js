@@ -31,7 +31,7 @@ export class Products {
   #next = null;
   #summary = null;
 
-  constructor(model, socket, shop) {
+  constructor(model, socket, shop, account) {
     Object.assign(this, { model, shop });
     this.actions = [
       h("a", { class: "button primary", href: "#add-item" }, "Add product"),
@@ -55,6 +55,7 @@ export class Products {
     this.table = new ProductTable(
       socket,
       shop,
+      account,
       (isEmpty) => {
         this.table.element.hidden = isEmpty;
         this.emptyState.hidden = !isEmpty;
@@ -178,7 +179,7 @@ export class Products {
     this.table.show(page.items);
     this.table.element.ariaBusy = null;
     this.pager.hidden = !page.next && this.#cursors.length === 0;
-    this.table.selection.setQuery(this.pager.hidden ? null : query);
+    this.table.selection.setQuery(query, !this.pager.hidden);
     setAttribute(this.previous, "aria-disabled", this.#cursors.length === 0 && "true");
     setAttribute(this.next, "aria-disabled", !page.next && "true");
     setText(this.count, this.#describe(page, summary));

@@ -1,7 +1,7 @@
 // The dialogs that confirm an action on the selected items of the product list.
 //
-// Each function takes a function that returns the items. It returns some options of
-// `openFormDialog`, together with:
+// Each function takes a function that returns the items, and the data that was collected for the
+// action. It returns some options of `openFormDialog`, together with:
 //
 //   verb          the word in the title and on the button
 //   edit(values)  returns the edit for `changeItems`
@@ -16,9 +16,10 @@ import { formatMoney, plural } from "../../lib/format.js";
 import { fieldRow, SelectField } from "../fields.js";
 import { TextField } from "../form_dialog.js";
 import { regularPrice } from "../sales/sale_api.js";
+import { describeEffects, movedCategories } from "./category_moves.js";
 import { listCategories } from "./item_api.js";
-import { ItemField } from "./item_fields.js";
-import { optionsOf, optionText } from "./item_values.js";
+import { categoryPath, ItemField } from "./item_fields.js";
+import { changesTo, optionsOf, optionText } from "./item_values.js";
 import { METHODS, newPrice } from "./reprice.js";
 
 export const REMOVAL_WARNING =
@@ -57,7 +58,7 @@ export function removeDialog(getItems) {
   };
 }
 
-export function moveDialog(getItems) {
+export function moveDialog(getItems, { from, promotions, withCodes }) {
   const category = new ItemField("category", "New category", {
     prefix: "move",
     options: [],
@@ -67,11 +68,21 @@ export function moveDialog(getItems) {
     (categories) => category.suggest(categories.map(({ path }) => path)),
     () => {}, // The dialog works without suggestions.
   );
+  const moved = (item) => movedCategories(item, from, categoryPath(category.text));
+  const warning = h("p", { class: "notice warn move-effects wrap-anywhere", role: "status" });
   return {
     verb: "Move",
+    description:
+      `The new category replaces ${from ? `“${from}”` : "the main one"}. Other categories stay.` +
+      (withCodes ? "" : " You have no access to discount codes, so they are not checked."),
     fields: [category],
+    content: [category.element, warning],
     includesVariants: true,
-    edit: (values) => setAll(getItems(), { category: values.category }),
+    update() {
+      const moves = getItems().map((item) => [item, { ...item, ...moved(item) }]);
+      setText(warning, describeEffects(promotions, moves).join("\n"));
+    },
+    edit: () => ({ changes: getItems().map((item) => [item.id, changesTo(item, moved(item))]) }),
     outcome: "moved",
   };
 }

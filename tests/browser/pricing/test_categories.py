@@ -1,0 +1,89 @@
+"""Moving items between categories, and renaming a category, during sales."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.browsers import log_in, violations
+from tests.browser.console.selections import confirm
+from tests.browser.operator_page import dialog, open_page, row, stored
+from tests.browser.settings_page import click, fill
+
+
+def filter_by(page, category):
+    """Filter the list by a category, and wait until a demo item has left it."""
+    page.get_by_label("Category", exact=True).select_option(category)
+    expect(row(page, "A")).to_have_count(0)
+
+
+def start_moving_all(page):
+    page.get_by_label("Select all on this page").check()
+    click(page, "Move …")
+    return dialog(page, "Move")
+
+
+def test_move_replaces_the_filtered_category_and_warns(browsers, shop):
+    def categories(item):
+        fields = stored(shop, item)
+        return [fields.get("category"), *fields.get("extra_categories", ())]
+
+    shop.put_item("POT", "Pot", 1000, category="Home", extra_categories=["Gifts > Big"])
+    shop.put_item(
+        "MUG", "Mug", 1000, category="Gifts", extra_categories=["Outlet", "X"]
+    )
+    for sale, fields in {
+        "Advent": {"categories": ["Gifts"]},
+        "Clearance": {"categories": ["Outlet"], "starts_at": 4_000_000_000},
+        "Home week": {"categories": ["Home"], "excluded_categories": ["Outlet"]},
+        "Everything": {},
+    }.items():
+        shop.operator.call("put_sale", {"sale": sale, "percent": "10", **fields})
+    for code, end in (("GIFT", None), ("OVER", 1_000_000_000)):
+        fields = {"percent": "5", "categories": ["Gifts > Big"], "ends_at": end}
+        shop.operator.call("put_discount", {"code": code, **fields})
+
+    page = open_page(browsers, shop, "items")
+    filter_by(page, "Gifts")
+    modal = start_moving_all(page)
+    expect(modal).to_contain_text("replaces “Gifts”")
+    fill(modal, {"New category": "Gifts > Big > Heavy"})
+    expect(modal.locator(".notice")).to_have_text(
+        "The code GIFT will now apply to 1 item."
+    )
+    fill(modal, {"New category": "Outlet"})
+    assert sorted(modal.locator(".notice").inner_text().splitlines()) == [
+        "The code GIFT will no longer apply to 1 item.",
+        "The sale “Advent” will no longer apply to 2 items.",
+        "The sale “Clearance” will now apply to 1 item.",
+        "The sale “Home week” will no longer apply to 1 item.",
+    ]
+    assert violations(page) == []
+    confirm(modal, "Move")
+    assert categories("POT") == ["Home", "Outlet"]
+    assert categories("MUG") == ["Outlet", "X"]
+
+    filter_by(page, "Outlet")
+    modal = start_moving_all(page)
+    fill(modal, {"New category": "Outlet"})
+    expect(modal.locator(".notice")).to_be_hidden()
+    confirm(modal, "Move")
+    assert categories("POT") == ["Home", "Outlet"]
+
+
+@pytest.mark.parametrize("shop", ["replicas"], indirect=True)
+def test_staff_without_settings(browsers, shop):
+    shop.put_item("POT", "Pot", category="Home")
+    shop.operator.call(
+        "put_sale", {"sale": "S", "percent": "5", "categories": ["Home"]}
+    )
+    user = shop.create_account()
+    shop.operator.call("put_staff", {"user": user, "rights": ["catalogue"]})
+    page = browsers.page()
+    log_in(page, user)
+    page.goto("/operator#items")
+    filter_by(page, "Home")
+    expect(page.get_by_role("button", name="Rename …")).to_have_count(0)
+    modal = start_moving_all(page)
+    expect(modal).to_contain_text("discount codes, so they are not checked")
+    expect(modal).to_contain_text("The sale “S” will no longer apply to 1 item.")

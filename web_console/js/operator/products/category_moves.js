@@ -1,0 +1,73 @@
+// @ts-check
+// Moves items to another category, and finds the sales and discount codes that this affects.
+
+import { CATEGORY_SEPARATOR } from "../../../generated/constants.js";
+import { api } from "../../lib/api.js";
+import { plural } from "../../lib/format.js";
+import { listSales, regularPrice } from "../sales/sale_api.js";
+import { categoryPath } from "./item_fields.js";
+
+/**
+ * @typedef {import("../sales/sale_api.js").Item} Item
+ * @typedef {import("../sales/selection_fields.js").Selection &
+ *   import("../sales/sale_api.js").Exclusions & { sale?: string, code?: string }} Promotion
+ */
+
+function pathAndAncestors(category = "") {
+  /** @type {string[]} */
+  const levels = categoryPath(category).split(CATEGORY_SEPARATOR);
+  return levels.map((_, index) => levels.slice(0, index + 1).join(CATEGORY_SEPARATOR));
+}
+
+/**
+ * Return an item's categories, with `to` in place of those within `from`, or else of the main one.
+ * @type {(item: Item, from: string | undefined, to: string) => Partial<Item>}
+ */
+export function movedCategories({ category = "", extra_categories: extra = [] }, from, to) {
+  const replace = (path = "") => (from && pathAndAncestors(path).includes(from) ? to : path);
+  const [main, ...others] = new Set([from ? replace(category) : to, ...extra.map(replace)]);
+  return { category: main, extra_categories: others.filter(Boolean) };
+}
+
+/**
+ * Return whether a sale or a code includes an item, like the server's `DatedSale.applies_to`.
+ * @type {(promotion: Promotion, item: Item) => boolean}
+ */
+export function appliesTo(promotion, item) {
+  const { categories, groups, items, excluded_categories: excluded } = promotion;
+  const paths = [item.category, ...(item.extra_categories ?? [])].flatMap(pathAndAncestors);
+  /** @type {(categories?: string[], groups?: string[], items?: string[]) => boolean} */
+  const isAmong = (categories = [], groups = [], items = []) =>
+    items.includes(item.id) ||
+    groups.includes(item.group ?? "") ||
+    categories.some((category) => paths.includes(category));
+  if (promotion.exclude_reduced && (item.compare_at_price ?? 0) > regularPrice(item)) return false;
+  if (isAmong(excluded, promotion.excluded_groups, promotion.excluded_items)) return false;
+  return !(categories || groups || items) || isAmong(categories, groups, items);
+}
+
+/** Fetch the sales and, if `withCodes` is true, the discount codes that have not ended. */
+export async function listPromotions(/** @type {boolean} */ withCodes) {
+  const [{ sales }, codes] = await Promise.all([
+    listSales(),
+    withCodes && api("GET", "/discounts"),
+  ]);
+  const all = [...sales, ...(codes.discounts ?? [])];
+  return all.filter(({ ends_at: end }) => (end ?? Infinity) > Date.now() / 1000);
+}
+
+/**
+ * Return a sentence for each promotion that a move takes items out of, or puts items into.
+ * @type {(promotions: Promotion[], moves: [before: Item, after: Item][]) => string[]}
+ */
+export function describeEffects(promotions, moves) {
+  return promotions.flatMap((promotion) => {
+    const name = promotion.sale ? `sale “${promotion.sale}”` : `code ${promotion.code}`;
+    const states = moves.map((move) => move.map((item) => appliesTo(promotion, item)));
+    return [true, false].flatMap((isLost) => {
+      const count = states.filter(([old, now]) => old === isLost && now !== isLost).length;
+      const verb = isLost ? "will no longer apply" : "will now apply";
+      return count ? `The ${name} ${verb} to ${plural(count, "item")}.` : [];
+    });
+  });
+}
