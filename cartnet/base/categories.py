@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Sequence
 from typing import Final
 
-from cartnet.base.path_segments import encode_segment
+from cartnet.base.path_segments import decode_segment, encode_segment
 
 CATEGORY_SEPARATOR: Final = " > "
 
@@ -41,3 +41,12 @@ def category_paths(category: str, extra_categories: Iterable[str]) -> list[str]:
 def category_url(levels: Sequence[str]) -> str:
     """Return the path of a category, or of the home page if there are no levels."""
     return f"/categories/{'/'.join(map(encode_segment, levels))}" if levels else "/"
+
+
+def parse_category_url(address: str) -> tuple[str, str]:
+    """Return the category at an address, or "", and the query and fragment after it."""
+    found = re.match(r"/categories/([^?#]*)", address)
+    if found is None:
+        return "", ""
+    levels = map(decode_segment, found[1].split("/"))
+    return category_path(CATEGORY_SEPARATOR.join(levels)), address[found.end() :]

@@ -165,6 +165,9 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
             # Drain the backlog first, because it may hold uncounted uses of the code.
             backlog.queue_drain(cursor.transaction)
             tables.queue_get(DiscountRow, command.code, lock=True)()
+        case Lock.ALL_DISCOUNTS:
+            # With checkouts held up, only a drain can change a code. This excludes it.
+            backlog.queue_drain(cursor.transaction)
         case Lock.UNMATCHED_PAYMENT:
             key = command.order, command.reference
             tables.queue_get(UnmatchedPaymentRow, key, lock=True)()

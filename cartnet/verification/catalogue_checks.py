@@ -57,7 +57,8 @@ def _check_jobs(
                 f"{name} is {job.state}, but the catalogue"
                 f" {'is' if has_cursor else 'is not'} merging it"
             )
-        if found != {"staging": job.staged, "done": 0}.get(job.state, found):
+        staged = 0 if job.renames else job.staged
+        if found != {"staging": staged, "done": 0}.get(job.state, found):
             section.problems.append(
                 f"{name} is {job.state} with {count(job.staged, 'item')},"
                 f" but has {count(found, 'staged row')}"

@@ -8,6 +8,7 @@ from typing import Annotated, Any, Final, Protocol, cast
 from typing_extensions import override
 
 from cartnet.base import versions
+from cartnet.base.categories import category_path
 from cartnet.base.limits import (
     IMPORT_JOB_PART_ITEMS_MAX,
     ITEM_IDS_MAX,
@@ -19,6 +20,7 @@ from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import AnyCall, Call
 from cartnet.shop.api.field_types import (
     Batch,
+    Category,
     Description,
     DescriptionMarkdown,
     Flag,
@@ -48,6 +50,7 @@ from cartnet.shop.catalogue.commands import (
     ImportItems,
     PutItem,
     RemoveItem,
+    RenameCategory,
     ResetInventory,
     StageItems,
 )
@@ -58,6 +61,7 @@ from cartnet.shop.catalogue.details import (
     required_version,
 )
 from cartnet.shop.catalogue.page_revision import PageRevision
+from cartnet.shop.catalogue.renames import is_within
 from cartnet.shop.catalogue.results import (
     DescribedItems,
     Imported,
@@ -222,6 +226,19 @@ class BeginImportArgs(Arguments, frozen=True):
     replace: Flag = False
     total: Total | None = None
     by: Trusted[SingleLine] | None = None
+
+
+class RenameCategoryArgs(Arguments, frozen=True):
+    category: Logged[Category]
+    to: Logged[Category]
+    by: Trusted[SingleLine] | None = None
+
+    def __post_init__(self) -> None:
+        old, new = category_path(self.category), category_path(self.to)
+        if not old or not new:
+            raise ValueError("category and to must not be blank")
+        if is_within(new, old):
+            raise ValueError("the new name must not be the old one, or lie below it")
 
 
 class CommitImportArgs(Arguments, frozen=True):
@@ -510,6 +527,22 @@ GET_IMPORT: Final = Call(
     group="inventory",
 )
 
+RENAME_CATEGORY: Final = Call(
+    "rename_category",
+    RenameCategoryArgs,
+    "staff",
+    "Rename a category with its subcategories, in items, sales, codes and the menu. It"
+    " also needs the right `settings`. The result is an import job, which has taken"
+    " effect once it is `merging`",
+    ImportStatus,
+    http="POST /categories/rename",
+    errors=("not_found", "conflict", "too_large"),
+    right="catalogue",
+    group="inventory",
+    command=RenameCategory,
+    shuts_out_older=True,
+)
+
 
 class SetStockArgs(Arguments, frozen=True):
     item: ItemId
@@ -570,6 +603,7 @@ CALLS: Final[tuple[AnyCall, ...]] = (
     COMMIT_IMPORT,
     CANCEL_IMPORT,
     GET_IMPORT,
+    RENAME_CATEGORY,
     FIND_ITEM,
     GET_PAGE_REVISION,
     SCAN_ITEMS,

@@ -233,15 +233,29 @@ class CancelImport(StaffCommand, frozen=True, tag="cancel_import"):
     by: str | None = None
 
 
+class RenameCategory(StaffCommand, frozen=True, tag="rename_category"):
+    """Start an import job that renames a category, and take its first step."""
+
+    since = versions.V10
+    call = "rename_category"
+    key_fields = ("category", "to")
+    locks = (*CHANGES_ANY_ITEM, Lock.ALL_DISCOUNTS)
+
+    category: str
+    to: str
+    by: str | None = None
+
+
 class ContinueImport(Command, frozen=True, tag="continue_import"):
     """Take the next background step of an import job.
 
     A step merges some staged rows into the catalogue, deletes some staged rows, or
-    cancels a job that its client has abandoned.
+    cancels a job that its client has abandoned. For a job that renames a category, it
+    may also scan some items, and commit the job after the last.
     """
 
     since = versions.V7
-    locks = CHANGES_ANY_ITEM
+    locks = (*CHANGES_ANY_ITEM, Lock.ALL_DISCOUNTS)
 
 
 class ChangeStock(StaffCommand, frozen=True, tag="change_stock"):

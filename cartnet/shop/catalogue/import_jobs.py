@@ -5,6 +5,9 @@ A job stages its items in parts, and validates and counts each part as it arrive
 entry commits the job, which changes the whole catalogue at once for every reader; see
 :mod:`cartnet.shop.catalogue.view`. Later entries merge the staged rows into the table
 of items, in the order of their ids. One job runs at a time.
+
+A job that renames a category scans the stored items instead of staging any, and commits
+itself; see :mod:`cartnet.shop.catalogue.rename_rules`.
 """
 
 from __future__ import annotations
@@ -15,11 +18,15 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base import versions
+from cartnet.base.categories import category_path
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.catalogue import (
     fields,
     price_history,
+    rename_rules,
+    renames,
     sale_prices,
     size,
     view,
@@ -30,6 +37,7 @@ from cartnet.shop.catalogue.commands import (
     BeginImport,
     CancelImport,
     CommitImport,
+    RenameCategory,
     StagedItem,
 )
 from cartnet.shop.catalogue.details import DETAILS
@@ -82,6 +90,10 @@ _OLDER_RELEASES: Final = CommandRejected(
     {NEEDS_VERSION: versions.LARGE_CATALOGUES.since},
 )
 
+_BATCH_IN_USE: Final = CommandRejected(
+    "conflict", "Another import has used this batch id."
+)
+
 _encode = msgspec.json.Encoder().encode
 
 
@@ -91,6 +103,8 @@ def apply(
     """Apply a command to its job. Every such command can safely be repeated."""
     job = tables.get(ImportJobRow, command.batch)
     outcome: ImportJobRow | CommandRejected
+    if job and job.renames and not isinstance(command, CancelImport):
+        return _BATCH_IN_USE
     if isinstance(command, BeginImport):
         outcome = _begin(tables, now, job, command)
     elif job is None:
@@ -115,6 +129,11 @@ def status(tables: Tables, batch: str | None) -> ImportStatus:
     """
     job = _latest(tables) if batch is None else tables.get(ImportJobRow, batch)
     return UNKNOWN_JOB.raise_() if job is None else _status(tables, job)
+
+
+def find_status(tables: Tables, batch: str) -> ImportStatus | CommandRejected:
+    job = tables.get(ImportJobRow, batch)
+    return UNKNOWN_JOB if job is None else _status(tables, job)
 
 
 def _status(tables: Tables, job: ImportJobRow) -> ImportStatus:
@@ -165,7 +184,7 @@ def _begin(
 ) -> ImportJobRow | CommandRejected:
     if job is not None:
         if job.replaces != command.replace:
-            return CommandRejected("conflict", "Another import has used this batch id.")
+            return _BATCH_IN_USE
         if job.state == "staging":
             job = replace(job, active_at=now)
             tables.put(job)
@@ -305,10 +324,11 @@ def _commit(tables: Tables, index: int, job: ImportJobRow) -> ImportJobRow:
     items, length = size.after_job(tables, job)
     job = replace(job, state="merging", removed=_removed_count(tables, job))
     tables.put(job)
-    row = size.stored(tables)
+    row = replace(size.stored(tables), renames=job.renames)
     tables.put(replace(row, item_count=items, length=length, merged_until=""))
     tables.put(ReloadRow(1, index))
-    price_history.record_commit(tables)
+    if job.renames is None:
+        price_history.record_commit(tables)
     return job
 
 
@@ -344,9 +364,50 @@ def _restoring(tables: Tables, sample: Item) -> StagedItem:
     return replace(change, description="", regular_price=sample.price)
 
 
+# --- Renaming a category -------------------------------------------------------------
+
+
+def begin_rename(
+    tables: Tables, index: int, now: int, batch: str, command: RenameCategory
+) -> CommandRejected | None:
+    """Start a job and take its first step. If that step fails, store no job."""
+    if not versions.CATEGORY_RENAMES.is_available(minimum_version(tables)):
+        return replace(_OLDER_RELEASES, details={NEEDS_VERSION: command.since})
+    if (latest := _latest(tables)) and latest.state in ("staging", "merging"):
+        message = "An import or another renaming is still running. Try again later."
+        return stored_rejection("conflict", message, {"state": latest.state})
+    names = _encode([category_path(command.category), category_path(command.to)])
+    job = ImportJobRow(batch, 0, "staging", 0, now, None, renames=names.decode())
+    scanned = rename_rules.scan(tables, job)
+    if isinstance(scanned, CommandRejected):
+        return scanned
+    job = replace(scanned.job, number=_create(tables, now, batch, False, None).number)
+    _store_scan(tables, index, job, scanned.offers)
+    return None
+
+
+def _continue_scan(tables: Tables, index: int, job: ImportJobRow) -> None:
+    scanned = rename_rules.scan(tables, job)
+    if isinstance(scanned, CommandRejected):
+        _cancel(tables, job, scanned.message)
+    else:
+        _store_scan(tables, index, *scanned)
+
+
+def _store_scan(
+    tables: Tables, index: int, job: ImportJobRow, offers: list[msgspec.Struct]
+) -> None:
+    tables.put(job)
+    if job.renames and job.scanned_until is None:
+        for row in offers:
+            tables.put(row)
+        rename_rules.update_links(tables, renames.decode(job.renames))
+        _commit(tables, index, job)
+
+
 # --- Background work -----------------------------------------------------------------
 
-Work = Literal["merge", "expire", "discard", "wait"]
+Work = Literal["scan", "merge", "expire", "discard", "wait"]
 
 
 def next_work(tables: Tables, now: int) -> Work | None:
@@ -360,6 +421,8 @@ def next_work(tables: Tables, now: int) -> Work | None:
     if job.state == "merging":
         return "merge"
     is_staging = job.state == "staging"
+    if is_staging and job.renames:
+        return "scan"
     if is_staging and now - job.active_at > IMPORT_IDLE_SECONDS_MAX:
         return "expire"
     if size.stored(tables).discard_until is not None:
@@ -368,17 +431,21 @@ def next_work(tables: Tables, now: int) -> Work | None:
 
 
 def merge_position(tables: Tables) -> str | None:
-    """Return the id of the last item that a running merge has passed."""
+    """Return the id of the last item that a running scan or merge has passed."""
+    if (job := _latest(tables)) and job.state == "staging":
+        return job.scanned_until
     row = tables.get(CatalogueRow, 1)
     return None if row is None else row.merged_until
 
 
-def step(tables: Tables, now: int) -> None:
+def step(tables: Tables, index: int, now: int) -> None:
     """Do a bounded amount of the pending background work."""
     job, work = _latest(tables), next_work(tables, now)
     if job is None:
         return
-    if work == "merge":
+    if work == "scan":
+        _continue_scan(tables, index, job)
+    elif work == "merge":
         _merge_rows(tables, job)
     elif work == "expire":
         _cancel(tables, job, f"nothing arrived for {IMPORT_IDLE_SECONDS_MAX} seconds")
@@ -393,15 +460,15 @@ def _merge_rows(tables: Tables, job: ImportJobRow) -> None:
     """
     row = size.stored(tables)
     assert row.merged_until is not None, "a merging job has a cursor"
-    ids = view.next_ids(
-        tables, row, row.merged_until, IMPORT_STEP_ROWS, stored=bool(job.replaces)
-    )
+    stored = bool(job.replaces or job.renames)
+    ids = view.next_ids(tables, row, row.merged_until, IMPORT_STEP_ROWS, stored=stored)
     tables.load(ItemRow, ids)
     descriptions = view.description_rows(tables, ids)
     merged = job.merged
     for item in ids:
         current = view.get(tables, item)
         assert current is not None, "the id belongs to a stored row or an import row"
+        merged += job.renames is not None and current != tables.get(ItemRow, item)
         tables.put(current)
         catalogue.set_description(tables, item, descriptions.get(item))
         if (imported := tables.get(ImportedItemRow, (job.number, item))) is not None:

@@ -9,6 +9,8 @@ restocked.
 
 from __future__ import annotations
 
+from functools import partial
+from hashlib import sha256
 from typing import Final, assert_never
 
 from cartnet.replication.objects import group
@@ -37,6 +39,7 @@ from cartnet.shop.catalogue.commands import (
     ImportItems,
     PutItem,
     RemoveItem,
+    RenameCategory,
     ResetInventory,
     SetStock,
     StageItems,
@@ -50,6 +53,7 @@ from cartnet.shop.catalogue.tables import (
     ImportJobRow,
     ItemRow,
     ReloadRow,
+    RenamedCategoryRow,
     SalesRow,
     StagedItemsRow,
 )
@@ -192,10 +196,23 @@ def _import(
     return import_jobs.apply(tables, index, now, command)
 
 
+def _rename(
+    tables: Tables, index: int, now: int, command: RenameCategory
+) -> CommandResult:
+    # A retry with the same key must return the same job.
+    name = f"{command.caller} {command.key or index}"
+    batch = f"rename-{sha256(name.encode()).hexdigest()[:32]}"
+    begin = partial(import_jobs.begin_rename, tables, index, now, batch, command)
+    rejection = idempotency.apply_staff_command(
+        tables, index, now, command, command.by, begin
+    )
+    return rejection or import_jobs.find_status(tables, batch)
+
+
 def _continue_import(
     tables: Tables, index: int, now: int, command: ContinueImport
 ) -> None:
-    import_jobs.step(tables, now)
+    import_jobs.step(tables, index, now)
 
 
 def _set_stock(
@@ -222,7 +239,8 @@ INVENTORY: Final = Part(
         ImportJobRow,
         ImportedItemRow,
         SalesRow,
+        RenamedCategoryRow,
     ),
-    rules=(_apply_once, _import, _continue_import, _set_stock),
+    rules=(_apply_once, _import, _rename, _continue_import, _set_stock),
     opening_rules=(_initialise,),
 )

@@ -71,9 +71,10 @@ class CatalogueRoutes:
         }
         routes.on_stop.append(self._stop)
         for call in calls.CALLS:
-            if call.access == "staff" and call is not calls.CHANGE_ITEMS:
+            if call.access == "staff":
                 routes.add(call, self.forward)
-        routes.add(calls.CHANGE_ITEMS, self._change_items)
+        routes.replace(calls.CHANGE_ITEMS, self._change_items)
+        routes.replace(calls.RENAME_CATEGORY, self._rename_category)
         routes.add(calls.GET_INVENTORY, self._get_inventory)
         routes.add(calls.WATCH_INVENTORY, self._watch_inventory)
         routes.add(calls.GET_ITEM, self._get_item)
@@ -263,6 +264,15 @@ class CatalogueRoutes:
                 "the inventory",
                 "use change_item or an import until the upgrade has finished",
             ) from None
+
+    async def _rename_category(self, context: RequestContext) -> msgspec.Raw:
+        staff, forwarder = await self._require_right(context), self._forwarder
+        if "settings" not in staff.rights:
+            message = "Renaming a category also needs the staff right 'settings'."
+            raise ApiError("forbidden", message)
+        return await forwarder.forward_as_staff(
+            context, forwarder.inventory, staff.user
+        )
 
     async def forward(self, context: RequestContext) -> Response[Items]:
         """Forward a staff call, then read the catalogue if the response needs it."""

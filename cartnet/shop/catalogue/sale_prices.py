@@ -31,6 +31,9 @@ C = TypeVar("C", bound=ItemChange)
 
 SaleState = Literal["scheduled", "running", "ended"]
 
+SALES_BYTES_MAX: Final = 256 * 1024
+"""The largest encoded size of all sales together, with their selections."""
+
 _LATE_WRITE_BACK_SECONDS: Final = 24 * 3600
 _NOTICE_INTERVAL_SECONDS: Final = 3600
 

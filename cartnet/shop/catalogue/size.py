@@ -22,7 +22,7 @@ from cartnet.base.limits import (
     SMALL_CATALOGUE_ITEMS_MAX,
 )
 from cartnet.replication.objects.group import minimum_version, version
-from cartnet.shop.catalogue import fields, sale_prices, view
+from cartnet.shop.catalogue import fields, renames, sale_prices, view
 from cartnet.shop.catalogue.details import SALES_DETAILS
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
@@ -243,6 +243,21 @@ def counted(
     )
 
 
+def counted_in_rename(
+    job: ImportJobRow, rename: renames.Rename, old: ItemRow | None, sign: int = 1
+) -> ImportJobRow:
+    """Like :func:`counted`, for a job that renames a category."""
+    if old is None or old.removed or (new := rename.apply_to_item(old)) is old:
+        return job
+    return replace(
+        job,
+        staged=job.staged + sign,
+        length=job.length + sign * length_of(new),
+        matched=job.matched + sign,
+        matched_length=job.matched_length + sign * length_of(old),
+    )
+
+
 def after_job(tables: Tables, job: ImportJobRow) -> CatalogueSize:
     """Return the catalogue's size as it would be after committing an import job."""
     if job.replaces:
@@ -258,11 +273,17 @@ def _recount_in_job(
 ) -> None:
     """Correct an import job's size totals after an edit to one of its staged items.
 
-    If the job expects the item to have another price, cancel the job.
+    If the job expects the item to have another price or category, cancel the job.
     """
     job = None if catalogue.batch is None else tables.get(ImportJobRow, catalogue.batch)
     if job is None or job.state != "staging":
         return
+    if job.renames and new.item <= (job.scanned_until or ""):
+        rename = renames.decode(job.renames)
+        job = counted_in_rename(counted_in_rename(job, rename, old, -1), rename, new)
+        if not new.removed and (rejection := rename.check_item(new)):
+            job = replace(job, state="cancelled", reason=rejection.message)
+        tables.put(job)
     imported = tables.get(ImportedItemRow, (job.number, new.item))
     if imported is not None and imported.change is not None:
         change = view.decode_change(imported.change)

@@ -145,6 +145,7 @@ class CatalogueRow(msgspec.Struct, frozen=True, gc=False):
         are merged into the catalogue, or null if no merge is running.
     :ivar discard_until: The number of the last cancelled job. It is set only while
         cancelled jobs still have rows to delete.
+    :ivar renames: The value of that column in the last job that was committed.
     """
 
     id: int
@@ -155,6 +156,7 @@ class CatalogueRow(msgspec.Struct, frozen=True, gc=False):
     replaces: int = 0
     merged_until: str | None = None
     discard_until: int | None = None
+    renames: Annotated[str | None, Since(10)] = None
 
 
 @stored("catalogue_reload", "id", kept=True, caches_absence=True)
@@ -203,6 +205,8 @@ class ImportJobRow(msgspec.Struct, frozen=True, gc=False):
     :ivar incomplete: The number of its items that have been removed since they were
         staged, and that lack the name or price to be created again.
     :ivar reason: Why it was cancelled.
+    :ivar renames: The old and new path as JSON, if it renames a category. Such a job
+        stages no rows, and its totals count the affected items up to ``scanned_until``.
     """
 
     batch: str
@@ -220,6 +224,16 @@ class ImportJobRow(msgspec.Struct, frozen=True, gc=False):
     removed: int = 0
     merged: int = 0
     reason: str | None = None
+    renames: Annotated[str | None, Since(10)] = None
+    scanned_until: Annotated[str | None, Since(10)] = None
+
+
+@stored("renamed_categories", "category")
+class RenamedCategoryRow(msgspec.Struct, frozen=True, gc=False):
+    """A category's old path, whose address redirects (format version 10)."""
+
+    category: str
+    new_path: str
 
 
 @stored(

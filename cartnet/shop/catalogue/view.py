@@ -15,7 +15,7 @@ import msgspec
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import CacheView
-from cartnet.shop.catalogue import fields, price_history
+from cartnet.shop.catalogue import fields, price_history, renames
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.tables import (
     MERGED_REVISION,
@@ -78,6 +78,8 @@ def get(tables: Tables, item: str) -> ItemRow | None:
         return stored
     imported = tables.get(ImportedItemRow, (catalogue.number, item))
     if imported is None:
+        if catalogue.renames and stored is not None and not stored.removed:
+            return renames.decode(catalogue.renames).apply_to_item(stored)
         if not catalogue.replaces or stored is None or stored.removed:
             return stored
         new = fields.removed(stored, MERGED_REVISION)

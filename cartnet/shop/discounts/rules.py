@@ -95,7 +95,7 @@ def put(tables: Tables, command: PutDiscount) -> CommandRejected | None:
         if tables.cursor.fetchone()[0] >= DISCOUNTS_MAX:
             return TOO_MANY
     else:
-        selection, methods = _selection_of(old), old.shipping_methods
+        selection, methods = selection_of(old), old.shipping_methods
     selection = selection.updated(command)
     if selection.entry_count > SELECTION_ENTRIES_MAX:
         return TOO_MANY_ENTRIES
@@ -120,15 +120,15 @@ def put(tables: Tables, command: PutDiscount) -> CommandRejected | None:
         once_per_customer=int(is_once),
         salt=(old.salt if old else None) or command.salt,
     )
-    if _rule_bytes(row):
+    if rule_bytes(row):
         others = tables.select(DiscountRow, "removed = 0 AND code != ?", row.code)
-        if sum(map(_rule_bytes, [row, *others])) > DISCOUNT_RULES_BYTES_MAX:
+        if sum(map(rule_bytes, [row, *others])) > DISCOUNT_RULES_BYTES_MAX:
             return RULES_TOO_LARGE
     tables.put(row)
     return None
 
 
-def _rule_bytes(row: DiscountRow) -> int:
+def rule_bytes(row: DiscountRow) -> int:
     methods = row.shipping_methods or ""
     # In a response, each id is quoted.
     return len((row.selection or "").encode()) + len(methods.replace(" ", '","'))
@@ -155,12 +155,12 @@ def count_use(tables: Tables, code: str, change: int) -> None:
         tables.put(replace(row, used=row.used + change))
 
 
-def _selection_of(row: DiscountRow) -> Selection:
+def selection_of(row: DiscountRow) -> Selection:
     return EVERYTHING if row.selection is None else _SELECTIONS.decode(row.selection)
 
 
 def _to_response(row: DiscountRow) -> Discount:
-    selection = _selection_of(row)
+    selection = selection_of(row)
     return Discount(
         row.code,
         row.percent,

@@ -62,6 +62,9 @@ class Lock(IntEnum):
     DISCOUNT = auto()
     """Lock the discount code in the command's ``code``."""
 
+    ALL_DISCOUNTS = auto()
+    """Lock all codes' counts of uses. It must follow ``SETTINGS``."""
+
     UNMATCHED_PAYMENT = auto()
     """Lock the unmatched payment with the command's ``order`` and ``reference``."""
 

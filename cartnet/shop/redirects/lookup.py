@@ -9,9 +9,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.base import versions
+from cartnet.base import categories, versions
+from cartnet.base.limits import CATEGORY_CHARACTERS_MAX
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, version
 from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.renames import Rename
+from cartnet.shop.catalogue.tables import RenamedCategoryRow
 from cartnet.shop.redirects.paths import handles_in, is_same_path, matching_digests
 from cartnet.shop.redirects.results import RedirectFingerprints, RedirectTarget
 from cartnet.shop.redirects.rules import UNKNOWN, summary
@@ -46,7 +49,7 @@ def find_target(tables: Tables, address: str) -> RedirectTarget:
     requested, previous = address, None
     targets: list[str] = []
     while (item := find_item(tables, address)) is None:
-        row = find_row(tables, address)
+        row = find_row(tables, address) or _find_renamed(tables, address)
         if row is None:
             break
         # The redirect matches its own target, so it only corrects the letter case or a
@@ -64,6 +67,21 @@ def find_target(tables: Tables, address: str) -> RedirectTarget:
     if item is not None and len(targets) <= 1:
         return RedirectTarget(item=item)
     return RedirectTarget(target=targets[0]) if targets else UNKNOWN.raise_()
+
+
+def _find_renamed(tables: Tables, address: str) -> RedirectRow | None:
+    """Return a redirect for the address of a category that has been renamed."""
+    path, rest = categories.parse_category_url(address)
+    # PostgreSQL would refuse to look up a null character.
+    if len(path) > CATEGORY_CHARACTERS_MAX or "\0" in path:
+        return None
+    ancestors = categories.path_and_ancestors(path)
+    tables.load(RenamedCategoryRow, ancestors)
+    for each in reversed(ancestors):
+        if row := tables.get(RenamedCategoryRow, each):
+            levels = categories.category_levels(Rename(each, row.new_path).apply(path))
+            return RedirectRow("", address, categories.category_url(levels) + rest)
+    return None
 
 
 def fingerprints(tables: Tables, known_revision: int) -> RedirectFingerprints:

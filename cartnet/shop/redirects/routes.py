@@ -3,7 +3,7 @@
 Crawlers and scanners ask for countless addresses that have never existed. A balancer or
 web server therefore keeps a fingerprint (short hash) of each redirect's source. It asks
 the inventory group about an address only if the address matches a fingerprint or
-contains a product's handle.
+contains a product's handle or a category.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from cartnet.base.categories import parse_category_url
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.sender import send
 from cartnet.shop.api.shared_read import SharedRead
@@ -60,8 +61,10 @@ class RedirectRoutes:
     async def _find(
         self, context: RequestContext[calls.FindRedirectArgs]
     ) -> msgspec.Raw:
+        path = context.args.path
+        has_name = handles_in(path) or parse_category_url(path)[0]
         try:
-            if handles_in(context.args.path) or await self._may_be_stored(context):
+            if has_name or await self._may_be_stored(context):
                 return await self._routes.forward_to_inventory(context)
         except ApiError as error:
             # An older release does not know these calls, and has no redirects.

@@ -16,7 +16,12 @@ from cartnet.base.limits import CLOCK_SKEW_SECONDS_MIN
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import price_history, size
-from cartnet.shop.catalogue.sale_prices import DatedSale, Schedule, schedule
+from cartnet.shop.catalogue.sale_prices import (
+    SALES_BYTES_MAX,
+    DatedSale,
+    Schedule,
+    schedule,
+)
 from cartnet.shop.catalogue.tables import CURRENT_SALES, ReloadRow, SalesRow
 from cartnet.shop.discounts.selection import (
     EVERYTHING,
@@ -36,9 +41,6 @@ if TYPE_CHECKING:
 
 SALES_MAX: Final = 100
 """The most sales that a shop keeps, including ended ones."""
-
-SALES_BYTES_MAX: Final = 256 * 1024
-"""The largest encoded size of all sales together, with their selections."""
 
 UNKNOWN: Final = stored_rejection("not_found", "There is no such sale.")
 _RUNNING: Final = stored_rejection(

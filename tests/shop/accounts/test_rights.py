@@ -53,6 +53,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "add_import_items": {"batch": "b", "part": 0, "items": [ITEM]},
     "commit_import": {"batch": "b", "count": 1},
     "cancel_import": {"batch": "b"},
+    "rename_category": {"category": "Men", "to": "Gents"},
     "require_totp": {"required": False},
     "put_staff": {"user": "ann", "rights": []},
     "create_app_key": {"name": "erp", "scope": "read"},
@@ -108,6 +109,7 @@ class RightsTests(MarketCase):
                 is_allowed = call.access == "staff" and call.right == right
                 # These need two rights.
                 is_allowed &= call.name not in ("export_guest", "find_buyers")
+                is_allowed &= call.name != "rename_category"
                 is_allowed |= (call.name, right) == ("get_restore_review", "orders")
                 code = self.code(call.name, token)
                 self.assertEqual(code != "forbidden", is_allowed, (call.name, right))

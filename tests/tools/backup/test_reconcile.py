@@ -165,7 +165,7 @@ class ImportTests(LossCase):
         # The restore also places Cat's pending order, which has 2 x B.
         expected = {"B": 6, "y": 7, "z": STOCK_MAX}
         self.assertEqual(self.stock(tables), expected)
-        import_jobs.step(tables, NOW)
+        import_jobs.step(tables, 0, NOW)
         self.assertEqual(import_jobs.status(tables, "job").state, "done")
         self.assertEqual(self.stock(tables), expected)
 

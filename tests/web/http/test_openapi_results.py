@@ -159,6 +159,8 @@ def import_items(call: Client, shop: Bookshop) -> None:
     call("load_sample")
     call("count_sample")
     call("remove_sample")
+    call("change_item", item="mug", category="Mugs")
+    call("rename_category", category="Mugs", to="Cups")
 
 
 def buy_as_guest(call: Client, shop: Bookshop) -> None:
