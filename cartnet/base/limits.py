@@ -180,7 +180,7 @@ can list only a small catalogue.
 """
 
 ITEM_IDS_MAX: Final = 200
-"""The most ids in one ``get_items`` or ``watch_items``."""
+"""The most ids in one ``get_items`` or ``watch_items``, and items with a position."""
 
 ITEM_ID_CHARACTERS_MAX: Final = 64
 """The longest item id."""

@@ -18,11 +18,13 @@ from cartnet.postgres.connection import DatabaseLost, Unprepared
 from cartnet.postgres.transaction import BEGIN_READ, BEGIN_WRITE, Transaction
 from cartnet.shop.search.patterns import BOUNDARY, word_expression
 from cartnet.shop.search.schema import (
+    ADD_NEWER_COLUMNS,
     INDEXES,
     TABLES,
     TEXT_VERSION,
     IndexDamaged,
     read_state,
+    run_all,
     too_much_work,
 )
 from cartnet.shop.search.updates import list_number
@@ -94,9 +96,12 @@ class DatabaseIndex:
         def prepare(sql: Sql) -> bool:
             self._create(sql)
             self._reject_older_releases(sql)
+            index = f'"{self._schema}".search_reduced'
+            if sql.rows("SELECT 1 WHERE to_regclass(:index) IS NULL", index=index):
+                run_all([*ADD_NEWER_COLUMNS, "ANALYZE search_items"], sql)
             # The catalogue is never replaced without the index, because both are in the
             # same database.
-            return read_state(sql).text_version != TEXT_VERSION
+            return read_state(sql).row_format != (TEXT_VERSION, True)
 
         return await self.write(prepare)
 

@@ -9,10 +9,10 @@ from cartnet.importer.fields.notices import Notice
 from cartnet.shop.catalogue.details import SALES_DETAILS
 
 FIELD_VERSIONS: Final = {
-    **{each.name: each.since for each in SALES_DETAILS},
+    **{each.name: each.since for each in SALES_DETAILS if each.name != "position"},
     "description_markdown": versions.PRODUCT_FIELDS.since,
 }
-"""The format version of each field that release 0.5.0 lacks."""
+"""The format version of each imported field that release 0.5.0 lacks."""
 
 _DESCRIPTIONS: Final = {
     versions.SALES_FIELDS.since: "Weights, tax classes, compare-at prices, named"

@@ -8,16 +8,22 @@ from cartnet.base.limits import ITEM_IDS_MAX, STOCK_MAX
 from cartnet.shop.catalogue import fields, sale_prices, size, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem, given_fields
+from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from cartnet.replication.objects.commands import CommandRejected
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.catalogue.commands import ChangeItems
-    from cartnet.shop.catalogue.tables import ItemRow
+    from cartnet.shop.catalogue.details import ItemChange
 
 TOO_MANY: Final = stored_rejection(
     "too_large", f"One call changes at most {ITEM_IDS_MAX} items: use an import."
+)
+_TOO_MANY_POSITIONS: Final = stored_rejection(
+    "too_large", f"At most {ITEM_IDS_MAX} items can have a position. Clear some first."
 )
 
 
@@ -44,6 +50,8 @@ def apply(tables: Tables, index: int, command: ChangeItems) -> CommandRejected |
         after = after.with_change(old, fields.updated(old, change, index))
     if rejection := fields.check_expected_prices(rows, changes):
         return rejection
+    if rejection := check_positions(tables, changes, [row.item for row in removed]):
+        return rejection
     grows = after.items > before.items or after.length > before.length
     if grows and (rejection := size.check(tables, after)):
         return rejection
@@ -52,6 +60,21 @@ def apply(tables: Tables, index: int, command: ChangeItems) -> CommandRejected |
     for change in changes:
         catalogue.put(tables, index, change, skip_size_check=True)
     return None
+
+
+def check_positions(
+    tables: Tables, changes: Sequence[ItemChange], removed: Sequence[str] = ()
+) -> CommandRejected | None:
+    """Refuse changes after which one call could not renumber all positions."""
+    if not any(each.position for each in changes):
+        return None
+    # Imports set no positions, but one that is being merged may have removed items.
+    stored = tables.select(ItemRow, "position IS NOT NULL AND removed = 0")
+    rows = view.get_many(tables, [row.item for row in stored])
+    positions = {row.item: row.position for row in rows if row.item not in removed}
+    positions |= {c.item: c.position for c in changes if c.position is not None}
+    count = sum(map(bool, positions.values()))
+    return _TOO_MANY_POSITIONS if count > ITEM_IDS_MAX else None
 
 
 def _values_by_id(command: ChangeItems) -> dict[str, dict[str, Any]]:

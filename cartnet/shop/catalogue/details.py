@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from typing import Annotated, Any, Final, NamedTuple, get_args, get_type_hints
 
 import msgspec
+from msgspec import Meta
 
 from cartnet.base import versions
 from cartnet.replication.objects.layout import LAYOUTS, Since
@@ -49,6 +50,10 @@ ExtraCategories = Annotated[
     tuple[Category, ...], list_of(EXTRA_CATEGORIES_MAX, "categories", 0)
 ]
 
+Position = Annotated[
+    int, Meta(ge=0, le=1_000_000, description="an integer from 0 to 1000000")
+]
+
 _V6_CHARACTERS_MAX: Final = 100
 _V6_PRICE_MAX: Final = 90_000_000
 
@@ -78,6 +83,7 @@ class ItemDetails(Arguments, frozen=True, kw_only=True):
     net_content: NetContent | None = None
     handle: ItemNameOrEmpty | None = None
     extra_categories: ExtraCategories | None = None
+    position: Position | None = None
 
     def __post_init__(self) -> None:
         paths = self.extra_categories

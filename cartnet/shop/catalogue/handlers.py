@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
+from msgspec.structs import replace
 from typing_extensions import override
 
 from cartnet.base import versions
@@ -260,7 +261,9 @@ class CatalogueHandlers(Listener):
         command = self._dispatcher.build_command(context, session)
         _reject_newer_fields(command, self._dispatcher.store.version)
         command = await with_plain_descriptions(command, self._dispatcher.environment)
-        return await self._dispatcher.propose(command, context.deadline)
+        return await self._dispatcher.propose(
+            _drop_positions(command), context.deadline
+        )
 
     async def _set_stock(
         self, context: RequestContext[calls.SetStockArgs]
@@ -319,6 +322,16 @@ def _reject_newer_fields(command: Command, version: int) -> None:
             f"keep to the item fields and limits of release {release}, or try again"
             " after the upgrade",
         )
+
+
+def _drop_positions(command: Command) -> Command:
+    """Drop the positions from a call that may write back what a program has read."""
+    if isinstance(command, PutItem):
+        return replace(command, position=None)
+    if isinstance(command, StageItems | AddImportItems):
+        items = tuple(replace(each, position=None) for each in command.items)
+        return replace(command, items=items)
+    return command
 
 
 def _sets_v5_field(command: PutItem | ChangeItem) -> bool:

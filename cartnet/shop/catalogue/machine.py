@@ -157,6 +157,8 @@ def _change_catalogue(
                 {command.item: old}, [command]
             ):
                 return rejection
+            if rejection := bulk_changes.check_positions(tables, [command]):
+                return rejection
             change = sale_prices.resolve(tables, old, command)
             return catalogue.put(tables, index, change)
         case ChangeItems():

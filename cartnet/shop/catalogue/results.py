@@ -60,6 +60,7 @@ class Item(_DetailedItem, frozen=True, omit_defaults=True):
         is calculated from this.
     :ivar handle: Its product's slug in the URLs of the shop's old platform.
     :ivar extra_categories: The categories that list it besides ``category``.
+    :ivar position: Its place in lists that are sorted by ``featured``, lowest first.
     :ivar regular_price: Its stored price, while a dated sale reduces ``price``.
     :ivar prior_price: Its lowest price in the 30 days before its reduction. Only
         reduced items have it, and only with the setting ``prior_prices``.
@@ -67,6 +68,12 @@ class Item(_DetailedItem, frozen=True, omit_defaults=True):
 
     regular_price: int | None = None
     prior_price: int | None = None
+
+    @property
+    def former_price(self) -> int | None:
+        """The price to strike through, or None if no reduction may be announced."""
+        former = self.compare_at_price if self.prior_price is None else self.prior_price
+        return former if former and former > self.price else None
 
 
 class DescribedItem(Item, frozen=True, omit_defaults=True):

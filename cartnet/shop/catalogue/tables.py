@@ -36,6 +36,7 @@ ImportState = Literal["staging", "merging", "done", "cancelled"]
         " WHERE handle IS NOT NULL AND removed = 0",
         "items_with_extra_categories ON items (removed)"
         " WHERE extra_categories IS NOT NULL",
+        "items_with_position ON items (removed) WHERE position IS NOT NULL",
     ),
     kept=True,
     cached_max=_ITEM_ROWS_CACHED_MAX,
@@ -101,6 +102,7 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     handle: Annotated[str | None, Since(8)] = None
     extra_categories: Annotated[str | None, Since(9)] = None
     price_history: Annotated[str | None, Since(9)] = None
+    position: Annotated[int | None, Since(10)] = None
 
 
 @stored(

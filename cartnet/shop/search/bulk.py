@@ -15,6 +15,7 @@ from cartnet.base.categories import CATEGORY_SEPARATOR
 from cartnet.shop.search.schema import INDEXES, VISIBLE
 from cartnet.shop.search.text import category_key, name_key
 from cartnet.shop.search.updates import (
+    INSERT_ITEM,
     add_to_totals,
     containing_paths,
     group_key,
@@ -90,11 +91,11 @@ def append(
                 groups.append((key, product))
         else:
             keys.append((number, key, name_key(item.title or item.name)))
-        rows.append((number, product, item.id, id_hash(item.id), *entry[:7]))
+        rows.append((number, product, item.id, id_hash(item.id), *entry[:9]))
         texts[number] = entry.text
         add_to_totals(state, entry, 1)
         state.products += product == number
-    sql.write("INSERT INTO search_items VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", rows)
+    sql.write(INSERT_ITEM, rows)
     sql.write(
         "INSERT INTO search_texts VALUES (?, ?, ?)",
         [(number, text.title, text.words) for number, text in texts.items()],

@@ -33,8 +33,8 @@ SearchText = Annotated[
     ),
 ]
 Sort = Annotated[
-    Literal["relevance", "name", "price", "-price"],
-    Meta(description="one of relevance, name, price and -price"),
+    Literal["relevance", "name", "price", "-price", "featured"],
+    Meta(description="one of relevance, name, price, -price and featured"),
 ]
 SearchCursor = Annotated[
     str,
@@ -77,6 +77,9 @@ class FindItemsArgs(Arguments, frozen=True):
     :ivar forgiving: Also finds names with other forms of the words, and searches for
         similar words if ``text`` finds nothing.
     :ivar language: The shop's language. A balancer fills it in if there is a ``text``.
+    :ivar reduced: Lists only the results that show a reduced price.
+    :ivar featured: Puts the products with a position first. A balancer sends it instead
+        of the sort order ``featured``, which older replicas refuse.
     """
 
     text: SearchText | None = None
@@ -93,6 +96,8 @@ class FindItemsArgs(Arguments, frozen=True):
     forgiving: Annotated[Flag, Omittable(versions.V8)] = False
     language: Annotated[Trusted[LanguageTag], Omittable(versions.V8)] | None = None
     with_revision: Annotated[Trusted[Flag], Omittable(versions.V8)] = False
+    reduced: Flag = False
+    featured: Annotated[Trusted[Flag], Omittable(versions.POSITIONS.since)] = False
 
     def __post_init__(self) -> None:
         if not self.all and (self.hidden or self.max_stock is not None):
@@ -104,7 +109,7 @@ class FindItemsArgs(Arguments, frozen=True):
     def order(self) -> cursors.Order:
         """The sort order of the results."""
         if self.sort not in (None, "relevance"):
-            return self.sort
+            return "name" if self.sort == "featured" else self.sort
         return "relevance" if search_words(self.text or "") else "name"
 
 
@@ -114,6 +119,7 @@ class ListCategoriesArgs(Arguments, frozen=True):
     limit: CategoriesLimit = CATEGORIES_PER_PAGE_MAX
     all: Flag = False
     with_revision: Annotated[Trusted[Flag], Omittable(versions.V8)] = False
+    pictures: Annotated[Flag, Omittable(versions.V10)] = False
 
 
 class GetStockSummaryArgs(Arguments, frozen=True):
@@ -146,7 +152,8 @@ LIST_CATEGORIES: Final = Call(
     ListCategoriesArgs,
     "anyone",
     "List the categories with their numbers of products. With `parent`, list only"
-    " its direct children; an empty `parent` stands for the top level",
+    " its direct children; an empty `parent` stands for the top level. With"
+    " `pictures`, the first categories have the picture of one of their products",
     Categories,
     http="GET /categories",
     is_read=True,

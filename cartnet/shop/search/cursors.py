@@ -31,6 +31,7 @@ class Cursor(msgspec.Struct, frozen=True, array_like=True):
     :ivar variant: The sort key and the id of the variant, if variants are listed.
     :ivar rank: The result's relevance class, if the list is sorted by all classes.
         Releases up to 0.7.0 ignore it and start the list again, so they omit nothing.
+    :ivar position: The product's position, if it has one and is listed by it.
     """
 
     order: Order
@@ -39,10 +40,11 @@ class Cursor(msgspec.Struct, frozen=True, array_like=True):
     key: _Text
     variant: tuple[_Text, _Text] | None = None
     rank: Rank | None = None
+    position: int | None = None
 
     def encode(self) -> str:
         """Return the cursor as text that needs no escaping in a URL."""
-        fields = astuple(self)[:-1] if self.rank is None else self
+        fields = astuple(self)[: 7 if self.position else 5 if self.rank is None else 6]
         return urlsafe_b64encode(msgspec.json.encode(fields)).decode().rstrip("=")
 
 

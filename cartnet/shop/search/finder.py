@@ -62,11 +62,13 @@ class Hits(NamedTuple):
     """A page of search results.
 
     ``total`` is ``RESULTS_COUNTED_MAX + 1`` if there were too many to count.
+    ``has_positions`` says whether any item in the index has a position.
     """
 
     hits: list[Hit]
     has_more: bool
     total: int
+    has_positions: bool
 
 
 def find(sql: Sql, args: FindItemsArgs, *, coarse: bool = False) -> Hits:
@@ -95,6 +97,12 @@ class _Finder:
         self._lists_variants = bool(args.group or args.ungrouped)
         self._after = cursors.decode(args.after, args.order) if args.after else None
         self._is_coarse = self._after.rank is None if self._after else coarse
+        self._positions: dict[int, int] = dict(
+            sql.rows(
+                "SELECT product, min(position) FROM search_items WHERE position > 0"
+                " GROUP BY product"
+            )
+        )
         self._values: dict[str, Any] = {
             # An item has a line for each of its categories.
             "category": f"\n{self._category}\n",
@@ -104,8 +112,8 @@ class _Finder:
             "id": (args.text or "").strip(),
             "name": name_key(" ".join((args.text or "").split())),
         }
-        self._has_item_filter = bool(
-            self._words or self._category or args.hidden or args.max_stock is not None
+        self._has_item_filter = args.max_stock is not None or bool(
+            self._words or self._category or args.hidden or args.reduced
         )
         # The numbers of all matching products, if they are few.
         self._matches: list[int] | None = None
@@ -115,7 +123,7 @@ class _Finder:
     def find(self) -> Hits:
         total, limit = self._count(), self._args.limit
         if not total:
-            return Hits([], False, 0)
+            return Hits([], False, 0, bool(self._positions))
         if self._words:
             rows = self._rows(f"SELECT i.id, i.product {self._items('i.id = :id')}")
             self._exact = rows[0] if rows else None
@@ -126,7 +134,9 @@ class _Finder:
         else:
             hits = self._products(limit + 1)
             self._describe_groups(hits[:limit])
-        return Hits(hits[:limit], len(hits) > limit, total)
+            for hit in hits:
+                hit.group["position"] = self._positions.get(hit.product)
+        return Hits(hits[:limit], len(hits) > limit, total, bool(self._positions))
 
     def _rows(self, statement: str, **values: Any) -> list[Any]:
         return self._sql.rows(
@@ -158,7 +168,7 @@ class _Finder:
         return " AND ".join(conditions)
 
     def _item_filter(self) -> list[str]:
-        """Return the conditions that need only an item's own row."""
+        """Return the conditions that do not need an item's text."""
         args, conditions = self._args, ["TRUE"]
         if not args.all:
             conditions.append(f"i.{VISIBLE}")
@@ -166,6 +176,13 @@ class _Finder:
             conditions.append(f"i.{IN_STOCK}")
         if args.hidden:
             conditions.append(f"i.{HIDDEN}")
+        if args.reduced:
+            conditions.append("i.reduced = 1")
+        if args.reduced and not self._lists_variants:
+            conditions.append(
+                "i.id = (SELECT item FROM search_products"
+                " WHERE list = 0 AND number = i.product)"
+            )
         if args.max_stock is not None:
             conditions.append(f"i.{STOCK_MATTERS} AND i.stock <= :max_stock")
         if self._category:
@@ -272,6 +289,8 @@ class _Finder:
 
     def _products(self, limit: int) -> list[Hit]:
         """Return the next products, from the most relevant class to the least."""
+        if self._args.featured and self._positions:
+            return self._featured(limit)
         if self._order != "relevance":
             return self._page(Rank.ANY_MATCH, "TRUE", limit)
         exact = {
@@ -300,6 +319,25 @@ class _Finder:
                     continue
             others += f" AND NOT ({exact.get(rank) or self._has_variant(rank)})"
         return hits
+
+    def _featured(self, limit: int) -> list[Hit]:
+        """Return the next products: first those with a position, then the rest."""
+        self._values["positioned"] = list(self._positions)
+        hits, after = [], self._after
+        if after is None or after.position:
+            condition = f"p.number IN :positioned AND {self._has_variant()}"
+            start = (after.position, after.value, after.key) if after else (0,)
+            for hit in self._select(Rank.ANY_MATCH, condition, len(self._positions)):
+                position = self._positions[hit.product]
+                hit.cursor = replace(hit.cursor, position=position)
+                key = (position, hit.cursor.value, hit.cursor.key)
+                if key > start or (key == start and self._lists_variants):
+                    hits.append(hit)
+            hits.sort(key=lambda hit: self._positions[hit.product])
+        if len(hits) < limit:
+            others = "NOT (p.number IN :positioned)"
+            hits += self._page(Rank.ANY_MATCH, others, limit - len(hits))
+        return hits[:limit]
 
     def _is_empty(self, rank: Rank) -> bool:
         """Return whether a quick test shows that no product fits ``rank``."""
@@ -364,7 +402,7 @@ class _Finder:
         """Return the clauses that select the first products after the cursor."""
         column, after = self._sort_column, self._after
         beyond, direction = ("<", "DESC") if self._order == "-price" else (">", "ASC")
-        if after and rank is self._first_rank:
+        if after and not after.position and rank is self._first_rank:
             self._values |= {"value": after.value, "key": after.key}
             beyond += "=" if self._lists_variants else ""
             condition += f" AND ({column}, p.product_key) {beyond} (:value, :key)"

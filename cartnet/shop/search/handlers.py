@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
+from itertools import chain
 from typing import TYPE_CHECKING, Final, TypeVar
 
 import msgspec
@@ -154,7 +155,8 @@ class SearchHandlers(Listener):
         args, revision = context.args, None
         if args.with_revision or (args.all and args.group):
             revision = await self._read(context, view.revision)
-        (hits, has_more, total), is_current, searched_for = await self._search(context)
+        page, is_current, searched_for = await self._search(context)
+        hits, has_more, total, has_positions = page
         ids = [item for hit in hits for item in (hit.item, hit.pictured) if item]
         # A product can have many variants, so they are read from the catalogue only if
         # the index may be out of date.
@@ -170,7 +172,7 @@ class SearchHandlers(Listener):
         products, length = [], 0
         for hit in hits:
             if item := items.get(hit.item):
-                product = Product(**asdict(item), **hit.group)
+                product = Product(**asdict(item) | hit.group)
                 if not item.picture and (sibling := items.get(hit.pictured or "")):
                     product = replace(product, picture=sibling.picture)
                 products.append(product)
@@ -184,6 +186,7 @@ class SearchHandlers(Listener):
             min(total, finder.RESULTS_COUNTED_MAX),
             total > finder.RESULTS_COUNTED_MAX,
             searched_for=searched_for,
+            featured=has_positions,
         )
         if revision is not None and args.with_revision:
             return AtRevision(revision if is_current else -1, found)
@@ -192,12 +195,28 @@ class SearchHandlers(Listener):
     async def _list_categories(
         self, context: RequestContext[calls.ListCategoriesArgs]
     ) -> Categories | AtRevision:
-        job = partial(listings.categories, args=context.args)
-        if not context.args.with_revision:
-            return (await self._query(context, job))[0]
-        revision = await self._read(context, view.revision)
-        categories, is_current = await self._query(context, job)
-        return AtRevision(revision if is_current else -1, categories)
+        args = context.args
+        revision = await self._read(context, view.revision) if args.with_revision else 0
+        job = partial(listings.categories, args=args)
+        page, is_current = await self._query(context, job)
+        if args.pictures:
+            page = await self._with_pictures(context, page)
+        if not args.with_revision:
+            return page
+        return AtRevision(revision if is_current else -1, page)
+
+    async def _with_pictures(
+        self, context: RequestContext, page: Categories
+    ) -> Categories:
+        job = partial(listings.picture_candidates, page=page)
+        candidates, _ = await self._query(context, job)
+        items = await self._items(context, [*chain(*candidates.values())])
+        categories = []
+        for each in page.categories:
+            ids = candidates.get(each.path, ())
+            shown = (items[item].picture for item in ids if item in items)
+            categories.append(replace(each, picture=next(filter(None, shown), None)))
+        return replace(page, categories=tuple(categories))
 
     async def _get_stock_summary(
         self, context: RequestContext[calls.GetStockSummaryArgs]

@@ -301,7 +301,7 @@ class Indexer:
         step = await self._store.read(require_initialised(query), stale=True)
         if step.state.pass_after == "" and self._index.draft is None:
             # A pass corrects every text. Only a build renews SQLite's tokens.
-            step.state.text_version = TEXT_VERSION
+            step.state.text_version, step.state.has_reductions = TEXT_VERSION, True
         if step.page is not None and await self._is_build_better(before):
             assert self._index.draft is not None
             self._builder = Builder(
@@ -314,7 +314,7 @@ class Indexer:
             self._rewritten += count
         self._state = state
         # Another process may have taken the step instead, without starting a pass.
-        self._needs_pass &= state.text_version != step.state.text_version
+        self._needs_pass &= state.row_format != step.state.row_format
         if self._builder is not None:
             self._wake_waiters()
             state = await self._build(self._builder) or state

@@ -5,6 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.categories import CATEGORY_SEPARATOR, category_path
+from cartnet.shop.search import finder
+from cartnet.shop.search.calls import FindItemsArgs
 from cartnet.shop.search.results import Categories, Category, ItemIdPage, StockSummary
 from cartnet.shop.search.schema import STOCK_MATTERS, VISIBLE, read_state
 from cartnet.shop.search.text import category_key
@@ -22,6 +24,9 @@ IDS_PER_PART: Final = 5_000
 
 IDS_PER_PAGE_MAX: Final = 2_000
 """The most item ids that one call returns when it lists a sitemap file's items."""
+
+PICTURED_CATEGORIES_MAX: Final = 12
+"""The most categories that get a picture in one response of ``list_categories``."""
 
 _HASHES: Final = 2**32
 
@@ -46,6 +51,16 @@ def categories(sql: Sql, args: ListCategoriesArgs) -> Categories:
         for path, products, children in rows[: args.limit]
     )
     return Categories(page, page[-1].path if len(rows) > len(page) else None)
+
+
+def picture_candidates(sql: Sql, page: Categories) -> dict[str, list[str]]:
+    """Return the items whose picture may stand for each category, the best first."""
+    candidates = {}
+    for each in page.categories[:PICTURED_CATEGORIES_MAX]:
+        search = FindItemsArgs(category=each.path, limit=8, featured=True)
+        hits = finder.find(sql, search).hits
+        candidates[each.path] = [i for h in hits for i in (h.item, h.pictured) if i]
+    return candidates
 
 
 def stock_summary(sql: Sql, threshold: int) -> tuple[StockSummary, list[str]]:

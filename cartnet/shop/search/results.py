@@ -12,6 +12,7 @@ class Product(Item, frozen=True, omit_defaults=True):
 
     A group is represented by its cheapest variant in stock, or by its cheapest variant
     if all are sold out. If it has no picture, ``picture`` is that of another variant.
+    Its ``position`` is the lowest of all variants.
 
     :ivar variants: The number of variants, if there are several.
     :ivar price_max: The highest price among them.
@@ -36,6 +37,7 @@ class FoundItems(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar revision: A revision of the catalogue, given only if the search had both the
         arguments ``all`` and ``group``. The results include every variant that existed
         at this revision. It is 0 if the search index is out of date.
+    :ivar featured: Whether any item of the catalogue has a position.
     """
 
     items: tuple[Product, ...]
@@ -44,21 +46,24 @@ class FoundItems(msgspec.Struct, frozen=True, omit_defaults=True):
     total_capped: bool = False
     searched_for: str | None = None
     revision: int | None = None
+    featured: bool = False
 
 
-class Category(msgspec.Struct, frozen=True):
+class Category(msgspec.Struct, frozen=True, omit_defaults=True):
     """A category that has products.
 
     :ivar path: Its full name, such as ``Garden > Chairs``.
     :ivar name: The last level of its path.
     :ivar products: The number of products in it and in its descendants.
     :ivar children: The number of categories directly below it.
+    :ivar picture: The picture of one of its first products, if it was asked for.
     """
 
     path: str
     name: str
     products: int
     children: int
+    picture: str | None = None
 
 
 class Categories(msgspec.Struct, frozen=True):

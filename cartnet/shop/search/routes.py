@@ -40,6 +40,8 @@ class SearchRoutes:
         args = msgspec.to_builtins(context.args)
         if context.args.text:
             args["language"] = (await self._settings.get()).language
+        if context.args.sort == "featured":
+            args |= {"sort": "name", "featured": True}
         return await self._forward(context, args)
 
     async def _list_categories(
@@ -47,7 +49,7 @@ class SearchRoutes:
     ) -> msgspec.Raw:
         if context.args.all:
             await self._require_right(context)
-        return await self._forward(context)
+        return await self._forward(context, msgspec.to_builtins(context.args))
 
     async def _get_stock_summary(
         self, context: RequestContext[calls.GetStockSummaryArgs]

@@ -17,9 +17,9 @@ T = TypeVar("T")
 LAYOUT: Final = 2
 """The version of the index's tables.
 
-Increase it with any change to them, which makes existing indexes rebuild. On
-PostgreSQL, two releases share the tables during an upgrade, and each would discard the
-other's index. A new layout therefore needs new names for the tables too.
+Increase it with any change but a column with a default, which makes existing indexes
+rebuild. On PostgreSQL, two releases share the tables during an upgrade, and each would
+discard the other's index. A new layout therefore needs new names for the tables too.
 """
 
 TEXT_VERSION: Final = 1
@@ -34,7 +34,8 @@ TABLES: Final = {
     "search_items": (
         "number {key}, product {integer}, id {text}, id_hash {integer},"
         " availability {integer}, price {integer}, stock {integer}, tracked {integer},"
-        " pictured {integer}, category {text}, option_key {text}"
+        " pictured {integer}, category {text}, option_key {text},"
+        " position {integer} DEFAULT 0, reduced {integer} DEFAULT 0"
     ),
     # Texts have their own table, because many queries read many item rows.
     "search_texts": "number {key}, title {text}, words {text}",
@@ -75,6 +76,18 @@ IN_STOCK: Final = (
 )
 STOCK_MATTERS: Final = f"{VISIBLE} AND tracked = 1"
 
+_NEWER_INDEXES: Final = (
+    "INDEX search_positioned ON search_items (product, position) WHERE position > 0",
+    "INDEX search_reduced ON search_items (number) WHERE reduced = 1",
+)
+
+ADD_NEWER_COLUMNS: Final = (
+    "ALTER TABLE search_items ADD COLUMN position bigint NOT NULL DEFAULT 0",
+    "ALTER TABLE search_items ADD COLUMN reduced bigint NOT NULL DEFAULT 0",
+    *(f"CREATE {index}" for index in _NEWER_INDEXES),
+)
+"""Upgrades an index of a release up to 0.8.0, which lacks ``search_reduced``."""
+
 INDEXES: Final = (
     "UNIQUE INDEX search_by_id ON search_items (id)",
     "INDEX search_by_product ON search_items (product, availability, price, id)",
@@ -84,6 +97,7 @@ INDEXES: Final = (
     f"INDEX search_by_hash ON search_items (id_hash, id) WHERE {VISIBLE}",
     f"INDEX search_by_stock ON search_items (stock, id) WHERE {STOCK_MATTERS}",
     f"INDEX search_hidden ON search_items (number) WHERE {HIDDEN}",
+    *_NEWER_INDEXES,
     "UNIQUE INDEX search_by_key ON search_products (product_key) WHERE list = 0",
     "INDEX search_by_name ON search_products"
     " (list, name_key, product_key, availability)",
@@ -112,6 +126,8 @@ class State(msgspec.Struct):
     :ivar last_number: The number of the newest item row. Numbers are never reused.
     :ivar text_version: The ``TEXT_VERSION`` that all rows have, or will have after the
         current pass. Releases up to 0.7.0 drop this field whenever they write.
+    :ivar has_reductions: Whether the column ``reduced`` is right, or will be after the
+        current pass. Only PostgreSQL needs it. Releases up to 0.8.0 drop it likewise.
     """
 
     layout: int = LAYOUT
@@ -127,6 +143,12 @@ class State(msgspec.Struct):
     units: int = 0
     sold_out: int = 0
     text_version: int = 0
+    has_reductions: bool = False
+
+    @property
+    def row_format(self) -> tuple[int, bool]:
+        """The fields that tell whether an older release has written rows."""
+        return self.text_version, self.has_reductions
 
 
 class IndexDamaged(Exception):
@@ -255,7 +277,7 @@ def read_state(sql: Sql) -> State:
     """
     rows = sql.rows("SELECT state FROM search_state")
     if not rows:
-        return State(text_version=TEXT_VERSION)
+        return State(text_version=TEXT_VERSION, has_reductions=True)
     try:
         state = msgspec.json.decode(rows[0][0], type=State)
     except (msgspec.MsgspecError, TypeError):

@@ -21,6 +21,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import observe
 from cartnet.shop.search.patterns import split_at_boundaries
 from cartnet.shop.search.schema import (
+    ADD_NEWER_COLUMNS,
     INDEXES,
     TABLES,
     TEXT_VERSION,
@@ -330,6 +331,8 @@ def _create(connection: Any) -> None:
         if not sql.rows("SELECT 1 FROM sqlite_master"):
             indexes = [f"CREATE {index}" for index in INDEXES]
             run_all([*_CREATE_TABLES, *indexes, *_CREATE_STATISTICS], sql)
+        elif not sql.rows("SELECT 1 FROM sqlite_master WHERE name = 'search_reduced'"):
+            run_all(ADD_NEWER_COLUMNS, sql)
 
     # A power cut may lose the last changes. The indexer then applies them again.
     connection.cursor().execute("PRAGMA synchronous = NORMAL")

@@ -24,6 +24,8 @@ if TYPE_CHECKING:
 SEARCHED_DESCRIPTION_CHARACTERS_MAX: Final = 200
 """A search covers only this many characters at the start of an item's description."""
 
+INSERT_ITEM: Final = f"INSERT INTO search_items VALUES ({', '.join(13 * '?')})"
+
 _Sums = dict[tuple[int, int, str], tuple[int, int]]
 """The number of items and their stock, by product, availability and category."""
 
@@ -41,6 +43,8 @@ class Entry(NamedTuple):
     pictured: int
     category: str
     option_key: str
+    position: int
+    reduced: int
     product_key: str
     title: str
     words: str
@@ -142,6 +146,8 @@ def make_entry(item: Item, description: str) -> Entry:
         int(bool(item.group and item.picture)),
         category,
         option_key(item.option or item.name) if item.group else "",
+        item.position or 0,
+        int(item.former_price is not None),
         group_key(item.group) if item.group else f"i{item.id}",
         title,
         " ".join(dict.fromkeys(f"{title} {details}".split())),
@@ -205,7 +211,8 @@ def _compare(
 ) -> list[_Change]:
     rows = sql.rows(
         "SELECT i.id, i.number, i.availability, i.price, i.stock, i.tracked,"
-        " i.pictured, i.category, i.option_key, p.product_key, t.title, t.words"
+        " i.pictured, i.category, i.option_key, i.position, i.reduced,"
+        " p.product_key, t.title, t.words"
         " FROM search_items i CROSS JOIN search_products p CROSS JOIN search_texts t"
         " WHERE i.id IN :ids AND p.list = 0 AND p.number = i.product"
         " AND t.number = i.number",
@@ -262,11 +269,9 @@ def _replace_items(
                 new_texts[number] = new.text
             # A new product takes the number of its first item, which is new as well.
             product = products.setdefault(new.product_key, number)
-            inserted.append((number, product, item, id_hash(item), *new[:7]))
+            inserted.append((number, product, item, id_hash(item), *new[:9]))
     sql.write("DELETE FROM search_items WHERE number = ?", deleted)
-    sql.write(
-        "INSERT INTO search_items VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", inserted
-    )
+    sql.write(INSERT_ITEM, inserted)
     sql.write("DELETE FROM search_texts WHERE number = ?", [(n,) for n in old_texts])
     sql.write(
         "INSERT INTO search_texts VALUES (?, ?, ?)",

@@ -90,12 +90,6 @@ class DisplayItem(Product, frozen=True):
         return self.name if self.group else self.heading
 
     @property
-    def former_price(self) -> int | None:
-        """The price to strike through, or None if no reduction may be announced."""
-        former = self.compare_at_price if self.prior_price is None else self.prior_price
-        return former if former and former > self.price else None
-
-    @property
     def valid_gtin(self) -> str | None:
         """The GTIN, unless its check digit is wrong."""
         return self.gtin if self.gtin and gtin.is_valid(self.gtin) else None

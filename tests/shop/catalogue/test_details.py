@@ -53,8 +53,9 @@ def calls_with(detail: Detail) -> dict[str, dict[str, Any]]:
 
 
 def test_details_are_set_kept_and_cleared(market: Market) -> None:
-    values = {each.name: example(each) for each in DETAILS}
-    empty = {each.name: each.empty for each in DETAILS}
+    details = [each for each in DETAILS if each.name != "position"]
+    values = {each.name: example(each) for each in details}
+    empty = {each.name: each.empty for each in details}
 
     def ask(call: str, **args: Any) -> dict[str, Any]:
         market.ask(call, market.operator, **args)
@@ -71,7 +72,7 @@ def test_details_are_set_kept_and_cleared(market: Market) -> None:
     ask("begin_import", batch="job")
     ask("add_import_items", batch="job", part=0, items=[ITEM | empty])
     assert ask("commit_import", batch="job", count=1) == {}
-    newest = max(each.since for each in DETAILS)
+    newest = max(each.since for each in details)
     assert market.groups["it"].query(minimum_version) == newest
 
 

@@ -70,6 +70,8 @@ class Searcher:
         self._client = LocalClient(store.group, calls, CLOCK)
 
     async def ask(self, call: str, **args: Any) -> Any:
+        if args.get("sort") == "featured":  # As a balancer does.
+            args |= {"sort": "name", "featured": True}
         return msgspec.json.decode(await self._client.call(call, args, resend=True))
 
     async def pages(self, call: str, **args: Any) -> list[Any]:
@@ -219,6 +221,8 @@ class ModelCase(TestCase):
             self.assertEqual(len(pages), max(1, -(-len(expected) // limit)), args)
             total = pages[-1]["total"], pages[-1].get("total_capped", False)
             self.assertEqual(total, (min(len(expected), 6), len(expected) > 6), args)
+            has_positions = any("position" in each for each in items)
+            self.assertEqual(pages[0].get("featured", False), has_positions)
 
         for hidden in (False, True):
             pages = await searcher.pages("list_categories", all=hidden, limit=3)
@@ -227,6 +231,11 @@ class ModelCase(TestCase):
                 {each["path"]: (each["products"], each["children"]) for each in listed},
                 model.categories(items, hidden=hidden),
             )
+        for each in (await searcher.ask("list_categories", pictures=True))[
+            "categories"
+        ]:
+            picture = model.category_picture(items, each["path"])
+            self.assertEqual(each.get("picture"), picture, each)
         summary = await searcher.ask("get_stock_summary", threshold=1)
         self.assertEqual(summary, model.stock_summary(items, 1))
 

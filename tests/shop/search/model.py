@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
+from math import inf
 from random import Random
 from string import punctuation
 from typing import Any
@@ -31,6 +32,7 @@ CATEGORIES = [
 ]
 GROUPS = ["", "", "", "Shirt", "shirt", "Stuhl 9", "Stuhl 10", "SKU-3"]
 OPTIONS = ["", "S", "M", "XL", "500 g", "1 kg", "Blue, S"]
+SORTS = ["relevance", "name", "price", "-price", "featured", "featured"]
 
 
 def random_fields(random: Random) -> Item:
@@ -53,6 +55,8 @@ def random_fields(random: Random) -> Item:
         "title": random.choice(["", "", "", "Shirt", random.choice(WORDS)]),
         "brand": random.choice(["", "", "Acme"]),
         "gtin": random.choice(["", "", "4006381333931"]),
+        "position": random.choice([0, 0, 0, 0, 1, 2, random.randint(1, 99)]),
+        "compare_at_price": random.choice([0, 0, 5, 1_000]),
     }
 
 
@@ -63,7 +67,8 @@ def random_search(random: Random) -> dict[str, Any]:
         "category": (0.3, random.choice(CATEGORIES)),
         "group": (0.1, random.choice(GROUPS)),
         "in_stock": (0.3, True),
-        "sort": (0.6, random.choice(["relevance", "name", "price", "-price"])),
+        "sort": (0.6, random.choice(SORTS)),
+        "reduced": (0.15, True),
         "ungrouped": (0.2, True),
         "all": (0.3, True),
     }
@@ -105,6 +110,10 @@ def _is_in(item: Item, category: str) -> bool:
 
 def _is_watched(item: Item) -> bool:
     return not item.get("hidden") and item.get("track_stock", True)
+
+
+def _is_reduced(item: Item) -> bool:
+    return bool(item.get("compare_at_price", 0) > item["price"])
 
 
 def _without_description(item: Item) -> Item:
@@ -155,10 +164,19 @@ def find(items: list[Item], args: dict[str, Any]) -> list[Item]:
         )
 
     results = []
+    positions = {
+        key: min((i["position"] for i in variants if "position" in i), default=inf)
+        for key, variants in _products(items).items()
+    }
     shown = [item for item in items if args.get("all") or not item.get("hidden")]
     for key, variants in _products(shown).items():
         found = [item for item in variants if matches(item)]
         first = min(variants, key=_availability)
+        if args.get("reduced"):
+            found = [
+                i for i in found if _is_reduced(i) and (lists_variants or i is first)
+            ]
+        position = positions[key]
         if not found or (
             args.get("in_stock") and not (lists_variants or first["stock"])
         ):
@@ -166,12 +184,14 @@ def find(items: list[Item], args: dict[str, Any]) -> list[Item]:
         exact = [item for item in found if item["id"] == text]
         name = name_key(first.get("title") or first.get("group") or first["name"])
         rank = min(relevance(i, name) for i in found) if sort == "relevance" else 0
+        rank = position if sort == "featured" else rank
         if lists_variants:
             found.sort(
                 key=lambda i: (option_key(i.get("option") or i["name"]), i["id"])
             )
         else:
             found = [_as_product(exact[0] if exact else first, variants)]
+            found[0] = found[0] | ({"position": position} if position < inf else {})
         results.append(
             ((rank, first["price"] if "price" in sort else name, key), found)
         )
@@ -205,6 +225,11 @@ def categories(items: list[Item], *, hidden: bool) -> dict[str, tuple[int, int]]
     )
     children = Counter(path.rpartition(" > ")[0] for path in counts)
     return {path: (count, children[path]) for path, count in counts.items()}
+
+
+def category_picture(items: list[Item], path: str) -> str | None:
+    products = find(items, {"category": path, "sort": "featured"})[:8]
+    return next((each["picture"] for each in products if "picture" in each), None)
 
 
 def stock_summary(items: list[Item], threshold: int) -> dict[str, Any]:

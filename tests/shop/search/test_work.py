@@ -26,6 +26,8 @@ LATE = Cursor("price", 0, 10**6 + 900, "").encode()
 def item(number: int, stock: int = 5) -> Item:
     """A third of the items form one group, and a third a dear category."""
     name = f"Chair 椅子 {'qz' if number < 9 else ''}"
+    if number in (2, 5, 8):
+        return Item(f"i{number}", name, 1, stock, compare_at_price=2, position=number)
     if number % 3 == 0:
         return Item(f"i{number}", name, number, stock, group="Huge", option=str(number))
     if number % 3 == 1:
@@ -79,6 +81,10 @@ def indexes() -> Iterator[tuple[MeasuredIndex, ...]]:
         {"text": "zq"},
         {"category": "Dear", "sort": "price"},
         {"category": "Dear", "text": "chair", "sort": "price"},
+        {"featured": True},
+        {"featured": True, "category": "Dear"},
+        {"featured": True, "reduced": True},
+        {"reduced": True, "ungrouped": True},
         {"group": "Huge"},
         {"ungrouped": True, "all": True},
         {"ungrouped": True, "all": True, "max_stock": 1},
