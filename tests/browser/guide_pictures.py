@@ -16,7 +16,15 @@ from tests.browser.german_shop import confirm
 from tests.browser.operator_page import add_chip, choose_files, dialog, open_view
 from tests.browser.order_pages import click_action, download
 from tests.browser.readme_pictures import FOLDER
-from tests.browser.settings_page import add_method, click, field, fill, save, section
+from tests.browser.settings_page import (
+    add_method,
+    click,
+    field,
+    fill,
+    open_settings,
+    save,
+    section,
+)
 from tests.browser.shops import BERLIN, fill_address, open_guest_checkout
 from tests.system.clusters import temporary_cluster
 
@@ -46,29 +54,42 @@ def _log_in(page: Page, password: str) -> None:
 
 
 def _set_up(page: Page) -> None:
-    open_view(page, "Settings")
+    open_settings(page, "details")
     details = {
         "Shop name": "Alder & Clay",
-        "Business address": "Torstraße 12\n10119 Berlin",
+        "Street and number": "Torstraße 12",
+        "Postcode": "10119",
+        "City": "Berlin",
+        "VAT ID": "DE123456789",
         "Tax number": "27/123/45678",
     }
     fill(page, details)
     field(page, "Country").select_option(label="Germany")
     field(page, "Time zone").select_option("Europe/Berlin")
+    save(page)
+    open_settings(page, "currency")
     page.get_by_role("combobox", name="Currency").select_option(label="Euro (EUR)")
+    save(page)
+    open_settings(page, "shipping")
     add_method(page, "Parcel", "5.90", "Germany")
+    save(page)
+    open_settings(page, "tax")
     click(page, "Add the missing rates")
     fill(page, {"Standard rate": "19", "Reduced rate": "7"})
-    fill(page, {"VAT ID": "DE123456789"})
+    save(page)
+    open_settings(page, "checkout")
     field(section(page, "Checkout"), "Email address").check()
+    save(page)
+    open_settings(page, "legal")
     click(page, "Terms and conditions")
     fill(page, {"Text": "These are our terms."})
     accept = field(page, "Page that customers must accept at checkout")
     accept.select_option("Terms and conditions")
-    page.get_by_role("switch", name="Bank transfer").check()
-    fill(page, {"Bank details": "Alder & Clay\nIBAN DE02 1203 0000 0000 2020 51"})
     save(page)
-    page.get_by_role("navigation", name="Sections").get_by_text("Payment").click()
+    open_settings(page, "payment")
+    page.get_by_role("switch", name="Bank transfer").check()
+    fill(page, {"IBAN": "DE02 1203 0000 0000 2020 51", "Bank details": "Alder & Clay"})
+    save(page)
     _save_picture(page, "payment")
 
 

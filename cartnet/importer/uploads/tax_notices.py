@@ -155,7 +155,7 @@ def _other_effects(rows: list[RateRow], settings: Settings) -> Iterator[str]:
     if not settings.postcode and any(m.pickup for m in settings.shipping_methods):
         yield (
             "Pickups do not use this table until you enter the shop's own postcode"
-            " under Settings → Invoices → E-invoices."
+            " under Settings → Shop details."
         )
     yield (
         "Carts show the rates in the settings until the customer enters a postcode."

@@ -11,7 +11,7 @@ from playwright.sync_api import Browser, Page, expect
 from cartnet.web.pages.listings import PRODUCTS_PER_PAGE
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
 from tests.browser.operator_page import open_page
-from tests.browser.settings_page import GROUPS, field, fill, save, saved
+from tests.browser.settings_page import GROUPS, field, fill, open_settings, save, saved
 from tests.browser.shops import change_settings
 from tests.shop.pictures.photos import encode
 from tests.system.clusters import temporary_cluster
@@ -52,14 +52,23 @@ def test_brand(browsers: Browsers, shop: ShopHelper) -> None:
     page = open_page(browsers, shop, "settings?show=brand")
     upload(page, "Logo", b"not a picture")
     expect(field(page, "Logo")).to_contain_text("Expected a picture")
-    for label, size in (("Logo", (300, 60)), ("Home page picture", (1200, 500))):
-        upload(page, label, encode(Image.new("RGB", size, "teal"), "PNG"))
-        expect(page.get_by_role("img", name=label)).to_be_visible()
-    fill(page, {"Accent colour": "FC0", "Headline": "Hello", "Footer text": "Open"})
+    upload(page, "Logo", encode(Image.new("RGB", (300, 60), "teal"), "PNG"))
+    expect(page.get_by_role("img", name="Logo")).to_be_visible()
+    fill(page, {"Accent colour": "FC0", "Footer text": "Open"})
     buttons = page.locator(".brand-preview .primary")
     expect(buttons).not_to_have_count(0)
     for button in buttons.all():
         expect(button).to_have_css("background-color", YELLOW)
+    assert violations(page) == []
+    save(page)
+    open_settings(page, "home")
+    expect(buttons.first).to_have_css("background-color", YELLOW)
+    picture = encode(Image.new("RGB", (1200, 500), "teal"), "PNG")
+    upload(page, "Home page picture", picture)
+    expect(page.get_by_role("img", name="Home page picture")).to_be_visible()
+    fill(page, {"Headline": "Hello"})
+    save(page)
+    open_settings(page, "language")
     field(page, "Shop language").select_option(label="German")
     field(page, "Formats").select_option("de-CH")
     assert violations(page) == []

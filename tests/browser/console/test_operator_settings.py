@@ -30,6 +30,7 @@ from tests.browser.settings_page import (
     expect_error,
     field,
     fill,
+    open_settings,
     save,
     saved,
     section,
@@ -76,30 +77,23 @@ def browsers(chromium: Browser, own_shop: ShopHelper) -> Iterator[Browsers]:
 # --- Settings ------------------------------------------------------------------------
 
 
-def test_fields_for_e_invoices(browsers: Browsers, shop: ShopHelper) -> None:
-    """The fields are saved, and a later move cannot leave them behind."""
-    browsers.allow_error("400")
-    change(shop, address="Damrak 1\n1012 AB Amsterdam")
-    page = open_page(browsers, shop, "settings")
-    fill(page, {"Street and number": "Damrak 1", "Postcode": "1012 AB"})
-    fill(page, {"City": "Amsterdam", "IBAN": "NL91 ABNA 0417 1643 00"})
-    save(page)
-    assert saved(shop)["iban"] == "NL91ABNA0417164300"
-    fill(page, {"Business address": "Damrak 1\n1012 LG Amsterdam"})
-    click(page, "Save")
-    expect_error(field(page, "Postcode"), "exactly as in the business address")
-
-
 def test_german_shop(browsers: Browsers, shop: ShopHelper) -> None:
     """An owner follows the setup guide, and ships to three countries at two rates."""
     page = open_page(browsers, shop, "")
     page.get_by_role("link", name="Enter your shop's details").click()
-    fill(page, {"Shop name": "Papier & Co", "Business address": "Weg 1\n10115 Berlin"})
+    fill(page, {"Shop name": "Papier & Co", "Street and number": "Weg 1"})
+    fill(page, {"Postcode": "10115", "City": "Berlin"})
     field(page, "Country").select_option(label="Germany")
+    save(page)
+    open_settings(page, "currency")
     page.get_by_role("combobox", name="Currency").select_option(label="Euro (EUR)")
+    save(page)
+    open_settings(page, "shipping")
     fill(add_method(page, "Päckchen", "5,90"), {"Weight limit": "31,5"})
     abroad = add_method(page, "Abroad", "12.9", "Austria", "fran")
     fill(abroad, {"Free for orders from": "1.000"})
+    save(page)
+    open_settings(page, "tax")
     tax = section(page, "Tax")
     expect(tax).to_contain_text("No tax rate for Germany, Austria and France")
     click(tax, "Add the missing rates")
@@ -107,6 +101,9 @@ def test_german_shop(browsers: Browsers, shop: ShopHelper) -> None:
     for country, (standard, reduced) in rates.items():
         place = tax.get_by_role("group", name=country)
         fill(place, {"Standard rate": standard, "Reduced rate": reduced})
+    expect(tax).not_to_contain_text("No tax rate")
+    save(page)
+    open_settings(page, "payment")
     page.get_by_role("switch", name="Bank transfer").check()
     fill(page, {"Bank details": "DE02 1203 0000 0000 2020 51"})
 
@@ -127,8 +124,7 @@ def test_german_shop(browsers: Browsers, shop: ShopHelper) -> None:
         {"id": "bank_transfer", "instructions": "DE02 1203 0000 0000 2020 51"}
         | {"days": 14}
     ]
-    expect(tax).not_to_contain_text("No tax rate")
-    expect(page).to_have_title("Settings · Papier & Co")
+    expect(page).to_have_title("Payment · Papier & Co")
     assert violations(page) == []
     open_view(page, "Products")
     expect(row(page, "B")).to_contain_text("€2.50")
@@ -165,8 +161,12 @@ def test_new_york_shop(browsers: Browsers, shop: ShopHelper) -> None:
     countries = field(page, "Country").locator("option").all_text_contents()
     assert len(set(countries)) == len(countries)
     field(page, "State or region").select_option(label="New York")
-    field(page, "Prices").select_option(index=1)
+    save(page)
+    open_settings(page, "shipping")
     add_method(page, "Counter", "0").get_by_label("Pickup").check()
+    save(page)
+    open_settings(page, "tax")
+    field(page, "Prices").select_option(index=1)
     click(page, "Add tax rate")
     type_text(page, "190")
     click(page, "Save")
@@ -177,9 +177,14 @@ def test_new_york_shop(browsers: Browsers, shop: ShopHelper) -> None:
     click(page, "Add class")
     fill(page, {"Clothing rate": "0"})
     field(page, "Tax on shipping").select_option(label="At the standard rate")
+    check_accessibility(page)
+    save(page)
+    open_settings(page, "legal")
     click(page, "Link to a page")
     fill(page, {"Page name": "Terms", "Link": "https://shop.example/terms"})
     page.get_by_label("must accept").select_option("Terms")
+    save(page)
+    open_settings(page, "payment")
     page.get_by_role("switch", name="Outside provider").check()
     check_accessibility(page)
 
@@ -196,6 +201,7 @@ def test_new_york_shop(browsers: Browsers, shop: ShopHelper) -> None:
     assert (settings["prices_include_tax"], settings["accept"]) == (False, "Terms")
     assert settings["shipping_tax"] == "standard"
     page.reload()
+    open_settings(page, "tax")
     group = page.get_by_role("group", name="New York, United States")
     expect(field(group, "Standard rate")).to_have_value("8.875")
     expect(page.get_by_text("No unsaved changes")).to_be_visible()
@@ -210,14 +216,18 @@ def test_flat_terms_stay_until_replaced(chromium: Browser, tmp_path: Path) -> No
             shop = ShopHelper(cluster, operator)
             before = saved(shop)
             page = open_page(each, shop, "settings")
-            expect(field(page, "Flat price")).to_have_value("7.90")
-            expect(field(page, "Flat rate")).to_have_value("8.1")
             fill(page, {"Shop name": "Lamps"})
             save(page)
             assert saved(shop) == before | {"name": "Lamps", "version": 1}
 
+            open_settings(page, "tax")
+            expect(field(page, "Flat rate")).to_have_value("8.1")
+            open_settings(page, "shipping")
+            expect(field(page, "Flat price")).to_have_value("7.90")
             add_method(page, "Post", "9", "Switzerland")
             expect(section(page, "Shipping")).to_contain_text("replace the flat price")
+            save(page)
+            open_settings(page, "payment")
             page.get_by_role("switch", name="Outside provider").uncheck()
             save(page)
             after = saved(shop)
@@ -230,7 +240,7 @@ def test_errors_appear_at_their_field(browsers: Browsers, shop: ShopHelper) -> N
     browsers.allow_error("400")
     rates = [{"country": each, "rate": "20"} for each in ("DE", "AT", "FR")]
     change(shop, tax_rates=rates)
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=shipping")
     method = add_method(page, "Parcel", "5.9001", "Atlantis")
     click(page, "Save")
     expect(field(method, "Price")).to_be_focused()
@@ -239,11 +249,15 @@ def test_errors_appear_at_their_field(browsers: Browsers, shop: ShopHelper) -> N
     assert violations(page) == []
     click(method, "Remove shipping method")
 
+    open_settings(page, "payment")
     outside = page.get_by_role("switch", name="Outside provider")
     outside.check()
     fill(page, {"Payment page": "not a link"})
     outside.uncheck()  # An error that is out of sight must not block saving.
+    page.get_by_role("switch", name="Payment on delivery").check()
+    save(page)
 
+    open_settings(page, "tax")
     fill(page.get_by_role("group", name="Germany"), {"Reduced rate": "7"})
     details = {"field": "tax_rates.2.rate"}
     error = {"code": "bad_request", "message": "tax_rates.2.rate is too high"}
@@ -263,9 +277,8 @@ def test_errors_appear_at_their_field(browsers: Browsers, shop: ShopHelper) -> N
 def test_stripe_switch_says_what_is_missing_and_blocks_nothing(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=payment")
     stripe = page.get_by_role("switch", name="Stripe")
-    fill(page, {"Shop name": "Papier & Co"})
 
     stripe.click(force=True)
     page.get_by_role("switch", name="Payment on delivery").check()
@@ -275,29 +288,166 @@ def test_stripe_switch_says_what_is_missing_and_blocks_nothing(
     expect(section(page, "Payment")).to_contain_text(
         "Card payments need a [stripe] section in cartnet.ini."
     )
-    settings = saved(shop)
-    assert settings["name"] == "Papier & Co"
-    assert settings["payment_methods"] == [{"id": "on_delivery"}]
+    assert saved(shop)["payment_methods"] == [{"id": "on_delivery"}]
 
 
 def test_concurrent_save_keeps_both_edits(browsers: Browsers, shop: ShopHelper) -> None:
     browsers.allow_error("409")
     page = open_page(browsers, shop, "settings")
     fill(page, {"Shop name": "Mine", "Tax number": "DE1"})
-    change(shop, name="Theirs", shipping_methods=[PARCEL])
+    change(shop, name="Theirs", timezone="Asia/Tokyo", shipping_methods=[PARCEL])
 
     click(page, "Save")
 
     expect(page.get_by_role("alert").filter(has_text="Not saved")).to_contain_text(
-        "You both edited “Shop details”."
+        "You both edited the same field."
     )
     expect(field(page, "Shop name")).to_have_value("Mine")
-    expect(field(page, "Price")).to_have_value("5.90")
+    expect(field(page, "Time zone")).to_have_value("Asia/Tokyo")
     assert saved(shop)["name"] == "Theirs"
     save(page)
     settings = saved(shop)
     assert (settings["name"], settings["tax_number"]) == ("Mine", "DE1")
     assert settings["shipping_methods"] == [PARCEL]
+
+
+def test_two_pages_are_saved_in_turn(browsers: Browsers, shop: ShopHelper) -> None:
+    """Each saves only its own edits, and the save of another page is no conflict."""
+    browsers.allow_error("409")
+    page = open_page(browsers, shop, "settings")
+    fill(page, {"Shop name": "Mine"})
+    open_settings(page, "stock")
+    fill(page, {"Low stock at": "9"})
+    save(page)
+    assert (saved(shop)["name"], saved(shop)["low_stock"]) == ("cartnet", 9)
+    with page.expect_response("**/api/v1/settings"):
+        click(page, "Continue editing")
+    change(shop, guests=False)
+
+    save(page)
+
+    settings = saved(shop)
+    assert [settings[n] for n in ("name", "low_stock", "guests")] == ["Mine", 9, False]
+
+
+def test_amounts_are_not_saved_after_a_change_of_currency(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    browsers.allow_error("409")
+    change(shop, currency="EUR", shipping_methods=[PARCEL])
+    page = open_page(browsers, shop, "settings?show=shipping")
+    fill(page, {"Price": "8"})
+    change(shop, currency="JPY")
+
+    click(page, "Save")
+
+    expect(page.get_by_text("someone else has changed the settings")).to_be_visible()
+    assert saved(shop)["shipping_methods"] == [PARCEL]
+
+
+def test_address_is_typed_once(browsers: Browsers, shop: ShopHelper) -> None:
+    page = open_page(browsers, shop, "settings")
+    fill(page, {"Street and number": "1 Elm St", "Postcode": "43215", "City": "Akron"})
+    save(page)
+    assert saved(shop)["address"] == "1 Elm St\n43215 Akron"
+
+    page.reload()
+    field(page, "Country").select_option("US")
+    field(page, "State or region").select_option("Ohio")
+    save(page)
+
+    assert saved(shop)["address"] == "1 Elm St\nAkron OH 43215"
+    expect(field(page, "Business address")).to_be_hidden()
+
+
+def test_own_address_survives(browsers: Browsers, shop: ShopHelper) -> None:
+    """The parts never overwrite the text, and a later move cannot leave them behind."""
+    browsers.allow_error("400")
+    text = "c/o Jansen\nDamrak 1\n1012 AB Amsterdam"
+    change(shop, address=text)
+    page = open_page(browsers, shop, "settings")
+    fill(page, {"Street and number": "Damrak 1", "Postcode": "1012 AB"})
+    fill(page, {"City": "Amsterdam"})
+    save(page)
+    assert (saved(shop)["address"], saved(shop)["city"]) == (text, "Amsterdam")
+
+    fill(page, {"Business address": "Damrak 1\n1012 LG Amsterdam"})
+    click(page, "Save")
+    expect_error(field(page, "Postcode"), "exactly as in the business address")
+
+    page.get_by_label("Write the address differently").uncheck()
+    save(page)
+    assert saved(shop)["address"] == "Damrak 1\n1012 AB Amsterdam"
+
+
+def test_iban_is_typed_once(browsers: Browsers, shop: ShopHelper) -> None:
+    """The bank details follow the IBAN, and never name two accounts."""
+    browsers.allow_error("400")
+    german, dutch = "DE02 1203 0000 0000 2020 51", "NL91 ABNA 0417 1643 00"
+    page = open_page(browsers, shop, "settings?show=payment")
+    page.get_by_role("switch", name="Bank transfer").check()
+    fill(page, {"IBAN": "nl91abna0417164300", "Bank details": "Ada Weber"})
+    save(page)
+    assert saved(shop)["iban"] == "NL91ABNA0417164300"
+    expect(field(page, "Bank details")).to_have_value(f"Ada Weber\nIBAN {dutch}")
+
+    fill(page, {"IBAN": german})
+    save(page)
+    [method] = saved(shop)["payment_methods"]
+    assert method["instructions"] == f"Ada Weber\nIBAN {german}"
+
+    fill(page, {"Bank details": f"Ada Weber, {dutch}"})
+    click(page, "Save")
+    expect_error(field(page, "IBAN"), "must also be in the bank details")
+
+
+def test_every_setting_is_two_clicks_away(browsers: Browsers, shop: ShopHelper) -> None:
+    page = open_page(browsers, shop, "orders")
+    pages = page.evaluate(
+        """async () => {
+          const main = document.querySelector("script[src$='operator/main.js']").src;
+          const menu = await import(new URL("settings/settings_menu.js", main));
+          return menu.indexPages().map(({ title, settings }) => [title, settings]);
+        }"""
+    )
+    on_pages = [name for _, names in pages for name in names]
+    # The switch of the outside provider stands for ``payment``.
+    assert sorted(on_pages) == sorted(saved(shop).keys() - {"version", "payment"})
+
+    page.get_by_role("link", name="Settings", exact=True).click()
+    menu = page.get_by_role("navigation", name="Settings")
+    for title in (title for title, names in pages if names):
+        menu.get_by_role("link", name=title, exact=True).click()
+        expect(section(page, title)).to_be_visible()
+        expect(menu.locator("[aria-current=page]")).to_have_text(title)
+        assert violations(page) == []
+
+
+def test_search_on_a_phone(browsers: Browsers, shop: ShopHelper) -> None:
+    """A result opens its page and focuses its field, even one in a list's row."""
+    change(shop, shipping_methods=[PARCEL])
+    page = open_page(browsers, shop, "settings?show=stock", width=390)
+    menu = page.get_by_role("navigation", name="Settings")
+    links = menu.get_by_role("link")
+    expect(links).to_have_count(0)
+    click(menu, "All settings")
+    fill(menu, {"Search settings": "(zebra"})
+    expect(menu).to_contain_text("No setting matches.")
+    fill(menu, {"Search settings": "order number"})
+    expect(links.first).to_have_text("Checkout")
+    fill(menu, {"Search settings": "LIMIT weig"})
+    expect(links).to_have_text(["Shipping", "Weight limit"])
+    assert violations(page) == []
+
+    links.last.click()
+
+    expect(field(page, "Weight limit")).to_be_focused()
+    expect(links).to_have_count(0)
+
+
+def test_old_address_of_the_redirects(browsers: Browsers, shop: ShopHelper) -> None:
+    page = open_page(browsers, shop, "settings?show=redirects")
+    expect(page.get_by_role("heading", level=1)).to_have_text("Redirects")
 
 
 def test_lost_response_is_retried(browsers: Browsers, shop: ShopHelper) -> None:
@@ -326,10 +476,12 @@ def test_unsaved_changes_are_kept(browsers: Browsers, shop: ShopHelper) -> None:
     page = open_page(browsers, shop, "settings")
     fill(page, {"Shop name": "Draft"})
     open_view(page, "Discounts")
-    expect(page.locator(".toast")).to_contain_text("“Settings” has unsaved changes.")
+    expect(page.locator(".toast")).to_contain_text(
+        "“Shop details” has unsaved changes."
+    )
     open_view(page, "Products")
     assert page.evaluate(is_guarded)
-    open_view(page, "Settings")
+    open_settings(page, "details")
     expect(field(page, "Shop name")).to_have_value("Draft")
 
     click(page, "Discard")
@@ -342,7 +494,7 @@ def test_unsaved_changes_are_kept(browsers: Browsers, shop: ShopHelper) -> None:
 def test_change_of_currency(browsers: Browsers, shop: ShopHelper) -> None:
     """The page warns before and after, and reads amounts in the new currency."""
     change(shop, currency="EUR", shipping_methods=[PARCEL])
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=currency")
     currency = page.get_by_role("combobox", name="Currency")
     decimals_by_code = currency.evaluate(
         """(select) => Object.fromEntries([...select.options].map(({ value }) => {
@@ -354,6 +506,10 @@ def test_change_of_currency(browsers: Browsers, shop: ShopHelper) -> None:
     assert decimals_by_code == {code: iso_decimals(code) for code in decimals_by_code}
     currency.select_option("JPY")
     expect(section(page, "Currency")).to_contain_text("€12.50 will cost ¥1,250")
+    save(page)
+    open_settings(page, "shipping")
+    expect(field(page, "Price")).to_have_value("590")
+    fill(page, {"Price": "5.90"})
     click(page, "Save")
     expect_error(field(page, "Price"), "Enter an amount")
     fill(page, {"Price": "800"})

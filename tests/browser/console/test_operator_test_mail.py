@@ -43,5 +43,5 @@ def test_the_owner_sees_what_the_mail_server_says(chromium, tmp_path, smtp):
             press(to, "Enter")
             expect(card).to_contain_text("Set [mail] user and password")
             expect(card).to_contain_text("<b>Relay</b> access denied")
-            expect(page.get_by_text("No unsaved changes")).to_be_attached()
+            expect(page.get_by_role("button", name="Save")).to_have_count(0)
             assert not violations(page)

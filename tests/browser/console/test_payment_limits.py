@@ -6,7 +6,15 @@ from playwright.sync_api import expect
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers
 from tests.browser.operator_page import open_page
-from tests.browser.settings_page import add_method, click, field, save, saved, section
+from tests.browser.settings_page import (
+    add_method,
+    click,
+    field,
+    open_settings,
+    save,
+    saved,
+    section,
+)
 from tests.browser.shops import (
     BERLIN,
     GERMANY,
@@ -40,9 +48,11 @@ def browsers(chromium, shop):
 
 def test_settings(browsers, shop):
     browsers.allow_error("status of 400")
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=shipping")
     cash = page.get_by_role("group", name="Payment on delivery")
     add_method(page, "Bike", "3", "Germany")
+    save(page)
+    open_settings(page, "payment")
     for name in ("Our store", "Bike"):
         field(cash, LIMIT).fill(name)
         page.keyboard.press("Enter")
@@ -51,17 +61,18 @@ def test_settings(browsers, shop):
     assert "shipping_methods" not in transfer
     assert limited["shipping_methods"] == ["store", "bike"]
 
-    field(page.get_by_role("group", name="Bike"), "Name").fill("Courier")
-    click(page.get_by_role("group", name="Courier"), "Remove shipping method")
+    open_settings(page, "shipping")
+    click(page.get_by_role("group", name="Bike"), "Remove shipping method")
+    click(page, "Save")
+    expect(page.get_by_text('limited to the shipping method "Bike"')).to_be_visible()
+    check_accessibility(page)
+
+    page.get_by_role("link", name="Open Payment").click()
     page.get_by_role("switch", name="Bank transfer").uncheck()
     expect(section(page, "Payment")).to_contain_text(
         "cannot order with Parcel, Express"
     )
-    click(page, "Save")
-    expect(cash).to_contain_text('limited to the shipping method "Bike"')
-    check_accessibility(page)
-
-    click(cash, "Remove Courier")
+    click(cash, "Remove Bike")
     click(cash, "Remove Our store")
     save(page)
     assert saved(shop)["payment_methods"] == [{"id": "on_delivery"}]

@@ -100,7 +100,7 @@ def test_the_notice_leads_to_the_review(chromium: Browser, restored: Restored) -
         assert shop.operator.call("get_restore_review")["review"] is None
         expect(page.locator("#restore-notice")).to_be_hidden()
 
-        page.goto("/operator#settings")
+        page.goto("/operator#settings?show=invoices")
         page.get_by_role("button", name="Start a new series").click()
         expect(page.get_by_role("dialog")).to_contain_text("This shop was restored")
         page.get_by_role("button", name="Yes, continue").click()

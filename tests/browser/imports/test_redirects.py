@@ -23,7 +23,7 @@ def upload(page, text):
 def test_owner_manages_redirects(browsers, shop):
     browsers.allow_error("400")
     page = open_page(browsers, shop, "settings")
-    page.get_by_role("link", name="Manage redirects").click()
+    page.get_by_role("link", name="Redirects").click()
     expect(page.get_by_text("No redirects yet.")).to_be_visible()
     upload(page, "name,price\nHat,12\n")
     expect(page.get_by_text("because it has no redirects")).to_be_visible()

@@ -92,7 +92,7 @@ def play_bank(
 
 
 def test_failed_debit(browsers: Browsers, stripe: FakeStripe, shop: ShopHelper) -> None:
-    settings = open_page(browsers, shop, "settings")
+    settings = open_page(browsers, shop, "settings?show=payment")
     settings.get_by_label("Methods on Stripe's page").select_option("dashboard")
     click(settings, "Save")
     expect(settings.get_by_text("No unsaved changes")).to_be_visible()

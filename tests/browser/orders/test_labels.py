@@ -106,7 +106,7 @@ def test_filter_selection_columns_and_links(browsers, shop):
     browsers.allow_error("status of 400")
     order = buy(shop)
     buy(shop, BERLIN)
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=shipping")
     field(page, "Tracking address").first.fill("https://post.example/{tracking}")
     save(page)
     open_view(page, "Orders")

@@ -27,7 +27,7 @@ def test_shipping_regions(browsers, shop):
         [found] = [m for m in saved(shop)["shipping_methods"] if m["id"] == "ground"]
         return found.get("regions"), found.get("excluded_regions")
 
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=shipping")
     method = page.get_by_role("group", name="Ground")
     add_chip(method, "Except these states or regions", "Hawaii")
     save(page)
@@ -93,7 +93,7 @@ def test_rules_for_a_code(browsers, shop):
 
 def test_method_that_a_code_names_is_not_removed(browsers, shop):
     browsers.allow_error("400")
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=shipping")
     code = {"code": "FREE", "free_shipping": True, "shipping_methods": ["ground"]}
     shop.operator.call("put_discount", code)
 

@@ -185,7 +185,7 @@ def test_reprice_all_pages(browsers, shop):
 
 def test_warnings(browsers, shop):
     shop.operator.call("put_sale", {"sale": "Clearance", "percent": "5"})
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=reductions")
     reductions = section(page, "Reductions")
     reductions.get_by_role("checkbox").check()
     expect(reductions.get_by_text("lose their struck-through price")).to_be_visible()

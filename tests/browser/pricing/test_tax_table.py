@@ -30,7 +30,7 @@ CLEVELAND = {**BROOKLYN, "city": "Cleveland", "region": "OH", "postcode": "44114
 def test_rates_of_one_state(browsers, shop):
     """Follows the owner's guide."""
     browsers.allow_error("status of 400")
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=tax")
     click(page, "Add tax rate")
     rate = section(page, "Tax").get_by_role("group").last
     field(rate, "Country").select_option("US")
@@ -95,7 +95,7 @@ def test_owner_hears_of_stored_postcodes_that_cannot_match(browsers, shop):
 
 
 def test_form_says_that_two_taxes_are_not_supported(browsers, shop):
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=tax")
     click(page, "Add tax rate")
     country = field(section(page, "Tax").get_by_role("group").last, "Country")
     warning = page.get_by_text("Provinces with two taxes are not supported")

@@ -17,6 +17,7 @@ from tests.browser.settings_page import (
     expect_error,
     field,
     fill,
+    open_settings,
     save,
     saved,
 )
@@ -69,7 +70,7 @@ def wait_for_stored_pages(page: Page) -> None:
 
 
 def edit_stored_page(browsers: Browsers, shop: ShopHelper) -> Page:
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=legal")
     click(page, "Us")
     expect(field(page, "Text")).to_have_value("Hi")
     save(page)
@@ -77,7 +78,7 @@ def edit_stored_page(browsers: Browsers, shop: ShopHelper) -> Page:
 
 
 def test_owner_writes_a_page(browsers: Browsers, shop: ShopHelper) -> None:
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=legal")
     wait_for_stored_pages(page)
     click(page, "Legal notice")
     expect(field(page, "Text")).to_be_focused()
@@ -109,7 +110,7 @@ def test_no_page_is_overwritten_if_the_list_fails_to_load(
     browsers.allow_error(r"ERR_FAILED .*/pages")
     page = open_page(browsers, shop, "orders")
     page.route("**/api/v1/pages", lambda route: route.abort())
-    page.get_by_role("link", name="Settings", exact=True).click()
+    open_settings(page, "legal")
     click(page, "Write a page")
     fill(page, {"Page name": "About", "Text": "Hello"})
 

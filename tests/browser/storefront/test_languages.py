@@ -108,7 +108,7 @@ def test_titles_without_latin_letters_are_suggested(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
     change_settings(shop, {"language": "ru"})
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=legal")
 
     page.get_by_role("button", name="Возврат").click()
 

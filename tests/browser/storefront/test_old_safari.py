@@ -146,7 +146,7 @@ def test_colours_are_the_same(browsers: Browsers, theme: str, schemes: int) -> N
 
 def test_brand_previews_keep_their_schemes(page: Page, shop: ShopHelper) -> None:
     log_in_operator(page, shop)
-    page.goto("/operator#settings")
+    page.goto("/operator#settings?show=brand")
     expect(page.locator(".brand-preview > *")).to_have_count(2)
 
     light = ["rgb(18, 22, 31)", "rgb(246, 247, 249)"]

@@ -24,6 +24,7 @@ from tests.browser.settings_page import (
     expect_error,
     field,
     fill,
+    open_settings,
     save,
     saved,
     section,
@@ -112,7 +113,7 @@ def test_private_stock(browsers: Browsers, shop: ShopHelper) -> None:
     """Neither a live change, the cart nor a refused checkout names the number."""
     browsers.allow_error("409")
     change_settings(shop, {"ask": ["email"]})
-    settings = open_page(browsers, shop, "settings")
+    settings = open_page(browsers, shop, "settings?show=stock")
     field(settings, "Show customers how many units are left").uncheck()
     save(settings)
     change_settings(shop, {})
@@ -136,7 +137,7 @@ def test_private_stock(browsers: Browsers, shop: ShopHelper) -> None:
 
 
 def test_home_category(browsers: Browsers, shop: ShopHelper) -> None:
-    settings = open_page(browsers, shop, "settings")
+    settings = open_page(browsers, shop, "settings?show=home")
     field(settings, "Products on the home page").select_option("Tea")
     save(settings)
     change_settings(shop, {})
@@ -152,16 +153,18 @@ def test_home_category(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page).to_have_url(f"{browsers.url}/products?sort=-price")
     shop.operator.call("reset_inventory")
     settings.reload()
-    expect(section(settings, "Brand")).to_contain_text("has nothing for sale")
+    expect(section(settings, "Home page")).to_contain_text("has nothing for sale")
 
 
 def test_european_union(browsers: Browsers, shop: ShopHelper) -> None:
     """One choice is saved as the member states, and comes back as one choice."""
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings?show=shipping")
     add_method(page, "Parcel", "5", "Germany")
     abroad = add_method(page, "Abroad", "12", "EU", "Norway")
     click(abroad, "Show the EU's countries")
     click(abroad, "Remove Germany")
+    save(page)
+    open_settings(page, "tax")
     tax = section(page, "Tax")
     click(tax, "Add the missing rates")
     fill(tax.get_by_role("group", name="Norway"), {"Standard rate": "0"})
@@ -173,7 +176,11 @@ def test_european_union(browsers: Browsers, shop: ShopHelper) -> None:
     fill(tax.get_by_role("group", name="France"), {"Standard rate": "20"})
     click(page, "Save")
     expect_error(field(union, "Country"), "Choose your own country")
-    field(section(page, "Shop details"), "Country").select_option(label="Germany")
+    open_settings(page, "details")
+    field(page, "Country").select_option(label="Germany")
+    save(page)
+    with page.expect_response("**/api/v1/settings"):
+        open_settings(page, "tax")
 
     save(page)
 

@@ -1,6 +1,6 @@
 // The section of the Settings view for the checkout form.
 
-import { CONTACT_FIELDS } from "../../../generated/constants.js";
+import { CONTACT_FIELDS, QUANTITY_MAX } from "../../../generated/constants.js";
 import { api } from "../../lib/api.js";
 import { h, setText } from "../../lib/dom.js";
 import { toast } from "../../lib/toast.js";
@@ -10,6 +10,13 @@ import { CheckboxField, openFormDialog, TextField } from "../form_dialog.js";
 export function checkoutSection({ draft }) {
   const ask = new ContactDetailsField();
   const guests = new CheckboxField("guests", "Let customers order without an account");
+  const unpaid = integerField("unpaid_pieces", "Limit for unpaid orders", {
+    min: 1,
+    max: QUANTITY_MAX,
+    unit: "units",
+    placeholder: "No limit",
+    hint: "The most units of a product that one customer can reserve without paying.",
+  });
   const numbers = h(
     "button",
     { type: "button", class: "button small", onclick: setNextOrderNumber },
@@ -17,8 +24,8 @@ export function checkoutSection({ draft }) {
   );
   return {
     description: "Customers get order confirmations only if you have their email address.",
-    fields: [ask, guests],
-    content: [ask.element, guests.element, h("div", {}, numbers)],
+    fields: [ask, guests, unpaid],
+    content: [ask.element, guests.element, unpaid.element, h("div", {}, numbers)],
     update() {
       setText(
         ask.hint,

@@ -1,17 +1,13 @@
 // The sections of the Settings view for the shop's details, its currency and its stock.
 
-import {
-  DECIMALS_MAX,
-  ISO_DECIMALS,
-  QUANTITY_MAX,
-  STOCK_MAX,
-} from "../../../generated/constants.js";
+import { DECIMALS_MAX, ISO_DECIMALS, STOCK_MAX } from "../../../generated/constants.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { warningNotice } from "../error_notice.js";
 import { fieldRow, integerField, reportEdit, SelectField } from "../fields.js";
 import { CheckboxField, TextField } from "../form_dialog.js";
 import { changesPrices, conversionWarning } from "./currency_notice.js";
 import { placeFields } from "./place_fields.js";
+import { AddressField } from "./settings_address.js";
 
 /** The current names of time zones that some browsers list by a name which servers may lack. */
 const RENAMED_ZONES = {
@@ -27,11 +23,15 @@ const RENAMED_ZONES = {
 
 const currentName = (zone) => RENAMED_ZONES[zone] ?? zone;
 
-export function detailsSection({ countries }) {
+export function detailsSection({ countries, draft }) {
   const name = new TextField("name", "Shop name", { missing: "Enter the shop's name." });
-  const address = new TextField("address", "Business address", { lines: 3 });
-  const taxNumber = new TextField("tax_number", "Tax number", {
-    hint: "Your VAT ID goes under Invoices.",
+  const street = new TextField("street", "Street and number");
+  const town = [new TextField("postcode", "Postcode"), new TextField("city", "City")];
+  const address = new AddressField(draft);
+  const taxNumber = new TextField("tax_number", "Tax number");
+  const vatId = new TextField("vat_id", "VAT ID", {
+    hint: "With its country code, such as DE123456789. E-invoices need it.",
+    spellcheck: "false",
   });
   const [country, region] = placeFields(countries, { anyRegion: "None" });
   const zones = new Set(["UTC", ...Intl.supportedValuesOf("timeZone").map(currentName).sort()]);
@@ -57,14 +57,20 @@ export function detailsSection({ countries }) {
   timezone.input.after(useLocalZone);
   return {
     description: "Customers see these on your pages, emails and invoices.",
-    fields: [name, address, country, region, taxNumber, timezone],
+    fields: [name, street, ...town, country, region, address, taxNumber, vatId, timezone],
     content: [
-      name.element,
-      address.element,
+      fieldRow(name, timezone),
+      street.element,
+      fieldRow(...town),
       fieldRow(country, region),
-      fieldRow(taxNumber, timezone),
+      address.isOwn.element,
+      address.wrapper,
+      fieldRow(taxNumber, vatId),
     ],
+    // If the text changes, have the server check that the parts still agree with it.
+    complete: (changes) => "address" in changes && street.value && { street: street.value },
     update() {
+      address.update();
       useLocalZone.hidden = timezone.value !== "UTC" || localZone === "UTC";
     },
   };
@@ -112,30 +118,21 @@ function isoDecimals(code) {
 }
 
 export function stockSection() {
-  const fields = [
-    integerField("low_stock", "Low stock at", {
-      min: 0,
-      max: STOCK_MAX,
-      unit: "units",
-      hint: "Products with this many units or fewer are listed as low on stock.",
-      missing: "Enter a whole number.",
-    }),
-    integerField("unpaid_pieces", "Limit for unpaid orders", {
-      min: 1,
-      max: QUANTITY_MAX,
-      unit: "units",
-      placeholder: "No limit",
-      hint: "The most units of a product that one customer can reserve without paying.",
-    }),
-  ];
+  const low = integerField("low_stock", "Low stock at", {
+    min: 0,
+    max: STOCK_MAX,
+    unit: "units",
+    hint: "Products with this many units or fewer are listed as low on stock.",
+    missing: "Enter a whole number.",
+  });
   const isPublic = new CheckboxField("public_stock", "Show customers how many units are left", {
     hint:
       "Otherwise the pages only say “In stock” or “Sold out”. " +
       "Anyone who uses the shop's API can still read the numbers.",
   });
   return {
-    description: "An order reserves its stock while it waits for payment.",
-    fields: [...fields, isPublic],
-    content: [fieldRow(...fields), isPublic.element],
+    description: "Each product's own stock is under Products.",
+    fields: [low, isPublic],
+    content: [low.element, isPublic.element],
   };
 }

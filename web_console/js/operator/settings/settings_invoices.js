@@ -14,10 +14,6 @@ import { CheckboxField, openFormDialog, TextField } from "../form_dialog.js";
 
 export function invoicesSection({ shop }) {
   const series = new SeriesPanel(shop);
-  const vatId = new TextField("vat_id", "VAT ID", {
-    hint: "With its country code, such as DE123456789. E-invoices need it.",
-    spellcheck: "false",
-  });
   const invoiceAt = new SelectField(
     "invoice_at",
     "Write the invoice",
@@ -41,12 +37,6 @@ export function invoicesSection({ shop }) {
     lines: 2,
     hint: "Printed instead for places where you charge tax, if an item or the shipping has none.",
   });
-  const address = [
-    new TextField("street", "Street and number"),
-    new TextField("postcode", "Postcode"),
-    new TextField("city", "City"),
-  ];
-  const iban = new TextField("iban", "IBAN", { spellcheck: "false" });
   const years = integerField("invoice_years", "Keep deleted customers on invoices for", {
     min: 1,
     max: INVOICE_YEARS_MAX,
@@ -58,32 +48,11 @@ export function invoicesSection({ shop }) {
   const mail = new CheckboxField("mail_invoices", "Email invoices and credit notes to customers", {
     hint: mailHint,
   });
+  const fields = [invoiceAt, mail, note, untaxedNote, exemptNote, years];
   return {
     description: "Changes apply to future invoices. One that has its number never changes.",
-    fields: [vatId, invoiceAt, note, untaxedNote, exemptNote, years, mail, ...address, iban],
-    content: [
-      series.element,
-      fieldRow(vatId, invoiceAt),
-      note.element,
-      untaxedNote.element,
-      exemptNote.element,
-      years.element,
-      mail.element,
-      h("h3", {}, "E-invoices"),
-      h(
-        "p",
-        { class: "hint" },
-        "Copy these from your business address and bank details, for your customers' accounting " +
-          "software. Otherwise it gets no IBAN, and may get your address split wrongly.",
-      ),
-      fieldRow(...address),
-      iban.element,
-    ],
-    // If a printed text changes, have the server check that its fields still agree with it.
-    complete: (changes) => ({
-      ...("address" in changes && address[0].value && { street: address[0].value }),
-      ...("payment_methods" in changes && iban.value && { iban: iban.value }),
-    }),
+    fields,
+    content: [series.element, fields.map(({ element }) => element)],
     opened: () => series.load(),
     update(saved) {
       const lacksMail = shop.info?.mail === false;

@@ -1,5 +1,5 @@
 // @ts-check
-// The pages of the Settings tab, and the menu that leads to them.
+// The pages of the Settings tab, and the menu that lists and searches them.
 
 import { h, setChildren } from "../../lib/dom.js";
 import { reductionsSection } from "../sales/prior_prices.js";
@@ -16,14 +16,14 @@ import { taxSection } from "./settings_tax.js";
 import { withdrawalSection } from "./settings_withdrawal.js";
 
 /**
- * The menu's groups, with each page as `[title, section]`. A page with a section is a `SettingsPage`
- * at `#settings?show=NAME`. One without is a view of its own at `#NAME`.
- * @type {Record<string, Record<string, [string, Function?]>>}
+ * The menu's groups, with each page as `[title, section, keywords]`. A page with a section is a
+ * `SettingsPage` at `#settings?show=NAME`. One without is a view of its own at `#NAME`.
+ * @type {Record<string, Record<string, [string, (Function | null)?, string?]>>}
  */
 const GROUPS = {
   Shop: {
     details: ["Shop details", detailsSection],
-    brand: ["Brand", brandSection],
+    brand: ["Brand", brandSection, "colors, theme"],
     home: ["Home page", homeSection],
     language: ["Language", languageSection],
     email: ["Email", mailSection],
@@ -34,7 +34,7 @@ const GROUPS = {
     payment: ["Payment", paymentSection],
     checkout: ["Checkout", checkoutSection],
     shipping: ["Shipping", shippingSection],
-    tax: ["Tax", taxSection],
+    tax: ["Tax", taxSection, "VAT, GST, sales taxes"],
     stock: ["Stock", stockSection],
   },
   Legal: {
@@ -44,17 +44,17 @@ const GROUPS = {
     reductions: ["Reductions", reductionsSection],
   },
   Access: {
-    account: ["Your account"],
-    staff: ["Staff"],
+    account: ["Your account", null, "password, second factor, two-factor, 2FA"],
+    staff: ["Staff", null, "users, permissions"],
     apps: ["Apps"],
     programs: ["API tokens"],
   },
 };
 
 export const PAGES = Object.entries(GROUPS).flatMap(([group, pages]) =>
-  Object.entries(pages).map(([name, [title, section]]) => {
+  Object.entries(pages).map(([name, [title, section, keywords]]) => {
     const href = section ? `#settings?show=${name}` : `#${name}`;
-    return { group, name, title, section, href };
+    return { group, name, title, section, keywords, href };
   }),
 );
 
@@ -67,6 +67,49 @@ export function pageOf(/** @type {Route} */ { name, query }) {
   return PAGES.find((page) => page.section && page.name === query.get("show")) ?? PAGES[0];
 }
 
+/** Return the elements that name a form's fields. */
+export function findLabels(/** @type {Element} */ form) {
+  return [...form.querySelectorAll("label, .label")];
+}
+
+/** @type {ReturnType<typeof describe>[] | undefined} */
+let index;
+
+/** Return the pages, each with the names of its `settings`, its `labels` and its other `texts`. */
+export function indexPages() {
+  index ??= PAGES.map(describe);
+  return index;
+}
+
+/** Build a page outside the document, with an empty row for each of its lists, and read it. */
+function describe(/** @type {(typeof PAGES)[number]} */ page) {
+  /** @type {{ description?: string, content?: any, fields?: any[] }} */
+  const {
+    description,
+    content,
+    fields = [],
+  } = page.section?.({ countries: new Map(), draft: {}, shop: {} }) ?? {};
+  const form = h(
+    "div",
+    {},
+    content,
+    fields.map((field) => field.createRow?.(null).element),
+  );
+  const texts = [...form.querySelectorAll("p, a, button")].map((each) => each.textContent);
+  return {
+    ...page,
+    settings: fields.map(({ name }) => name),
+    labels: [...new Set(findLabels(form).map((label) => label.textContent ?? ""))],
+    texts: [page.keywords ?? "", description ?? "", ...texts],
+  };
+}
+
+/** Return whether each word of a query begins a word of a text. */
+function matches(/** @type {string} */ query, /** @type {string} */ text) {
+  const [wanted, words] = [query, text].map((each) => each.toLowerCase().split(/[^\p{L}\d]+/u));
+  return wanted.every((start) => words.some((word) => word.startsWith(start)));
+}
+
 /** The menu beside the pages of the Settings tab. On a narrow screen, it folds above them. */
 export class SettingsMenu {
   #list = h("div", { class: "settings-links" });
@@ -76,10 +119,19 @@ export class SettingsMenu {
     "All settings",
   );
 
+  #search = h("input", {
+    class: "input",
+    type: "search",
+    "aria-label": "Search settings",
+    placeholder: "Search settings",
+    oninput: () => this.#draw(),
+  });
+
   element = h(
     "nav",
     { class: "settings-menu", "aria-label": "Settings" },
     this.#toggle,
+    this.#search,
     this.#list,
   );
 
@@ -90,7 +142,8 @@ export class SettingsMenu {
 
   /** Mark the page of a route as the current one. */
   show(/** @type {Route} */ route) {
-    this.current = pageOf(route);
+    this.current = pageOf(route)?.name;
+    this.#search.value = "";
     this.#unfold(route.name === "settings" && !route.query.has("show"));
     this.#draw();
   }
@@ -100,18 +153,29 @@ export class SettingsMenu {
   }
 
   #draw() {
-    const pages = PAGES.filter(({ href }) => this.mayOpen(href));
+    const query = this.#search.value.trim();
+    const pages = (query ? indexPages() : PAGES).filter(({ href }) => this.mayOpen(href));
     const groups = Object.keys(GROUPS).map((group) => {
-      const links = pages
-        .filter((page) => page.group === group)
-        .map((page) =>
-          h("a", { href: page.href, "aria-current": page === this.current && "page" }, page.title),
-        );
+      const links = pages.flatMap((page) => (page.group === group ? this.#links(page, query) : []));
       return (
         links.length > 0 &&
         h("div", { role: "group", "aria-label": group }, h("p", {}, group), links)
       );
     });
-    setChildren(this.#list, groups);
+    const nothing = h("p", { role: "status" }, "No setting matches.");
+    setChildren(this.#list, groups.some(Boolean) ? groups : nothing);
+  }
+
+  /** Create the links to a page and to its fields that match a query. */
+  #links(/** @type {any} */ page, /** @type {string} */ query) {
+    const { name, title, href, labels = [], texts = [""] } = page;
+    const hits = labels.filter((/** @type {string} */ label) => matches(query, label));
+    if (![...labels, ...texts].some((text) => matches(query, `${title} ${text}`))) return [];
+    return [
+      h("a", { href, "aria-current": name === this.current && "page" }, title),
+      ...hits.map((/** @type {string} */ label) =>
+        h("a", { class: "hit", href: `${href}&field=${encodeURIComponent(label)}` }, label),
+      ),
+    ];
   }
 }

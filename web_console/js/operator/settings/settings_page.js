@@ -2,13 +2,14 @@
 
 import { ApiError, api } from "../../lib/api.js";
 import { confirmDialog } from "../../lib/dialog.js";
-import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
+import { h, isRendered, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { toast } from "../../lib/toast.js";
 import { errorNotice, warningNotice } from "../error_notice.js";
 import { areValid, findField } from "../fields.js";
 import { showFieldError } from "../form_dialog.js";
 import { IdempotencyKeys } from "../idempotency.js";
 import { loadCountries } from "./place_fields.js";
+import { findLabels, indexPages } from "./settings_menu.js";
 import { disputedValues } from "./shop_section_notice.js";
 
 const toJson = (value) => JSON.stringify(value ?? (value === null ? "invalid" : null));
@@ -57,6 +58,7 @@ export class SettingsPage {
       if (!isBuilt) this.#build(countries);
       this.#merge(settings, isBuilt ? this.#editedFields() : []);
       this.#section.opened?.();
+      this.#goTo(query.get("field"));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const retry = h(
@@ -118,6 +120,17 @@ export class SettingsPage {
     setChildren(this.element, this.form);
   }
 
+  /** Focus the field that has a label, if there is one. */
+  #goTo(label) {
+    const found = findLabels(this.form).find(
+      (each) => each.textContent === label && isRendered(each),
+    );
+    found?.scrollIntoView({ block: "center" });
+    (
+      found?.control ?? found?.parentElement.querySelector("input:not([type=file]), button")
+    )?.focus();
+  }
+
   /** Return whether newer settings change this page's own, or the meaning of its amounts. */
   #isAffectedBy(settings) {
     const money = [{ name: "currency" }, { name: "decimals" }];
@@ -136,13 +149,14 @@ export class SettingsPage {
 
   /** Show `settings` in all fields except those in `kept`. */
   #merge(settings, kept = []) {
+    const before = this.#saved;
+    this.#saved = settings; // The fields for amounts read the currency through `draft`.
     for (const field of this.#fields) {
       if (!kept.includes(field)) {
         field.showValue(settings[field.name], settings);
         this.#unedited.set(field, toJson(field.value));
-      } else if (differs(field, settings, this.#saved)) this.#unedited.delete(field);
+      } else if (differs(field, settings, before)) this.#unedited.delete(field);
     }
-    this.#saved = settings;
     this.#update();
   }
 
@@ -221,7 +235,8 @@ export class SettingsPage {
 
   /** Show why saving failed. Resolves to true instead if only another page was saved meanwhile. */
   async #explain(error, isRepeat) {
-    const field = findField(this.#fields, error.details.field?.split(".") ?? []);
+    const path = error.details.field?.split(".") ?? [];
+    const field = findField(this.#fields, path);
     if (field && !field.element.closest("[hidden]")) {
       this.#refused = field;
       showFieldError(field, error);
@@ -230,7 +245,11 @@ export class SettingsPage {
     }
     const settings = error.code === "conflict" && (await api("GET", "/settings").catch(() => null));
     if (!settings || settings.version === this.#saved.version) {
-      setChildren(this.problem, errorNotice(error));
+      const other = indexPages().find(({ settings }) => settings.includes(path[0]));
+      const notice = errorNotice(error);
+      if (other && other.title !== this.title)
+        notice.lastChild.append(h("a", { href: other.href }, `Open ${other.title}`));
+      setChildren(this.problem, notice);
       return false;
     }
     const edited = this.#editedFields();

@@ -46,6 +46,11 @@ export function paymentSection({ draft, shop }) {
   });
   const methods = new PaymentMethods(draft);
   methods.rows.outside.details.prepend(url.element, text.element);
+  const iban = new TextField("iban", "IBAN", {
+    spellcheck: "false",
+    hint: "For e-invoices. Saving also adds it to the bank details, which customers see.",
+  });
+  methods.rows.bank_transfer.details.prepend(iban.element);
   const keysNote = h(
     "p",
     { class: "notice", id: "stripe-keys-note" },
@@ -68,7 +73,7 @@ export function paymentSection({ draft, shop }) {
   const gaps = h("p", { class: "notice warn wrap-anywhere" });
   return {
     description: "Customers choose from the methods that you turn on.",
-    fields: [methods, stripeMethods, url, text, minutes],
+    fields: [methods, stripeMethods, iban, url, text, minutes],
     content: [note, methods.element, gaps, fieldRow(minutes)],
     update(saved) {
       const { stripe, outside } = methods.rows;
@@ -91,18 +96,34 @@ export function paymentSection({ draft, shop }) {
         `Customers cannot order with ${formatList(unpayable)} until a payment method allows it.`,
       );
       url.element.hidden = text.element.hidden = !outside.toggle.value;
+      iban.element.hidden = !methods.rows.bank_transfer.toggle.value;
       minutes.element.hidden = !stripe.toggle.value && !outside.toggle.value;
       note.hidden = methods.value.length > 0;
     },
-    complete({ payment_methods: edited }, saved) {
-      if (edited === undefined) return {};
-      const completed = edited.map(({ shipping_methods = [], ...method }) => {
+    complete(changes, saved) {
+      const account = iban.element.hidden ? undefined : iban.value;
+      if (!changes.payment_methods && !changes.iban) return {};
+      const completed = methods.value.map(({ shipping_methods = [], ...method }) => {
+        if (account && method.id === "bank_transfer")
+          method.instructions = withIban(method.instructions, account, saved.iban);
         const old = saved.payment_methods.find(({ id }) => id === method.id);
         return { ...method, ...optionalArguments({ shipping_methods }, old) };
       });
-      return { payment_methods: completed, payment: "none" };
+      // With the IBAN, the server checks that the bank details agree with it.
+      return { payment_methods: completed, payment: "none", ...(account && { iban: account }) };
     },
   };
+}
+
+/** Put an IBAN in place of the `old` one in bank details, or add it if they have none at all. */
+function withIban(details = "", iban, old) {
+  const compact = iban.replace(/[^A-Z0-9]/gi, "").toUpperCase();
+  const printed = compact.replace(/.{4}(?=.)/g, "$& ");
+  const pattern = (account) => new RegExp([...account].join("[^A-Z0-9]*"), "gi");
+  const text = old && old !== compact ? details.replace(pattern(old), printed) : details;
+  const hasOne =
+    pattern(compact).test(text) || /\b[A-Z]{2} ?\d\d([ .-]?\w){4}([ .-]?\d){6}/i.test(text);
+  return hasOne ? text : `${text}\nIBAN ${printed}`;
 }
 
 /** The field for the shipping methods that a payment method is limited to. */
@@ -190,7 +211,7 @@ function methodRow(id, draft) {
     bank_transfer: () => [
       new TextField("instructions", "Bank details", {
         lines: 3,
-        hint: "The account holder, the IBAN or account number, and the bank.",
+        hint: "The account holder and the bank. If you have no IBAN, add the account number.",
         missing: "Enter the account that customers should pay into.",
       }),
       integerField("days", "Time to pay", {

@@ -119,7 +119,7 @@ function methodRow(countries, draft, removeButton) {
         ? "Enter an address that starts with https:// and contains {tracking}."
         : null,
   });
-  const title = h("h3", { class: "grow wrap-anywhere" });
+  const title = h("h2", { class: "card-title grow wrap-anywhere" });
   const row = new FieldGroup(
     [name, price, pickup, served, ...regions, freeFrom, weight, instructions, tracking],
     h(

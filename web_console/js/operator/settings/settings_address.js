@@ -1,0 +1,41 @@
+// @ts-check
+// The fields for the shop's address, whose printed text is composed from its parts.
+
+import { h } from "../../lib/dom.js";
+import { CheckboxField, TextField } from "../form_dialog.js";
+
+/** The countries that write the postcode last, and those of them that put the region before it. */
+const POSTCODE_LAST = ["AU", "CA", "GB", "IE", "IN", "NZ", "SG", "US", "ZA"];
+const WITH_REGION = ["AU", "CA", "US"];
+
+/** @param {Record<string, any>} settings */
+function composeAddress({ street, postcode, city, region, country }) {
+  const town = POSTCODE_LAST.includes(country)
+    ? [city, city && WITH_REGION.includes(country) && region, postcode]
+    : [postcode, city];
+  return [street, town.filter(Boolean).join(" ")].filter(Boolean).join("\n");
+}
+
+/** The setting `address`. It follows the parts in `draft`, unless the owner writes it herself. */
+export class AddressField extends TextField {
+  isOwn = new CheckboxField("", "Write the address differently on pages and invoices");
+
+  constructor(/** @type {Record<string, any>} */ draft) {
+    super("address", "Business address", {
+      lines: 3,
+      hint: "E-invoices use the street, postcode and city above, which must also be in this text.",
+    });
+    this.draft = draft;
+    this.wrapper = h("div", {}, this.element); // A field that is itself hidden would not be saved.
+  }
+
+  showValue(/** @type {string | null} */ text, settings = {}) {
+    super.showValue(text);
+    this.isOwn.showValue((text ?? "") !== composeAddress(settings));
+  }
+
+  update() {
+    this.wrapper.hidden = !this.isOwn.value;
+    if (!this.isOwn.value) super.showValue(composeAddress(this.draft));
+  }
+}
