@@ -84,7 +84,7 @@ def _renamed_offers(tables: Tables, rename: Rename) -> Iterator[msgspec.Struct]:
             raise _Refused(renames.TOO_LONG)
         yield replace(row, sales=text.decode())
     length = 0
-    for code in tables.select(DiscountRow, "removed = 0 ORDER BY code COLLATE BINARY"):
+    for code in tables.select(DiscountRow, "removed = 0 ORDER BY code"):
         old = discounts.selection_of(code)
         if (new := _selection(rename, old, f"discount code {code.code}")) != old:
             yield (code := replace(code, selection=msgspec.json.encode(new).decode()))
