@@ -308,6 +308,18 @@ def test_a_scan_does_not_end_up_in_a_price(browsers, shop):
     expect(create_button(page, "13.50 · Cash")).to_be_visible()
 
 
+@pytest.mark.parametrize("label", ["Name", "Find a customer", "Postcode"])
+def test_a_scan_does_not_end_up_in_the_customers_details(browsers, shop, label):
+    page = open_form(browsers, shop)
+    control = field(page, label).first
+    control.fill("101")
+    page.clock.set_fixed_time(page.evaluate("Date.now() / 1000"))
+    scan(page, TEA_UPC)
+
+    expect(control).to_have_value("101")
+    expect(field(line(page, "Green tea"), "Quantity")).to_have_value("1")
+
+
 def test_a_new_price_or_too_little_stock_is_shown_before_anything_is_sold(
     browsers, shop
 ):
@@ -408,7 +420,7 @@ def test_a_replacement_is_free_and_an_exchange_has_another_item(browsers, shop):
     assert (replacement["status"], replacement["delivery"]) == ("placed", "open")
     assert replacement["address"] == BERLIN
     expect(card(page, "Payment")).to_contain_text("Nothing to pay.")
-    expect(page.get_by_role("button", name="Mark as paid")).to_have_count(0)
+    expect(card(page, "Payment").get_by_role("button")).to_have_count(0)
 
     page = open_copy(browsers, shop, original)
     page.get_by_role("button", name="Remove <b>Mug</b>").click()

@@ -44,10 +44,11 @@ export class OrderForm {
     this.delivery = card("Delivery", buyer.address, shipping);
     const products = card("Products", lines.search.element, lines.list);
     products.firstChild.append(terms.handedOver.element);
-    const main = [products, card("Customer", buyer.content), this.delivery];
+    const cards = [products, card("Customer", buyer.content), this.delivery];
+    const main = h("div", { onkeydown: lines.catchScan }, cards);
     const payment = [terms.code, terms.isPaid, terms.paidBy, terms.reference, terms.payment];
     const side = card("Payment", this.totals, ...payment.map(({ element }) => element));
-    this.inputs = h("fieldset", { class: "two-columns new-order" }, h("div", {}, main), side);
+    this.inputs = h("fieldset", { class: "two-columns new-order" }, main, side);
     // A discount code or a postcode is priced only once it is complete.
     this.inputs.oninput = (/** @type {any} */ { target }) =>
       /code$/.test(target.name) || this.update();

@@ -22,7 +22,7 @@ export class OrderLines {
   rows = new Map();
   scans = Promise.resolve(); // Resolves when all codes scanned so far have been looked up.
   list = h("ul", { class: "new-lines", "aria-label": "Order items" });
-  #keys = { target: null, before: "", text: "", at: 0 }; // The latest run of fast keys in a line.
+  #keys = { target: null, before: "", text: "", at: 0 }; // The latest run of fast keys.
 
   constructor(/** @type {Context} */ context) {
     this.context = context;
@@ -40,12 +40,12 @@ export class OrderLines {
         this.scans = this.scans.then(() => this.#scan(text));
       },
     });
-    this.list.onkeydown = this.#catchScan;
   }
 
-  /** Take a scanned code back out of the quantity or price that had the focus. */
-  #catchScan = (/** @type {any} */ { key, target }) => {
-    if (!target.matches("input")) return;
+  /** Take a scanned code back out of another field that had the focus. */
+  catchScan = (/** @type {any} */ { key, target }) => {
+    // A browser's autofill sends events without a key.
+    if (!key || !target.matches("input") || target === this.search.input) return;
     if (target !== this.#keys.target || Date.now() - this.#keys.at > SCAN_GAP_MS)
       this.#keys = { target, before: target.value, text: "", at: 0 };
     this.#keys.at = Date.now();
