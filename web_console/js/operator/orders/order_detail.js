@@ -26,6 +26,7 @@ import {
 } from "./order_labels.js";
 import { paymentNotices } from "./order_payment_notices.js";
 import { mainSteps, paymentSteps, refundSteps } from "./order_steps.js";
+import { thumbnail } from "./order_thumbnails.js";
 import { Refundable } from "./refund_amounts.js";
 import { UndeliveredMail } from "./undelivered_mail.js";
 import { orderWithdrawals } from "./withdrawals.js";
@@ -203,6 +204,7 @@ export class OrderDetail {
         h("th", { scope: "row", colspan: 2 }, label),
         h("td", { class: "num" }, formatMoney(amount, order)),
       );
+    this.thumbnails ??= lines.map(({ item }) => thumbnail(item, this.account));
     const unitCount = lines.reduce((all, { quantity }) => all + quantity, 0);
     return card(
       "lines",
@@ -224,7 +226,7 @@ export class OrderDetail {
         h(
           "tbody",
           {},
-          lines.map(({ item, name, quantity, price, left, tax_rate: rate }) =>
+          lines.map(({ item, name, quantity, price, left, tax_rate: rate }, index) =>
             h(
               "tr",
               {},
@@ -232,6 +234,7 @@ export class OrderDetail {
               h(
                 "th",
                 { scope: "row", class: "wrap-anywhere" },
+                this.thumbnails[index],
                 h("bdi", {}, name),
                 h(
                   "p",

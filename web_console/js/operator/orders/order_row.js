@@ -3,12 +3,15 @@
 import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
 import { displayName, orderName, statusBadges } from "./order_labels.js";
+import { thumbnail } from "./order_thumbnails.js";
+
+const THUMBNAILS_MAX = 3;
 
 /** The row of one order. `onselect(order, selected)` is called when its checkbox changes. */
 export class OrderRow {
   #shownSignature = "";
 
-  constructor(order, shop, withdrawals, onselect) {
+  constructor(order, { shop, withdrawals, account }, onselect) {
     Object.assign(this, { shop, withdrawals });
     this.checkbox = h("input", {
       type: "checkbox",
@@ -21,6 +24,9 @@ export class OrderRow {
     this.summary = h("span", { class: "order-what" });
     this.total = h("span", {});
     this.withdrawal = h("span", { class: "badge bad" }, "Withdrawal");
+    const thumbnails = order.lines
+      .slice(0, THUMBNAILS_MAX)
+      .map(({ item }) => thumbnail(item, account));
     const cell = (name, ...children) => h("td", { role: "cell", class: `order-${name}` }, children);
     this.element = h(
       "tr",
@@ -29,7 +35,7 @@ export class OrderRow {
       h("th", { scope: "row", role: "rowheader", class: "order-number" }, this.link),
       cell("when", this.shop.formatDateTime(order.placed_at)),
       cell("who", this.customer),
-      cell("items", this.summary),
+      cell("items", h("div", { class: "item-what" }, thumbnails, this.summary)),
       cell("method", h("bdi", { class: "wrap-anywhere" }, order.shipping_method?.name)),
       cell("total", this.total),
       cell("state", this.state),

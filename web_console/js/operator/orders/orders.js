@@ -41,7 +41,7 @@ export class Orders {
   #shownMissingShards = "";
 
   constructor(model, shop, slips, account) {
-    Object.assign(this, { model, shop, slips });
+    Object.assign(this, { model, shop, slips, account });
     this.filter = DEFAULT_FILTER;
     this.text = "";
     this.method = ""; // The id of the listed orders' shipping method.
@@ -172,9 +172,7 @@ export class Orders {
       body,
       ({ id }) => id,
       (order) =>
-        new OrderRow(order, this.shop, this.withdrawals, (each, selected) =>
-          this.selection.select([each], selected),
-        ),
+        new OrderRow(order, this, (each, selected) => this.selection.select([each], selected)),
     );
     this.emptyState = h("div", { class: "empty" });
     this.more = h(

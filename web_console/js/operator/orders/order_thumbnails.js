@@ -1,0 +1,35 @@
+// @ts-check
+// Thumbnails for the lines of orders. An order stores no pictures, so they are the catalogue's.
+
+import { THUMBNAIL_WIDTHS } from "../../../generated/constants.js";
+import { ApiError } from "../../lib/api.js";
+import { h, icon } from "../../lib/dom.js";
+import { getItems, pictureUrl } from "../products/item_api.js";
+
+/** @type {[string, Element][]} The thumbnails whose items are about to be looked up together. */
+const waiting = [];
+
+/**
+ * Create a placeholder, which gets the item's picture once that is known.
+ * @param {string} id @param {import("../accounts/account.js").StaffAccount} account
+ */
+export function thumbnail(id, account) {
+  const element = h("span", { class: "item-thumb" }, icon("box"));
+  if (waiting.length === 0) queueMicrotask(() => addPictures(account.hasPermission("catalogue")));
+  waiting.push([id, element]);
+  return element;
+}
+
+async function addPictures(/** @type {boolean} */ seesHidden) {
+  const thumbnails = waiting.splice(0);
+  try {
+    const items = await getItems([...new Set(thumbnails.map(([id]) => id))], seesHidden);
+    for (const [id, element] of thumbnails) {
+      const picture = items.get(id)?.picture;
+      const src = picture && pictureUrl(picture, THUMBNAIL_WIDTHS.small);
+      if (src) element.append(h("img", { loading: "lazy", src, alt: "" }));
+    }
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error; // Otherwise the placeholders stay.
+  }
+}
