@@ -17,8 +17,8 @@ from cartnet.shop.api.field_types import Timestamp
 from cartnet.shop.overview import queries
 from cartnet.shop.overview.results import OrderCounts, Overview, SalesPart, UserCount
 
-OVERVIEW_DAYS_MAX: Final = 92
-"""The most days for which the overview lists sales."""
+OVERVIEW_DAYS_MAX: Final = 184
+"""The most days for which the overview lists sales: enough to compare two quarters."""
 
 Days = Annotated[
     int,

@@ -260,6 +260,46 @@ def test_unmatched_payment(browsers: Browsers, shop: ShopHelper) -> None:
 
 
 @both_engines
+def test_overview_compares_with_the_period_before(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """Each currency is compared on its own, and nothing is a percentage of zero."""
+    sold = {
+        "CHF": {7: (1, 500)},
+        "EUR": {0: (1, 1000), 6: (3, 3000), 7: (1, 2000), 13: (1, 3000)},
+        "USD": {6: (2, 900)},
+    }
+
+    def respond(route: Route) -> None:
+        overview = route.fetch().json()
+        days = overview["sales"][0]["days"]
+        assert len(days) == 14
+        overview["sales"] = []
+        for currency, figures in sold.items():
+            filled = [
+                {**day, "orders": orders, "amount": amount, "refunded": 0}
+                for n, day in enumerate(days)
+                for orders, amount in [figures.get(n, (0, 0))]
+            ]
+            sales = {"currency": currency, "decimals": 2, "days": filled}
+            overview["sales"].append(sales)
+        route.fulfill(json=overview)
+
+    place_order(shop)
+    page = open_page(browsers, shop, "sales?days=90")
+    expect(card(page, "Paid sales")).to_contain_text("The 90 days before: €0.00")
+    page.route("**/overview?*", respond)
+    page.get_by_role("link", name="7 days").click()
+
+    euros = card(page, "Paid sales in EUR")
+    expect(euros).to_contain_text("€50.00+25%2 orders -50% in 7 days")
+    expect(euros).to_contain_text("The 7 days before: €40.00 from 4 orders")
+    expect(euros.locator("tbody tr")).to_have_count(2)
+    expect(card(page, "Paid sales in CHF").locator(".badge")).to_have_count(0)
+    expect(card(page, "Paid sales in USD")).to_contain_text("$0.00-100%")
+    assert violations(page) == []
+
+
 def test_overview(browsers: Browsers, shop: ShopHelper) -> None:
     """New orders change each figure, and the figures link to their lists."""
 

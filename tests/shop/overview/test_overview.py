@@ -227,6 +227,6 @@ def test_refusals(shop: BerlinShop) -> None:
 
     assert code(None) == "unauthenticated"
     assert code(shop.ann) == "forbidden"
-    assert code(shop.operator, days=0) == code(shop.operator, days=93) == "bad_request"
+    assert code(shop.operator, days=0) == code(shop.operator, days=185) == "bad_request"
     shop.groups["s2"].version = versions.V7 - 1
     assert code(shop.operator) == "unavailable"

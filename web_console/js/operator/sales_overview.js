@@ -26,6 +26,11 @@ const dayFormat = new Intl.DateTimeFormat(undefined, {
   timeZone: "UTC",
 });
 
+const changeFormat = new Intl.NumberFormat(undefined, {
+  style: "percent",
+  signDisplay: "exceptZero",
+});
+
 /** The Overview view. */
 export class SalesOverview {
   title = "Overview";
@@ -94,7 +99,7 @@ export class SalesOverview {
     this.#withdrawals.load();
     try {
       const [overview, unmatched, held] = await Promise.all([
-        api("GET", `/overview?days=${this.#days}`),
+        api("GET", `/overview?days=${2 * this.#days}`),
         listUnmatchedPayments(this.account),
         describeHeldOrders(),
       ]);
@@ -183,10 +188,14 @@ export function tile(label, value, href = null, isUrgent = false) {
   );
 }
 
+/** Create the card for the second half of `sales.days`, compared with the first half. */
 function salesCard(sales, index, namesCurrency, timezone) {
-  const { days, currency = "no currency" } = sales;
+  const { currency = "no currency" } = sales;
+  const days = sales.days.slice(sales.days.length / 2);
+  const before = sales.days.slice(0, days.length);
   const money = (amount) => formatMoney(amount, sales);
-  const sum = (field) => days.reduce((total, day) => total + day[field], 0);
+  const sum = (field, period = days) => period.reduce((total, day) => total + day[field], 0);
+  const change = (field) => changeBadge(sum(field), sum(field, before));
   const refunded = sum("refunded");
   return section(
     `sales-${index}`,
@@ -196,7 +205,12 @@ function salesCard(sales, index, namesCurrency, timezone) {
       h(
         "div",
         { class: "card-pad sales-summary" },
-        h("p", { class: "tile-value" }, money(sum("amount"))),
+        h(
+          "p",
+          { class: "row-s" },
+          h("span", { class: "tile-value" }, money(sum("amount"))),
+          change("amount"),
+        ),
         h(
           "p",
           { class: "muted" },
@@ -205,25 +219,41 @@ function salesCard(sales, index, namesCurrency, timezone) {
             { href: ordersUrl(days[0].since, days.at(-1).until) },
             plural(sum("orders"), "order"),
           ),
+          " ",
+          change("orders"),
           ` in ${days.length} days`,
           refunded > 0 && `, after ${money(refunded)} of refunds`,
         ),
+        h(
+          "p",
+          { class: "muted small" },
+          `The ${days.length} days before: ${money(sum("amount", before))}`,
+          ` from ${plural(sum("orders", before), "order")}`,
+        ),
         chart(days, money),
       ),
-      figuresTable(
-        ["Day", "Orders", "Refunds", "Sales"],
-        days
-          .filter(({ orders }) => orders > 0)
-          .toReversed()
-          .map((day) => [
-            h("a", { href: ordersUrl(day.since, day.until) }, formatDay(day)),
-            formatInteger(day.orders),
-            money(day.refunded || null),
-            money(day.amount),
-          ]),
-      ),
+      sum("orders") > 0 &&
+        figuresTable(
+          ["Day", "Orders", "Refunds", "Sales"],
+          days
+            .filter(({ orders }) => orders > 0)
+            .toReversed()
+            .map((day) => [
+              h("a", { href: ordersUrl(day.since, day.until) }, formatDay(day)),
+              formatInteger(day.orders),
+              money(day.refunded || null),
+              money(day.amount),
+            ]),
+        ),
     ],
   );
+}
+
+/** Create a badge such as "+12%", or null if there is nothing to compare with. */
+function changeBadge(now, before) {
+  if (before <= 0) return null;
+  const tone = now > before ? "ok" : now < before ? "warn" : "";
+  return h("span", { class: `badge ${tone}` }, changeFormat.format(now / before - 1));
 }
 
 /** Create a bar for each day. Screen readers skip it, because the table has the same figures. */
