@@ -84,8 +84,8 @@ KINDS: Final = {
     ),
     "suspended": Kind(
         "deliveries are suspended",
-        "Nothing is lost. Once the recipient works again, resume it under API tokens "
-        "on the operator's page.",
+        "Nothing is lost. Once the recipient works again, resume it under Settings, "
+        "API tokens on the operator's page.",
     ),
     "backup": Kind(
         "backups are failing", "Check the backup folder, and read the host's log."

@@ -22,6 +22,8 @@ SHOP_VIEWS = (
     "books",
     "discounts",
     "settings",
+    "account",
+    "staff",
     "apps",
     "programs",
 )

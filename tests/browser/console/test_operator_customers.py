@@ -1,4 +1,4 @@
-"""The Customers tab: staff, customer support and the operator's password."""
+"""Staff, customer support and the operator's password."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def test_staff_permission_is_granted_and_revoked(
     with shop.customer(buyer) as customer:
         customer.call("add_to_cart", {"item": item, "quantity": 1})
         order = customer.call("checkout")
-    owner = open_page(browsers, shop, "people")
+    owner = open_page(browsers, shop, "staff")
     owner.get_by_role("button", name="Add staff member").click()
     modal = dialog(owner, "Add staff member")
     modal.get_by_label("Username").fill(f"{packer}-mistyped")
@@ -40,7 +40,7 @@ def test_staff_permission_is_granted_and_revoked(
     log_in(page, packer)
     page.goto("/operator#orders")
     tabs = page.get_by_role("navigation", name="Operator").get_by_role("link")
-    expect(tabs).to_have_text(["Overview", "Orders"])
+    expect(tabs).to_have_text(["Overview", "Orders", "Settings"])
     expect(page.locator(f"tr[data-order='{order['id']}']")).to_be_visible()
     tab_to(page, f"tr[data-order='{order['id']}'] a")
     page.keyboard.press("Enter")
@@ -109,7 +109,7 @@ def test_operator_password_change(browsers: Browsers, shop: ShopHelper) -> None:
     """The change needs the current password, and ends the operator's other sessions."""
     browsers.allow_error("40[013]")
     before = shop.cluster.operator_password()
-    page, other = open_page(browsers, shop, "people"), open_page(browsers, shop)
+    page, other = open_page(browsers, shop, "account"), open_page(browsers, shop)
     page.get_by_role("button", name="Change password").click()
     modal = dialog(page, "Change password")
     try:
@@ -137,7 +137,7 @@ def test_staff_change_their_own_account_as_customers_do(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
     user = shop.create_account("support")
-    owner = open_page(browsers, shop, "people")
+    owner = open_page(browsers, shop, "staff")
     assert owner.request.put(f"/api/v1/staff/{user}", data={"rights": ["customers"]}).ok
     page = browsers.page()
     log_in(page, user)

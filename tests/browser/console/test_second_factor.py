@@ -32,7 +32,7 @@ def test_staff_set_up_a_required_factor(
     browsers.allow_error("40[13]")
     user = shop.create_account("packer")
     shop.operator.call("put_staff", {"user": user, "rights": ["orders"]})
-    owner, page = open_page(browsers, shop, "people"), browsers.page(width=320)
+    owner, page = open_page(browsers, shop, "staff"), browsers.page(width=320)
     try:
         row = owner.get_by_role("table", name="Staff").get_by_role("row", name=user)
         expect(row.get_by_text("Not set up")).to_be_visible()
@@ -69,11 +69,13 @@ def test_staff_set_up_a_required_factor(
             expect(field).to_have_count(0)
             assert other.request.get("/api/v1/session").json()["user"] == user
 
-        page.get_by_role("button", name="Second factor").click()
+        page.get_by_role("link", name="Settings").click()
         expect(page.get_by_text("9 recovery codes left")).to_be_visible()
+        page.get_by_role("button", name="Turn off").click()
         page.get_by_label("Current password").fill(PASSWORD)
         enter(page, "Code", recovery_codes[1])
         expect(page.get_by_text("Your second factor is off.").first).to_be_visible()
+        expect(page.get_by_role("button", name="Set up")).to_be_visible()
     finally:
         shop.operator.call("require_totp", {"required": False})
         shop.operator.call("put_staff", {"user": user, "rights": []})

@@ -194,7 +194,6 @@ def test_warnings(browsers, shop):
     assert saved(shop)["prior_prices"]
 
     open_view(page, "Discounts")
-    page.get_by_role("link", name="Sales").click()
     click(page, "Create sale …")
     modal = dialog(page, "Create sale")
     fill(modal, {"Name": "Clearance", "Ends": "2099-11-02T00:00"})
@@ -217,7 +216,6 @@ def test_repairing_a_running_sale(browsers, shop):
     expect(page.get_by_text(hint)).to_be_visible()
 
     open_view(page, "Discounts")
-    page.get_by_role("link", name="Sales").click()
     click(page, "Edit Fall")
     modal = dialog(page, "Edit")
     expect(modal).to_contain_text("Already left out: C.")

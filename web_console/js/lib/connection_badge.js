@@ -2,14 +2,13 @@
 
 import { announce } from "./announce.js";
 import { h, setAttribute, setText } from "./dom.js";
-import { formatTime } from "./format.js";
 import { gettext } from "./i18n.js";
 
 const STATES = {
   connecting: ["pill waiting", () => "Connecting"],
   live: ["pill ok", () => "Live"],
-  stale: ["pill warn", (socket) => `Stale since ${formatTime(socket.since)}`],
-  unavailable: ["pill bad", () => "No majority"],
+  stale: ["pill warn", () => "Not up to date"],
+  unavailable: ["pill bad", () => "Partly unavailable"],
   crowded: ["pill warn", () => "Not live"],
   reconnecting: [
     "pill warn waiting",

@@ -11,7 +11,6 @@ import { themeSwitch } from "../lib/theme.js";
 import { toast } from "../lib/toast.js";
 import { loadAccount } from "./accounts/account.js";
 import { loginView, logOut, noAccessView } from "./accounts/login.js";
-import { secondFactorButton } from "./accounts/second_factor.js";
 import { formatClockTime } from "./cluster/chart.js";
 import { Model, usesPostgres } from "./cluster/model.js";
 import { icon } from "./icons.js";
@@ -123,13 +122,7 @@ class OperatorPage {
     setChildren(byId("pill"), connectionBadge(this.socket));
     setChildren(
       byId("account"),
-      h(
-        "a",
-        { class: "button small quiet", href: "/" },
-        icon("shop"),
-        h("span", { class: "word" }, "Shop"),
-      ),
-      secondFactorButton(),
+      h("a", { class: "button small quiet", href: "/" }, icon("shop"), "Shop"),
       h(
         "button",
         {
@@ -138,7 +131,7 @@ class OperatorPage {
           onclick: () => this.#logOut(),
         },
         icon("exit"),
-        h("span", { class: "word" }, "Log out"),
+        "Log out",
       ),
     );
     if (account.user !== this.#account?.user) {
@@ -208,7 +201,7 @@ class OperatorPage {
 
   #showLogin(expired = false) {
     this.#close();
-    this.#setHeader("Operator");
+    this.#setHeader("Log in");
     const { element, focus } = loginView(() => this.#restart(), expired);
     setChildren(byId("view"), element);
     focus();
@@ -216,7 +209,7 @@ class OperatorPage {
 
   #showNoAccess(account) {
     this.#close();
-    this.#setHeader("Operator");
+    this.#setHeader("No access");
     setChildren(
       byId("view"),
       noAccessView(account, () => this.#restart()),

@@ -2,17 +2,15 @@
 
 import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
 
-/** Each tab's `[title, required permission]`. Null means that only the operator may open it. */
+/** Each tab's title, followed by the permissions that open it. One of them is enough. */
 const TABS = {
   sales: ["Overview", "orders"],
   orders: ["Orders", "orders"],
   items: ["Products", "catalogue"],
   people: ["Customers", "customers"],
   books: ["Books", "payments"],
-  discounts: ["Discounts", "settings"],
+  discounts: ["Discounts", "catalogue", "settings"],
   settings: ["Settings", "settings"],
-  apps: ["Apps", null],
-  programs: ["API tokens", null],
   cluster: ["Cluster", "cluster"],
 };
 
@@ -26,10 +24,9 @@ const CLUSTER_VIEWS = {
 
 /** Subpages that have their own URL, and the tab that each belongs to. */
 const SUBPAGES = {
+  account: "settings",
   "add-item": "items",
-  "approve-app": "apps",
   buyers: "people",
-  "dated-sales": "items",
   google: "items",
   import: "items",
   "new-order": "orders",
@@ -39,8 +36,11 @@ const SUBPAGES = {
   withdrawals: "orders",
 };
 
+/** The views in the Settings tab that only the operator may open. */
+const OPERATOR_VIEWS = ["approve-app", "apps", "programs", "staff"];
+
 /** Aliases for the URLs of earlier releases. */
-const ALIASES = { inventory: "items", cluster: "overview" };
+const ALIASES = { inventory: "items", cluster: "overview", "dated-sales": "discounts" };
 
 /** The views that have detail pages, such as `#orders/ID`. */
 const DETAIL_VIEWS = ["orders", "items", "people", "buyers", "replicas"];
@@ -48,6 +48,7 @@ const DETAIL_VIEWS = ["orders", "items", "people", "buyers", "replicas"];
 /** Return the tab that a view belongs to, for a user who may open `allowedTabs`. */
 function tabOf(name, allowedTabs) {
   if (name === "restore-review") return allowedTabs.includes("orders") ? "orders" : "books";
+  if (OPERATOR_VIEWS.includes(name)) return "settings";
   return Object.hasOwn(CLUSTER_VIEWS, name) ? "cluster" : (SUBPAGES[name] ?? name);
 }
 
@@ -86,28 +87,27 @@ export class Navigation {
 
   /** Show the tabs that `account` may open, and return whether there are any. */
   showTabsFor(account) {
-    this.#allowedTabs = Object.keys(TABS).filter((name) => {
-      const [, permission] = TABS[name];
-      return permission === null ? account.isOperator : account.hasPermission(permission);
-    });
-    setChildren(
-      this.nav,
-      this.#allowedTabs.map((name) => this.links.get(name)),
-      this.problemText,
+    this.account = account;
+    this.#allowedTabs = Object.keys(TABS).filter((name) =>
+      TABS[name].slice(1).some((permission) => account.hasPermission(permission)),
     );
+    // Everybody needs the Settings tab for their own account.
+    this.links.get("settings").href = this.mayOpen("#settings") ? "#settings" : "#account";
+    const links = [...this.links.values()].filter(({ hash }) => this.mayOpen(hash));
+    setChildren(this.nav, links, this.problemText);
     return this.#allowedTabs.length > 0;
   }
 
   /** Resolve a URL hash to a route. An unknown or forbidden one leads to the first allowed tab. */
   find(hash) {
-    const route = parseHash(hash);
-    if (this.#allowedTabs.includes(tabOf(route.name, this.#allowedTabs))) return route;
-    return parseHash(`#${this.#allowedTabs[0]}`);
+    return parseHash(this.mayOpen(hash) ? hash : `#${this.#allowedTabs[0]}`);
   }
 
   /** Return whether the user may open a URL hash. */
   mayOpen(hash) {
-    return this.find(hash).name === parseHash(hash).name;
+    const { name } = parseHash(hash);
+    if (OPERATOR_VIEWS.includes(name)) return this.account.isOperator;
+    return name === "account" || this.#allowedTabs.includes(tabOf(name, this.#allowedTabs));
   }
 
   /** Highlight the current view. `isSubpage` is true on a page such as that of one order. */

@@ -5,6 +5,8 @@ import { ApiTokens } from "./accounts/api_tokens.js";
 import { BuyerDetail } from "./accounts/buyer_detail.js";
 import { CustomerDetail } from "./accounts/customer_detail.js";
 import { Customers } from "./accounts/customers.js";
+import { OwnAccount } from "./accounts/own_account.js";
+import { Staff } from "./accounts/staff.js";
 import { AppApproval } from "./apps/approval.js";
 import { Apps } from "./apps/apps.js";
 import { Books } from "./books/books.js";
@@ -24,7 +26,6 @@ import { Withdrawals } from "./orders/withdrawals.js";
 import { GoogleFeed } from "./products/google_feed.js";
 import { ProductPage } from "./products/product_page.js";
 import { Products } from "./products/products.js";
-import { Sales } from "./sales/sales.js";
 import { SalesOverview } from "./sales_overview.js";
 import { Discounts } from "./settings/discounts.js";
 import { Redirects } from "./settings/redirects.js";
@@ -55,6 +56,8 @@ export class Views {
       people: new Customers(shop, account),
       books: new Books(shop, account),
       discounts: new Discounts(shop, account),
+      account: new OwnAccount(account),
+      staff: new Staff(),
       apps: new Apps(shop),
       programs: new ApiTokens(shop),
       overview: new Overview(model, menu),
@@ -132,7 +135,6 @@ export class Views {
       "add-item": () =>
         new ProductPage(socket, { shop, retitle: onTitle, copy: query.get("copy") }),
       "approve-app": () => new AppApproval(),
-      "dated-sales": () => new Sales(shop),
       google: () => new GoogleFeed(),
       import: () => new ImportPage(),
       "new-order": () => new NewOrder(shop, this.account),

@@ -148,7 +148,7 @@ export function noAccessView({ user, needsSecondFactor }, restart) {
         needsSecondFactor
           ? ". The owner requires staff to log in with a code from an authenticator app."
           : ", but this account has no staff permissions. Ask the owner to add your username under " +
-              "Customers, Staff. Then reload this page.",
+              "Settings, Staff. Then reload this page.",
       ),
       needsSecondFactor
         ? h(

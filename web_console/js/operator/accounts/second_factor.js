@@ -3,37 +3,37 @@
 import { ApiError, api } from "../../lib/api.js";
 import { copyButton } from "../../lib/clipboard.js";
 import { openDialog } from "../../lib/dialog.js";
-import { h, svg } from "../../lib/dom.js";
+import { h, setText, svg } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { warningNotice } from "../error_notice.js";
 import { openFormDialog, TextField } from "../form_dialog.js";
-import { icon } from "../icons.js";
+import { section } from "../sections.js";
 
 const QUIET_ZONE = 4; // The margin that a QR code needs, in modules.
 const MODULE_PIXELS = 4;
 
-/** Create the header's button, which opens the dialog that fits the account's state. */
-export function secondFactorButton() {
-  const onclick = async () => {
+/** Create the card that turns the second factor on or off. `refresh()` loads its state. */
+export function secondFactorCard() {
+  const state = h("span", {});
+  const button = h("button", { class: "button", hidden: true });
+  const refresh = async () => {
     try {
       const { enabled, recovery_codes_left: left } = await api("GET", "/account/totp");
       const description =
         `You have ${plural(left, "recovery code")} left. To move to a new phone or get new ` +
         "recovery codes, turn it off and set it up again.";
-      if (enabled) turnOff(description);
-      else setUpSecondFactor(() => toast("Your second factor is on."));
+      const advice = "With a code from your phone, a stolen password is not enough to log in.";
+      setText(state, enabled ? `On. ${description}` : `Off. ${advice}`);
+      setText(button, enabled ? "Turn off …" : "Set up …");
+      button.onclick = () => (enabled ? turnOff(description, refresh) : setUpSecondFactor(refresh));
+      button.hidden = false;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      toast(error.message);
+      setText(state, error.message);
     }
   };
-  return h(
-    "button",
-    { type: "button", class: "button small quiet second-factor", title: "Second factor", onclick },
-    icon("lock"),
-    h("span", { class: "word" }, "Second factor"),
-  );
+  return { element: section("factor", "Second factor", state, null, button), refresh };
 }
 
 /** Create the field for a code. It accepts letters too, because recovery codes have them. */
@@ -180,7 +180,7 @@ function turnOff(description, done) {
       api("POST", "/account/totp/disable", { body: { password: password.input.value, code }, key }),
     done: () => {
       toast("Your second factor is off.");
-      done?.();
+      done();
     },
   });
 }

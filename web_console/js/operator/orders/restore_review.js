@@ -14,7 +14,7 @@ const REFRESH_MS = 60_000;
 
 /** Each kind's label, and the view in which it can be removed. */
 const ACCESS_KINDS = {
-  staff: ["Staff member", "#people"],
+  staff: ["Staff member", "#staff"],
   token: ["API token", "#programs"],
   app: ["App", "#apps"],
   webhook: ["Webhook", "#programs"],

@@ -35,7 +35,7 @@ export class Products {
     Object.assign(this, { model, shop });
     this.actions = [
       h("a", { class: "button primary", href: "#add-item" }, "Add product"),
-      h("a", { class: "button", href: "#dated-sales" }, "Sales"),
+      h("a", { class: "button", href: "#discounts" }, "Sales"),
       h("a", { class: "button", href: "#google" }, "Google"),
       h("a", { class: "button", href: "#import" }, "Import"),
       h(

@@ -1,12 +1,11 @@
 // @ts-check
-// The Sales view: the running, scheduled and ended sales.
+// The card of the Discounts view that lists the running, scheduled and ended sales.
 
 import { h, setChildren } from "../../lib/dom.js";
 import { toast } from "../../lib/toast.js";
 import { errorNotice } from "../error_notice.js";
-import { icon } from "../icons.js";
 import { Poller } from "../poller.js";
-import { backLink, table } from "../sections.js";
+import { section, table } from "../sections.js";
 import { describeExclusions } from "./exclusion_fields.js";
 import { listSales } from "./sale_api.js";
 import { editSale, removeSale } from "./sale_dialogs.js";
@@ -22,8 +21,6 @@ const STATES = {
 };
 
 export class Sales {
-  title = "Sales";
-  backLink = backLink("Products", "#items");
   /** @type {SaleList} */
   #list = { sales: [] };
 
@@ -36,30 +33,19 @@ export class Sales {
       { type: "button", class: "button primary", disabled: true, onclick },
       "Create sale …",
     );
-    this.actions = [this.create];
     this.problem = h("div", { role: "alert" });
-    this.card = h(
-      "div",
-      { class: "card list" },
-      h("p", { class: "card-pad muted" }, "Loading sales …"),
-    );
+    this.card = h("div", { class: "list" }, h("p", { class: "card-pad muted" }, "Loading sales …"));
     const note =
-      "Discount codes are taken off sale prices too, unless they leave out reduced products.";
-    this.element = h(
-      "div",
-      { class: "stack" },
-      this.problem,
-      this.card,
-      h("p", { class: "muted small" }, note),
-    );
+      "A sale takes a percentage off for a time, and keeps your regular prices. Discount codes " +
+      "are taken off sale prices too, unless they leave out reduced products.";
+    const card = section("sales", "Sales", note, this.card, this.create);
+    this.element = h("div", { class: "stack" }, this.problem, card);
     this.poller = new Poller(
       () => shop.ready.then(listSales),
       (/** @type {SaleList} */ list) => this.#show(list),
       (error) => this.problem.firstChild ?? this.problem.append(errorNotice(error, { read: true })),
     );
   }
-
-  draw() {}
 
   opened() {
     this.poller.start();
@@ -87,13 +73,7 @@ export class Sales {
       this.card,
       rows.length > 0
         ? table("Sales", ["Name", "Reduction", "State", "Starts", "Ends", ""], rows)
-        : h(
-            "div",
-            { class: "empty" },
-            icon("tag"),
-            h("h2", {}, "No sales yet"),
-            h("p", {}, "A sale takes a percentage off for a time, and keeps your regular prices."),
-          ),
+        : h("p", { class: "card-pad muted" }, "No sales yet."),
     );
   }
 

@@ -1,13 +1,13 @@
-// The Discounts view: the list of discount codes, with their uses and state.
+// The Discounts view: the sales, and the discount codes with their uses and state.
 
 import { ApiError, api } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { formatInteger, formatMoney, plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { errorNotice } from "../error_notice.js";
-import { icon } from "../icons.js";
+import { Sales } from "../sales/sales.js";
 import { describeSelection } from "../sales/selection_fields.js";
-import { searchField, table } from "../sections.js";
+import { searchField, section, table } from "../sections.js";
 import { editDiscount, removeDiscount } from "./discount_dialogs.js";
 
 const REFRESH_MS = 10_000;
@@ -16,6 +16,29 @@ const SHOWN_MAX = 200;
 /** The Discounts view. */
 export class Discounts {
   title = "Discounts";
+
+  constructor(shop, account) {
+    this.parts = [
+      account.hasPermission("catalogue") && new Sales(shop),
+      account.hasPermission("settings") && new DiscountCodes(shop, account),
+    ].filter(Boolean);
+    this.element = h("div", { class: "stack" }, ...this.parts.map(({ element }) => element));
+  }
+
+  draw() {
+    for (const part of this.parts) part.draw?.();
+  }
+
+  opened() {
+    for (const part of this.parts) part.opened();
+  }
+
+  stop() {
+    for (const part of this.parts) part.stop();
+  }
+}
+
+class DiscountCodes {
   #discounts = null;
   #timer = 0;
   #loadCount = 0;
@@ -28,24 +51,18 @@ export class Discounts {
       { type: "button", class: "button primary", onclick: () => this.#edit(null) },
       "Create discount …",
     );
-    this.salesLink = h("a", { class: "button", href: "#dated-sales" }, "Sales");
-    this.actions = [this.create, this.salesLink];
     this.problem = h("div", { role: "alert" });
     this.search = searchField("Search codes", () => this.draw());
     this.tools = h("div", { class: "list-tools", hidden: true }, this.search);
     this.list = h("div", {}, h("p", { class: "card-pad muted" }, "Loading discounts …"));
     this.count = h("p", { class: "muted small", role: "status" });
-    this.element = h(
-      "div",
-      { class: "stack" },
-      this.problem,
-      h("div", { class: "card list discounts" }, this.tools, this.list),
-      this.count,
-    );
+    const body = h("div", { class: "list discounts" }, this.tools, this.list);
+    const note = "A code gives customers a percentage or an amount off, or free shipping.";
+    const card = section("codes", "Discount codes", note, body, this.create);
+    this.element = h("div", { class: "stack" }, this.problem, card, this.count);
   }
 
   opened() {
-    this.salesLink.hidden = !this.account.hasPermission("catalogue");
     this.stop();
     this.#load();
     this.#timer = setInterval(() => document.hidden || this.#load(), REFRESH_MS);
@@ -165,12 +182,6 @@ function stateOf({ starts_at: start, ends_at: end, uses, used }) {
 }
 
 function emptyState(count) {
-  if (count > 0) return h("div", { class: "empty" }, h("p", {}, "No codes match your search."));
-  return h(
-    "div",
-    { class: "empty" },
-    icon("tag"),
-    h("h2", {}, "No discount codes yet"),
-    h("p", {}, "A code gives customers a percentage or an amount off, or free shipping."),
-  );
+  const text = count > 0 ? "No codes match your search." : "No discount codes yet.";
+  return h("p", { class: "card-pad muted" }, text);
 }

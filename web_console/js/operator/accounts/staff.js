@@ -1,0 +1,194 @@
+// @ts-check
+// The Staff view: who may use the operator's page, and with which permissions.
+
+import { ApiError, api } from "../../lib/api.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { normaliseText } from "../../lib/input.js";
+import { toast } from "../../lib/toast.js";
+import { errorNotice } from "../error_notice.js";
+import { CheckboxField, openFormDialog, TextField } from "../form_dialog.js";
+import { section, table } from "../sections.js";
+import {
+  formatPermissions,
+  PERMISSIONS,
+  permissionFields,
+  selectedPermissions,
+} from "./permissions.js";
+
+export class Staff {
+  title = "Staff";
+
+  constructor() {
+    this.staff = h("div", {}, h("p", { class: "card-pad muted" }, "Loading staff …"));
+    this.addButton = h(
+      "button",
+      {
+        type: "button",
+        class: "button primary",
+        onclick: () => this.#editPermissions(null, ["orders"]),
+      },
+      "Add staff member …",
+    );
+    this.requirement = new CheckboxField("required", "Require a second factor", {
+      hint: "Staff cannot use their permissions until they have set up an authenticator app.",
+      isSwitch: true,
+    });
+    this.requirement.input.addEventListener("change", () => this.#saveRequirement());
+    this.element = section(
+      "staff",
+      "Staff members",
+      "Staff log in here with their shop account, and see only what their permissions allow.",
+      [this.staff, h("div", { class: "card-pad" }, this.requirement.element)],
+      this.addButton,
+    );
+  }
+
+  draw() {}
+
+  async opened() {
+    try {
+      const { staff, totp_required: required } = await api("GET", "/staff");
+      this.#showStaff(staff);
+      this.requirement.showValue(required);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(this.staff, h("div", { class: "card-pad" }, errorNotice(error)));
+    }
+  }
+
+  async #saveRequirement() {
+    const required = this.requirement.value;
+    try {
+      await api("PUT", "/totp-requirement", { body: { required } });
+      toast(required ? "Staff now need a second factor." : "A second factor is now optional.");
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      this.requirement.showValue(!required);
+      this.requirement.showError(error.message);
+    }
+  }
+
+  #showStaff(/** @type {{ user: string, rights: string[] }[]} */ staff) {
+    if (!staff.length) {
+      setChildren(
+        this.staff,
+        h(
+          "p",
+          { class: "card-pad muted" },
+          "No staff yet. To let someone pack orders, add their shop username with the “Orders” " +
+            "permission.",
+        ),
+      );
+      return;
+    }
+    const factors = new Map(staff.map(({ user }) => [user, h("span", {}, "…")]));
+    setChildren(
+      this.staff,
+      table(
+        "Staff",
+        ["Username", "Permissions", "Second factor", ""],
+        staff.map(({ user, rights }) => [
+          h("span", { class: "wrap-anywhere", dir: "auto" }, user),
+          formatPermissions(rights),
+          factors.get(user),
+          h(
+            "div",
+            { class: "row-s" },
+            h(
+              "button",
+              {
+                type: "button",
+                class: "button small",
+                "aria-label": `Edit permissions of ${user}`,
+                onclick: () => this.#editPermissions(user, rights),
+              },
+              "Edit …",
+            ),
+            h(
+              "button",
+              {
+                type: "button",
+                class: "button small quiet",
+                "aria-label": `Remove ${user} from the staff`,
+                onclick: () => this.#removeStaff(user),
+              },
+              "Remove …",
+            ),
+          ),
+        ]),
+      ),
+    );
+    this.#showFactors(factors);
+  }
+
+  /** Show who has a second factor. Only each account's shard knows, and it may be down. */
+  async #showFactors(/** @type {Map<string, Element>} */ cells) {
+    for (const [user, cell] of cells) {
+      if (!this.staff.contains(cell)) return; // A newer list has replaced this one.
+      try {
+        const { totp } = await api("GET", `/account?${new URLSearchParams({ user })}`);
+        cell.className = totp ? "badge ok" : "badge warn";
+        cell.textContent = totp ? "On" : "Not set up";
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error;
+        cell.textContent = "Unknown";
+      }
+    }
+  }
+
+  /**
+   * Open the dialog that sets a user's permissions. If `user` is null, it also asks for the
+   * username.
+   */
+  #editPermissions(/** @type {string | null} */ user, /** @type {string[]} */ granted) {
+    const boxes = permissionFields(Object.keys(PERMISSIONS), granted);
+    const [orders, payments] = boxes;
+    // Payments are confirmed on the order page, so they need the orders permission too.
+    payments.input.addEventListener("change", () => {
+      orders.input.checked ||= payments.input.checked;
+    });
+    openFormDialog({
+      title: user === null ? "Add staff member" : `Permissions of ${user}`,
+      fields: [
+        user === null &&
+          new TextField("user", "Username", {
+            hint: "The username of their shop account. They must create an account first.",
+            missing: "Enter a username.",
+            spellcheck: "false",
+            autocapitalize: "none",
+          }),
+        ...boxes,
+      ].filter(Boolean),
+      confirmLabel: user === null ? "Add" : "Save",
+      send: ({ user: typed, ...ticked }, { key }) => {
+        const rights = selectedPermissions(ticked);
+        if (!rights.length) throw new ApiError("bad_request", "Select at least one permission.");
+        return api("PUT", `/staff/${encodeURIComponent(user ?? normaliseText(typed))}`, {
+          body: { rights },
+          key,
+        });
+      },
+      done: ({ staff }) => {
+        toast("Permissions saved. They apply when the staff member next opens this page.");
+        this.#showStaff(staff);
+        this.addButton.focus();
+      },
+    });
+  }
+
+  #removeStaff(/** @type {string} */ user) {
+    openFormDialog({
+      title: `Remove ${user} from the staff?`,
+      description: "They can still shop, but will lose access to this page.",
+      confirmLabel: "Remove",
+      danger: true,
+      send: (_, { key }) =>
+        api("PUT", `/staff/${encodeURIComponent(user)}`, { body: { rights: [] }, key }),
+      done: ({ staff }) => {
+        toast(`${user} is no longer on the staff.`);
+        this.#showStaff(staff);
+        this.addButton.focus();
+      },
+    });
+  }
+}
