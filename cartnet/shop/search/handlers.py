@@ -11,6 +11,7 @@ from msgspec.structs import asdict, replace
 from twisted.internet.defer import Deferred
 from typing_extensions import override
 
+from cartnet.base.categories import category_path
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LINE_BYTES_MAX
 from cartnet.base.timeouts import IterativeSemaphore
@@ -18,6 +19,7 @@ from cartnet.shop.api.dispatcher import Listener
 from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.catalogue import sale_prices, view
 from cartnet.shop.catalogue.page_revision import AtRevision
+from cartnet.shop.catalogue.renames import former_path
 from cartnet.shop.catalogue.rules import to_response
 from cartnet.shop.search import calls, finder, listings
 from cartnet.shop.search.forgiving import search, search_plainly
@@ -126,13 +128,12 @@ class SearchHandlers(Listener):
         )
 
     async def _search(
-        self, context: RequestContext[calls.FindItemsArgs]
+        self, context: RequestContext, args: calls.FindItemsArgs
     ) -> tuple[finder.Hits, bool, str | None]:
         """Return the hits, whether the index was up to date, and the corrected query.
 
         The corrected query is None unless a ``forgiving`` search changed the text.
         """
-        args = context.args
         job, plain_job = partial(search, args=args), partial(search_plainly, args=args)
         try:
             (hits, rewrite), is_current = await self._query(context, job)
@@ -155,7 +156,13 @@ class SearchHandlers(Listener):
         args, revision = context.args, None
         if args.with_revision or (args.all and args.group):
             revision = await self._read(context, view.revision)
-        page, is_current, searched_for = await self._search(context)
+        page, is_current, searched_for = await self._search(context, args)
+        if args.category and not page.total and not is_current:
+            # The index may still have a renamed category under its previous name.
+            path = category_path(args.category)
+            if former := await self._read(context, partial(former_path, path=path)):
+                args = replace(args, category=former)
+                page, _, searched_for = await self._search(context, args)
         hits, has_more, total, has_positions = page
         ids = [item for hit in hits for item in (hit.item, hit.pictured) if item]
         # A product can have many variants, so they are read from the catalogue only if

@@ -1,4 +1,4 @@
-"""The owner's order of products, and the list of offers, through a balancer."""
+"""The owner's order of products, offers and renamed categories, through a balancer."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.catalogue import bulk_changes
+from cartnet.shop.search.indexer import Indexer
 from tests.shop.market import Market
 
 
@@ -121,6 +122,19 @@ def test_offers_follow_sales_and_prior_prices(market: Market) -> None:
 
     staff(market, "remove_sale", sale="half")
     assert ids(market, reduced=True) == ""
+
+
+def test_a_renamed_category_is_found_before_the_index_has_it(
+    market: Market, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    staff(market, "change_item", item="B", category="Garden > Chairs")
+    assert ids(market, category="Garden") == "B"
+    monkeypatch.setattr(Indexer, "_schedule", lambda _: None)
+
+    staff(market, "rename_category", category="Garden", to="Outdoor")
+
+    assert ids(market, category="Outdoor > Chairs") == "B"
+    assert ids(market, category="Kitchen") == ""
 
 
 def test_older_replicas_get_no_argument_that_can_be_left_out() -> None:
