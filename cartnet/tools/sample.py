@@ -22,6 +22,7 @@ _RESPONSE_SECONDS: Final = 120.0
 _TRIAL_NOTE: Final = """\
 The shop now has a sale, and samples of shipping, tax and payment on delivery.
 The tax rate is made up: 10 % in Germany, and none elsewhere.
+The name, logo, colour, home page, menu and footer are samples too.
 Before you sell, end the sale with `cartnet sample --remove`.
 Then replace the other samples under Settings, and check the currency.
 A trial order that you ship gets a real invoice number."""

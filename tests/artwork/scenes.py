@@ -287,4 +287,5 @@ SCENES = {
     "snake-plant": lambda: (snake_plant(), BLUSH, 12, 685),
     "cactus": lambda: (cactus(), MOSS, 12, 680),
     "watering-can": lambda: (watering_can(), SAND, 14, 625),
+    "shelf": lambda: (shelf(), SAND, 12, 660, (1500, 800)),
 }

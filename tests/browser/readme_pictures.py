@@ -6,46 +6,15 @@ import tempfile
 from io import BytesIO
 from pathlib import Path
 
-from PIL import Image, ImageDraw
+from PIL import Image
 from playwright.sync_api import Page, sync_playwright
 
-from tests.artwork import scenes
-from tests.artwork.studio import photograph
 from tests.browser.browsers import Browsers, ShopHelper
 from tests.browser.conftest import launch
 from tests.browser.operator_page import log_in_operator, run_command, wait_until_loaded
 from tests.system.clusters import temporary_cluster
 
 FOLDER = Path(__file__).parents[2] / "docs" / "images"
-
-
-def _logo() -> Image.Image:
-    """Draw a bowl under a sun."""
-    logo = Image.new("RGBA", (640, 640))
-    pen = ImageDraw.Draw(logo)
-    pen.pieslice((20, 10, 620, 610), 0, 180, scenes.CLAY)
-    pen.ellipse((200, 30, 440, 270), scenes.OCHRE)
-    return logo.reduce(4)
-
-
-def _set_up_shop(page: Page, shop: ShopHelper) -> None:
-    def upload(picture: Image.Image) -> str:
-        picture.save(file := BytesIO(), "WEBP", quality=92)
-        response = page.request.post("/api/v1/pictures", data=file.getvalue())
-        return response.json()["picture"]
-
-    home = photograph(scenes.shelf(), scenes.SAND, 12, 660, (1500, 800))
-    settings = {
-        "expected_version": 0,
-        "name": "Alder & Clay",
-        "currency": "EUR",
-        "accent": scenes.FOREST,
-        "headline": "Good things for every day",
-        "logo": upload(_logo()),
-        "home_picture": upload(home),
-    }
-    shop.operator.call("change_settings", settings)
-    assert page.request.post("/api/v1/catalogue/sample").ok
 
 
 def _save(page: Page, name: str) -> None:
@@ -72,7 +41,7 @@ def main() -> None:
         with cluster.operator() as operator:
             shop = ShopHelper(cluster, operator)
             log_in_operator(page, shop)
-            _set_up_shop(page, shop)
+            assert page.request.post("/api/v1/catalogue/sample?shop=true").ok
 
         shopper = browsers.page(height=1104)
         shopper.goto("/", wait_until="networkidle")

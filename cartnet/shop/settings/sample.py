@@ -18,6 +18,8 @@ from cartnet.shop.settings.model import (
 
 SAMPLE_CURRENCY: Final = "EUR"
 
+SAMPLE_BRAND: Final = {"name": "Alder & Clay", "accent": "#2f5d4c"}
+
 SAMPLE_SETTINGS: Final = {
     "shipping_methods": (
         ShippingMethod("delivery", "Delivery (sample)", 490, (OTHER_COUNTRIES,)),

@@ -83,6 +83,26 @@ def test_no_seller_or_order_is_invented_and_a_second_run_changes_nothing(shop):
     shop.assert_refused(409, "has saved settings")
 
 
+def test_the_shop_gets_a_brand_a_menu_and_an_order(shop):
+    shop.ask("POST", SET_UP)
+    settings = shop.ask("GET", "/settings")
+    assert settings["name"] == "Alder & Clay"
+    assert all(settings[name] for name in ("footer", "home_categories", "home_offers"))
+    for name in ("logo", "home_picture"):
+        assert list(shop.folder.rglob(settings[name]))
+    assert [link["path"] for link in settings["menu"][-2:]] == [
+        "/categories/Living%20room",
+        "/offers",
+    ]
+    items = shop.ask("GET", "/items")["items"]
+    assert sorted(each["position"] for each in items if "position" in each) == [
+        1,
+        2,
+        3,
+        4,
+    ]
+
+
 def test_without_the_flag(shop):
     assert shop.send("POST", f"{SAMPLE}?shop=maybe").status == 400
     assert "shop" not in shop.ask("POST", f"{SAMPLE}?unknown=1")
@@ -91,12 +111,12 @@ def test_without_the_flag(shop):
 
 
 @pytest.mark.parametrize(
-    "shop", [{"currency": "CHF", "ask": ("phone",)}], indirect=True
+    "shop", [{"name": "Mine", "currency": "CHF", "ask": ("phone",)}], indirect=True
 )
 def test_the_files_other_settings_stay(shop):
     shop.ask("POST", SET_UP)
     settings = shop.ask("GET", "/settings")
-    assert settings["currency"] == "CHF"
+    assert (settings["name"], settings["currency"]) == ("Mine", "CHF")
     assert set(settings["ask"]) == {"name", "email", "phone"}
 
 

@@ -14,12 +14,12 @@ from cartnet.base.i18n import use_language
 from cartnet.base.resources import resource
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import CHANGE_ITEM, GET_ITEMS, REMOVE_ITEM
-from cartnet.shop.catalogue.results import DescribedItems, Item
+from cartnet.shop.catalogue.results import DescribedItems
 from cartnet.shop.pictures.names import is_intact
 from cartnet.web.files.catalogue import require_catalogue_permission
 from cartnet.web.files.csv_format import parse_flag
 from cartnet.web.files.sample import trial_shop
-from cartnet.web.files.sample.items import sample_extras, sample_items
+from cartnet.web.files.sample.items import sample_extras, sample_home_page, sample_items
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import reject_cross_origin
 from cartnet.web.http.responses import respond
@@ -93,13 +93,13 @@ class SampleHandlers:
         info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
         with use_language(info.language):
             missing = [item for item in sample_items() if item.id not in taken]
-            extras = sample_extras(missing)
+            extras, look = sample_extras(missing), sample_home_page()
         added = removed = 0
         if missing:
             items = []
             for item in missing:
-                uploaded = await self._pictures.add(await self._read_picture(item))
-                items.append(msgspec.structs.replace(item, picture=uploaded.picture))
+                picture = await self._upload(item.picture)
+                items.append(msgspec.structs.replace(item, picture=picture))
             file = CsvExport(info.decimals).format(DescribedItems(tuple(items), None))
             report = await self._catalogue.import_own_file(request, BytesIO(file))
             added, removed = report.added, report.removed
@@ -107,8 +107,12 @@ class SampleHandlers:
             # sample items then go without those fields.
             await shop.call_all([CHANGE_ITEM(**each) for each in extras], waits=False)
         if sets_up_shop:
-            await trial_shop.save_settings(shop)
-            await trial_shop.start_sale(shop, samples + [item.id for item in missing])
+            look["logo"] = await self._upload("logo.webp")
+            look["home_picture"] = await self._upload("shelf.webp")
+            await trial_shop.save_settings(shop, look)
+            loaded = samples + [item.id for item in missing]
+            await trial_shop.start_sale(shop, loaded)
+            await trial_shop.arrange(shop, loaded)
         count = len(samples) + added
         status = SampleStatus(count, added, removed, shop=sets_up_shop or UNSET)
         return respond(request, msgspec.json.encode(status))
@@ -145,12 +149,15 @@ class SampleHandlers:
             item.id
             for item in found.items
             if is_intact(
-                item.picture or "", await self._read_picture(originals[item.id])
+                item.picture or "", await self._read_picture(originals[item.id].picture)
             )
         ]
         return shop, {item.id for item in found.items}, samples
 
-    async def _read_picture(self, item: Item) -> bytes:
-        path = resource("web_console") / f"sample/{item.picture}"
+    async def _upload(self, file: str | None) -> str:
+        return (await self._pictures.add(await self._read_picture(file))).picture
+
+    async def _read_picture(self, file: str | None) -> bytes:
+        path = resource("web_console") / f"sample/{file}"
         data: bytes = await self._environment.in_thread(path.read_bytes)
         return data

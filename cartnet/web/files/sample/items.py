@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
+from cartnet.base.categories import category_url
 from cartnet.base.i18n import _
 from cartnet.shop.catalogue.results import DescribedItem
 
@@ -127,6 +128,19 @@ def sample_items() -> Iterator[DescribedItem]:
         "The long brass spout reaches between leaves without a spill. Holds 1 litre."
     )
     yield item("watering-can", _("Watering can"), plants, 4200, 15, 560, text)
+
+
+def sample_home_page() -> dict[str, Any]:
+    """Return the settings for the sample's home page, in the current language."""
+    names = dict.fromkeys(item.category or "" for item in sample_items())
+    menu = [{"label": name, "path": category_url([name])} for name in names]
+    return {
+        "headline": _("Good things for every day"),
+        "footer": _("Things for the table, the kitchen and the home, made to last."),
+        "menu": (*menu, {"label": _("Offers"), "path": "/offers"}),
+        "home_categories": True,
+        "home_offers": True,
+    }
 
 
 def sample_extras(items: Iterable[DescribedItem]) -> list[dict[str, Any]]:

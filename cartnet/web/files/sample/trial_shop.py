@@ -11,21 +11,25 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.config.notifications import CUSTOMERS
 from cartnet.shop.assembly.shop_info import GET_SHOP
+from cartnet.shop.catalogue.calls import CHANGE_ITEM
 from cartnet.shop.notifications.calls import LIST_RECEIVERS
 from cartnet.shop.orders.calls import FIND_ORDERS
 from cartnet.shop.sales.calls import LIST_SALES, PUT_SALE, REMOVE_SALE
 from cartnet.shop.settings.calls import CHANGE_SETTINGS, GET_SETTINGS
-from cartnet.shop.settings.sample import SAMPLE_CURRENCY, SAMPLE_SETTINGS
+from cartnet.shop.settings.model import Settings
+from cartnet.shop.settings.sample import SAMPLE_BRAND, SAMPLE_CURRENCY, SAMPLE_SETTINGS
+from cartnet.shop.settings.upgrade import NEWER_SETTINGS
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from cartnet.shop.sales.results import ListedSale
-    from cartnet.shop.settings.model import Settings
     from cartnet.web.files.shop_client import ShopClient
 
 _SALE_ITEMS: Final = frozenset(("sample-teapot", "sample-lamp", "sample-cactus"))
 _SALE_PERCENT: Final = "20"
+_FIRST_ITEMS: Final = ("mug-clay", "mills", "candlesticks", "snake-plant-40")
+"""One of each category. None is reduced, so the offers show other pictures."""
 
 
 class _Services(msgspec.Struct, frozen=True):
@@ -71,21 +75,42 @@ def _are_samples(settings: Settings) -> bool:
     )
 
 
-async def save_settings(shop: ShopClient) -> None:
-    """Add the sample settings to those of the configuration file."""
+async def save_settings(shop: ShopClient, look: dict[str, Any]) -> None:
+    """Add the sample settings to those of the configuration file.
+
+    :param look: The settings for the logo and the home page.
+    """
     settings = await shop.send(GET_SETTINGS())
     changes: dict[str, Any] = {
         "currency": settings.currency or SAMPLE_CURRENCY,
         "decimals": settings.decimals,  # The owner's prices keep their meaning.
         "ask": tuple(dict.fromkeys(("name", "email", *settings.ask))),
         **SAMPLE_SETTINGS,
+        **SAMPLE_BRAND,
+        **look,
     }
+    if settings.name != Settings().name:
+        del changes["name"]
+    await _save(shop, changes)
+
+
+async def _save(shop: ShopClient, changes: dict[str, Any]) -> None:
     try:
         await shop.send_raw(CHANGE_SETTINGS(expected_version=0, **changes), waits=False)
-    except ApiError:
+    except ApiError as error:
+        older = {k: v for k, v in changes.items() if k not in NEWER_SETTINGS}
+        if error.details.get("upgrading") and older != changes:
+            await _save(shop, older)
         # If an earlier attempt has saved the samples, this save fails harmlessly.
-        if not _are_samples(await shop.send(GET_SETTINGS())):
+        elif not _are_samples(await shop.send(GET_SETTINGS())):
             raise
+
+
+async def arrange(shop: ShopClient, samples: list[str]) -> None:
+    """Put some of these sample items first, unless an upgrade prevents it."""
+    ids = [item for key in _FIRST_ITEMS if (item := f"sample-{key}") in samples]
+    changes = [CHANGE_ITEM(item=item, position=n) for n, item in enumerate(ids, 1)]
+    await shop.call_all(changes, waits=False)
 
 
 async def start_sale(shop: ShopClient, samples: Iterable[str]) -> None:

@@ -1,0 +1,90 @@
+"""Search keeps answering while 0.8.0's index gains positions and reductions."""
+
+from __future__ import annotations
+
+from contextlib import closing
+
+import pytest
+
+from tests.released import LATEST
+from tests.released.rolling_shop import (
+    OPERATOR,
+    PASSWORD,
+    open_old_shop,
+    replace,
+    start,
+)
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
+from tests.system.line_clients import LineClient
+
+
+@pytest.fixture(params=["replicas", "postgresql"])
+def cluster(request, tmp_path):
+    engine, groups = "", {"lb": 3, "s1": 3, "it": 3}
+    if request.param == "postgresql":
+        server = request.getfixturevalue("server")
+        engine, groups = server.database(request.node.originalname), {"lb": 3}
+    with temporary_cluster(tmp_path / "cluster", groups, engine=engine) as cluster:
+        cluster.configure(extra=OPERATOR)
+        yield cluster
+
+
+def change(cluster, host, **args):
+    with RetryingClient("operator", [cluster.balancers[host]], PASSWORD) as operator:
+        operator.log_in()
+        operator.call("change_item", args)
+
+
+def find(cluster, host, **args):
+    with closing(LineClient(cluster.balancers[host])) as line:
+        return "".join(each["id"] for each in line.call("find_items", args)["items"])
+
+
+def expect(cluster, host, ids, **args):
+    eventually(lambda: find(cluster, host, **args) == ids, f"{args} finds {ids}")
+
+
+def test_the_index_is_upgraded_in_place(cluster):
+    open_old_shop(cluster, LATEST)
+    change(cluster, 2, item="B", compare_at_price=300, category="Garden")
+    expect(cluster, 2, "B", category="Garden")
+
+    for host, item in enumerate("AC"):
+        replace(cluster, host)
+        assert find(cluster, host, sort="featured") == "ABC"
+        with closing(LineClient(cluster.balancers[host])) as line:
+            assert line.call("list_categories", {"pictures": True})["categories"]
+        # On PostgreSQL, this search makes 0.8.0 write the item to the shared index.
+        change(cluster, 2, item=item, compare_at_price=5_000, brand=f"Make{item}")
+        expect(cluster, 2, item, text=f"Make{item}")
+    replace(cluster, 2)
+
+    expect(cluster, 0, "ABC", reduced=True)
+    cluster.wait_until_upgraded()
+    change(cluster, 0, item="C", position=1)
+    expect(cluster, 1, "CAB", sort="featured")
+    for host in range(3):
+        assert "rebuilding the search index" not in cluster.out(f"host{host}")
+
+
+def test_the_sample_shop_is_set_up_beside_the_old_release(cluster):
+    for host in range(3):
+        start(cluster, host, is_old=True, release=LATEST)
+    cluster.wait_until_serving()
+    cluster.environment = {}
+    listen = f"tcp:{cluster.console_port}:interface=127.0.0.1"
+    cluster.start("web", "--role=console", f"--console={listen}", "--admin=none")
+    cluster.wait_for_output("web", "serving after")
+
+    url = f"http://127.0.0.1:{cluster.console_port}"
+    result = cluster.tool("sample", "--shop", "--url", url)
+
+    assert (result.returncode, result.stderr) == (0, "")
+    with RetryingClient("operator", cluster.balancers, PASSWORD) as operator:
+        operator.log_in()
+        settings = operator.call("get_settings")
+        assert (settings["version"], settings["name"]) == (1, "Alder & Clay")
+        assert settings["logo"]
+        assert "menu" not in settings
