@@ -13,6 +13,7 @@ from cartnet.base.worker_process import TookTooLong, WorkerProcess, serve_calls
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Environment
+    from cartnet.shop.pictures.names import Size
 
 PICTURE_PIXELS_MAX: Final = 64_000_000
 """The most pixels that an uploaded picture may have."""
@@ -43,7 +44,7 @@ class ImageProcess(WorkerProcess):
     def __init__(self, environment: Environment) -> None:
         super().__init__(__name__, "handles pictures", environment)
 
-    async def convert(self, data: bytes, width: int | None = None) -> Converted:
+    async def convert(self, data: bytes, width: Size | None = None) -> Converted:
         """Make a thumbnail if ``width`` is given, or else check and clean an upload.
 
         :raises RefusedPicture: if the picture is damaged or exceeds a limit.
@@ -51,6 +52,8 @@ class ImageProcess(WorkerProcess):
         """
         if width is None:
             return await self._call("prepare_upload", data)
+        if width == "mail":
+            return await self._call("make_mail_picture", data)
         return await self._call("make_thumbnail", data, width)
 
     async def make_mail_logo(self, data: bytes) -> Converted:

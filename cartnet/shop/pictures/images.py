@@ -34,6 +34,7 @@ _FORMATS: Final = {
 }
 _MAIL_LOGO_SIZE: Final = (440, 112)
 _MAIL_LOGO_MARGIN: Final = 12
+_MAIL_PICTURE_SIZE: Final = (160, 160)
 _WEBP_SIDE_MAX: Final = 16_383
 _DAMAGED: Final = "the picture is incomplete or damaged: save or export it again"
 _TOO_MANY_PIXELS: Final = (
@@ -100,11 +101,7 @@ def make_mail_logo(data: bytes) -> Converted:
 
     :raises RefusedPicture: if it is damaged or has too many pixels.
     """
-    extension = extension_of(data)
-    image = _decode(data, extension, max(_MAIL_LOGO_SIZE)) if extension else None
-    if image is None:
-        raise RefusedPicture(_DAMAGED)
-    image = _to_rgb(image)
+    image = _decode_for_mail(data, _MAIL_LOGO_SIZE)
     if image.mode == "RGBA":
         # Remove transparent margins, whatever their colour.
         image = image.crop(image.getbbox(alpha_only=True))
@@ -117,6 +114,23 @@ def make_mail_logo(data: bytes) -> Converted:
         plate = Image.new("RGBA", image.size, "black" if is_light else "white")
         image = Image.alpha_composite(plate, image)
     return Converted(_encode(image.convert("RGB"), "png", THUMBNAIL_QUALITY))
+
+
+def make_mail_picture(data: bytes) -> Converted:
+    """Crop a product's picture to a small, square JPEG, which all mail clients show."""
+    image = ImageOps.exif_transpose(_decode_for_mail(data, _MAIL_PICTURE_SIZE))
+    image = ImageOps.fit(image, _MAIL_PICTURE_SIZE, Image.Resampling.LANCZOS)
+    plate = Image.new("RGB", image.size, "white")
+    plate.paste(image, mask=image.convert("RGBA"))
+    return Converted(_encode(plate, "jpg", THUMBNAIL_QUALITY))
+
+
+def _decode_for_mail(data: bytes, size: tuple[int, int]) -> Image.Image:
+    extension = extension_of(data)
+    image = _decode(data, extension, max(size)) if extension else None
+    if image is None:
+        raise RefusedPicture(_DAMAGED)
+    return _to_rgb(image)
 
 
 def _decode(data: bytes, extension: str, at_least: int = 0) -> Image.Image | None:

@@ -14,7 +14,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import IterativeSemaphore, pause
 from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX
 from cartnet.shop.pictures.image_process import ImageProcess, RefusedPicture
-from cartnet.shop.pictures.names import extension_of, stem_of
+from cartnet.shop.pictures.names import Size, extension_of, stem_of
 from cartnet.shop.pictures.store import StoreNotUpgraded
 
 if TYPE_CHECKING:
@@ -143,7 +143,7 @@ class PictureLibrary:
 
     # --- Downloads -------------------------------------------------------------------
 
-    async def open(self, name: str, width: int | None = None) -> BinaryIO | None:
+    async def open(self, name: str, width: Size | None = None) -> BinaryIO | None:
         """Return a picture or its thumbnail, or None if there is no such picture.
 
         The caller reads the file from its current position, and closes it.
@@ -175,7 +175,7 @@ class PictureLibrary:
         for loaded in self._misses.pop(key):
             loaded.callback(outcome)
 
-    async def _load(self, key: str, name: str, width: int | None) -> bytes | None:
+    async def _load(self, key: str, name: str, width: Size | None) -> bytes | None:
         is_legacy = await self._in_thread(self._legacy.has, name)
         # Check first that the picture exists, so that requests for unknown names do not
         # queue behind the running fetches.
@@ -191,7 +191,7 @@ class PictureLibrary:
             await self._in_thread(self._cache.put, key, data)
             return data
 
-    async def _make_thumbnail(self, key: str, data: bytes, width: int) -> bytes:
+    async def _make_thumbnail(self, key: str, data: bytes, width: Size) -> bytes:
         try:
             return (await self._thumbnail_process.convert(data, width)).data
         except RefusedPicture:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from hashlib import sha256
-from typing import Final
+from typing import Final, Literal
 
 TYPES: Final = {
     "png": "image/png",
@@ -17,6 +17,9 @@ TYPES: Final = {
 
 THUMBNAIL_WIDTHS: Final = (160, 480, 1200)
 """The widths in which a picture can be requested, in pixels."""
+
+Size = int | Literal["mail"]
+"""A thumbnail's width, or ``mail`` for the square JPEG that mails link to."""
 
 NAME: Final = re.compile(rf"[0-9a-f]{{32}}\.({'|'.join(TYPES)})")
 

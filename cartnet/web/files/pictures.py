@@ -19,6 +19,7 @@ from cartnet.shop.pictures.names import (
     SIGNATURE_BYTES,
     THUMBNAIL_WIDTHS,
     TYPES,
+    Size,
     extension_of,
 )
 from cartnet.web.files.response_stream import WRITE_BYTES, send_in_pieces
@@ -121,6 +122,8 @@ class PictureHandlers:
                 # The name is a content hash, so the content never changes.
                 "Cache-Control": "public, max-age=31536000, immutable",
             }
+            if _width(request) == "mail":  # Mail clients load it from other origins.
+                headers["Cross-Origin-Resource-Policy"] = "cross-origin"
             if size <= WRITE_BYTES:
                 body = file.read()
                 picture = StaticFile(body, None, headers, sha256(body).hexdigest()[:32])
@@ -143,7 +146,9 @@ def _overloaded() -> ApiError:
     return ApiError("overloaded", "too many pictures are being sent; try again later")
 
 
-def _width(request: HttpRequest) -> int | None:
+def _width(request: HttpRequest) -> Size | None:
+    if (request.args or {}).get(b"for") == [b"mail"]:
+        return "mail"
     given = (request.args or {}).get(b"width")
     if given is None:
         return None

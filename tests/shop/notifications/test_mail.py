@@ -39,6 +39,7 @@ class MessageTests(SynchronousTestCase):
         """The confirmation lists the items and the total, and links to the order."""
         self.assertEqual(
             self.text(ORDER),
+            "Hello \u2068Ann\u202eevil\u2069,\n\n"
             "Thank you for your order.\n\n"
             "Order 12, placed on November 14, 2023, 11:13\u202fPM CET\n\n"
             " 3.00  2 \xd7 Apple\n"
@@ -103,13 +104,11 @@ class MessageTests(SynchronousTestCase):
 
         for order in (late, returned):
             self.assertIn("We will refund 18.90 to you.", self.text(order) or "")
-        self.assertTrue(
-            (self.text(expired) or "").startswith("We did not receive your")
-        )
+        self.assertIn(",\n\nWe did not receive your", self.text(expired) or "")
         message = customer_mail(SHOP, returned)
         assert message is not None
         self.assertIn("received the return", message.subject)
-        self.assertTrue(message.text.startswith("We have received the items"))
+        self.assertIn(",\n\nWe have received the items", message.text)
 
     def test_no_mail_without_an_address(self) -> None:
         self.assertIsNone(self.text(msgspec.structs.replace(ORDER, contact=None)))

@@ -88,7 +88,9 @@ def test_transfer_request_has_the_instructions_and_every_part_of_the_total(custo
     (mail,) = customer.new_mails()
 
     assert mail.subject == "Hudson: Please pay for your order 1"
-    deadline, request, instructions, _, table, address, _ = mail.text.split("\n\n")
+    hello, *paragraphs = mail.text.split("\n\n")
+    deadline, request, instructions, _, table, address, _ = paragraphs
+    assert hello == "Hello Ada,"
     assert deadline.endswith("reserved until November 28, 2023, 5:13\u202fPM EST.")
     assert request == 'Please pay $13.61 with the reference "order 1".'
     assert instructions == "Hudson Bank\n100% %(total)s"
@@ -153,7 +155,7 @@ def test_pickup_is_announced_when_it_is_packed(customer):
     assert "Ring twice" in confirmation.text
     assert "Water Street" not in confirmation.text
     assert ready.text.startswith(
-        "Your order is ready for you to collect.\n\nRing twice"
+        "Hello Ada,\n\nYour order is ready for you to collect.\n\nRing twice"
     )
 
 
@@ -175,13 +177,13 @@ def test_each_refund_is_promised_once(customer):
 
     partial, cancellation = customer.new_mails()
     assert partial.text.startswith(
-        "We will refund $3.72 to you.\n\n"
+        "Hello Ada,\n\nWe will refund $3.72 to you.\n\n"
         "$2.72  1 \xd7 Item B\n$1.00  Additional refund\n\nSorry\n\n"
     )
     assert "Rude" not in partial.text
     assert customer.order["total"] == 1415
     assert cancellation.text.startswith(
-        "Your order has been cancelled.\n\nWe will refund $10.43 to you."
+        "Hello Ada,\n\nYour order has been cancelled.\n\nWe will refund $10.43 to you."
     )
 
 

@@ -42,6 +42,26 @@ def test_shipping_address_has_nothing_that_mail_clients_link(typed, shown):
 
 
 @pytest.mark.parametrize(
+    ("name", "greeting"),
+    [
+        (None, "Hello,"),
+        (" ", "Hello,"),
+        ("Ann\n <b>Lee", "Hello Ann <b>Lee,"),
+        ("www.pills.example", "Hello www. pills. example,"),
+        ("Buy pills " * 6, "Hello,"),
+    ],
+)
+def test_greeting_has_only_a_short_name_without_links(name, greeting):
+    mail = customer_mail(shop(), replace(ORDER, contact=Contact(name, "a@b")))
+
+    assert mail.text.startswith(f"{greeting}\n\nThank you")
+    html = Document(mail.html())
+    # The inbox's preview line comes first, and does not start with the greeting.
+    assert html.text.index("Thank you") < html.text.index(greeting)
+    assert "b" not in html.tags
+
+
+@pytest.mark.parametrize(
     ("tracking", "links"),
     [
         ("https://post.example/?id=1&b=2", ["https://post.example/?id=1&b=2"]),

@@ -235,7 +235,7 @@ def test_link_in_the_mail_opens_the_order(
         assert found["id"] == order
 
 
-def test_order_and_reset_mails_carry_the_logo(
+def test_order_and_reset_mails_carry_their_pictures(
     tmp_path: Path, engine: str, smtp: SmtpServer
 ) -> None:
     extra = mail_section(smtp.port) + "[shop]\nurl = https://shop.test\n"
@@ -247,6 +247,7 @@ def test_order_and_reset_mails_carry_the_logo(
         with cluster.operator() as operator:
             logo = upload(cluster, operator.session, encode(noise(90, 30), "WEBP"))
             operator.call("change_settings", {"expected_version": 0, "logo": logo})
+            operator.call("change_item", {"item": "A", "picture": logo})
 
         # On a busy machine, the first mails may go out before the logo is ready.
         with RetryingClient("buyer", cluster.balancers) as customer:
@@ -265,4 +266,12 @@ def test_order_and_reset_mails_carry_the_logo(
                 return all('src="cid:' in m.body("html") for m in smtp.received[-2:])
 
             eventually(cause_mails, "both mails have the logo")
+            picture = f'src="https://shop.test/pictures/{logo}?width=160&amp;for=mail"'
+            eventually(
+                lambda: (
+                    cause_mails()
+                    and any(picture in m.body("html") for m in smtp.received)
+                ),
+                "an order's mail links to the product's picture",
+            )
         cluster.stop()

@@ -6,6 +6,7 @@ from pathlib import Path
 from unittest.mock import patch
 
 import pytest
+from PIL import Image
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -69,6 +70,22 @@ class PictureTests(SynchronousTestCase):
         self.assertEqual(self.get(f"{name}?width=480").body, data)
         self.assertEqual(self.get(f"{name}?width=161").status, 400)
         self.assertFalse(self.group.legacy.is_in_use())
+
+    def test_picture_for_mails(self) -> None:
+        """It is a square JPEG on white, which mail clients of any origin may load."""
+        clear = Image.new("RGBA", (90, 30), (0, 0, 0, 0))
+        name = self.send(encode(clear, "WEBP", lossless=True)).json["picture"]
+
+        for _ in range(2):  # The second response comes from the cache in memory.
+            plain = self.get(f"{name}?width=160")
+            mail = self.get(f"{name}?width=160&for=mail")
+            policies = [
+                x.headers["cross-origin-resource-policy"] for x in (plain, mail)
+            ]
+            self.assertEqual(policies, ["same-origin", "cross-origin"])
+            self.assertEqual(mail.headers["content-type"], "image/jpeg")
+        image = decode(mail.body)
+        self.assertEqual((image.size, image.getpixel((9, 9))), ((160, 160), (255,) * 3))
 
     def test_nothing_but_pictures(self) -> None:
         """Files that are not pictures are neither accepted nor served."""

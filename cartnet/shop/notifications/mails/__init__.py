@@ -8,6 +8,7 @@ Read in this order::
     mail_tables.py   the amounts of an order or a refund
     mail_layout.py   lays out a mail as plain text and as HTML
     mail_logo.py     prepares the shop's logo for mails
+    mail_pictures.py links an order's lines to the products' pictures
     document_mail.py the mail with an invoice or a credit note
     notice_mail.py   the owner's mails about changed access, payments and restores
     reset_mail.py    mails password reset links

@@ -9,7 +9,11 @@ from cartnet.shop.documents.pdf.content import explanation_of, title_of
 from cartnet.shop.documents.pdf.renderer import PDF_TYPE, file_stem
 from cartnet.shop.notifications.errors import MailRejected
 from cartnet.shop.notifications.mails.mail_layout import Attachment, MailMessage
-from cartnet.shop.notifications.mails.mail_parts import customer_letterhead, shop_link
+from cartnet.shop.notifications.mails.mail_parts import (
+    customer_letterhead,
+    greeting,
+    shop_link,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -49,7 +53,8 @@ def document_mail(
         blocks.append(explanation)
     files = [Attachment(f"{file_stem(document)}.pdf", PDF_TYPE, pdf)] if pdf else []
     letterhead = customer_letterhead(shop)
-    return MailMessage(to.email, title, [*blocks, *links], at, letterhead, files)
+    hello = greeting(shop, document.buyer.name if document.buyer else None)
+    return MailMessage(to.email, title, [*blocks, *links], at, letterhead, files, hello)
 
 
 def _explain(document: Document) -> Iterator[str]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cache
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -14,7 +14,7 @@ from cartnet.base.resources import resource
 from cartnet.shop.settings.accent import DEFAULT_ACCENT, palettes
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Mapping, Sequence
 
     from cartnet.shop.notifications.mails.mail_logo import Logo
 
@@ -44,6 +44,7 @@ class Row(NamedTuple):
     label: str
     amount: str
     is_total: bool = False
+    item: str | None = None
 
 
 class Table(NamedTuple):
@@ -83,6 +84,7 @@ class MailMessage:
 
     :ivar to: the recipient's address, as the user typed it.
     :ivar at: the time of the event that the mail is about, in Unix seconds.
+    :ivar pictures: the URL of a picture for each ``Row.item`` that has one.
     """
 
     to: str
@@ -91,6 +93,8 @@ class MailMessage:
     at: int
     shop: Letterhead
     attachments: Sequence[Attachment] = ()
+    greeting: str | None = None
+    pictures: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def subject(self) -> str:
@@ -100,6 +104,7 @@ class MailMessage:
     def text(self) -> str:
         shop = self.shop
         parts = [
+            self.greeting,
             *map(_as_text, self.blocks),
             "\n".join(filter(None, [shop.name, shop.address])),
             shop.footer,

@@ -3,16 +3,23 @@
 from __future__ import annotations
 
 from datetime import datetime
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 from zoneinfo import ZoneInfo
 
 from cartnet.base.i18n import _, format_datetime, use_language
-from cartnet.shop.notifications.mails.mail_layout import Letterhead, Link
+from cartnet.shop.notifications.mails.mail_layout import (
+    Letterhead,
+    Link,
+    break_links,
+    isolate_bidi,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from cartnet.shop.settings.cache import SettingsCache
+
+_GREETED_NAME_LENGTH: Final = 50
 
 
 def owner_letterhead(shop: SettingsCache) -> Letterhead:
@@ -36,6 +43,15 @@ def customer_letterhead(
         footer=settings.footer,
         links=[link for name, url in pages for link in shop_link(shop, name, url)],
     )
+
+
+def greeting(shop: SettingsCache, name: str | None) -> str:
+    """Greet a customer by name, unless that is long enough to be a stranger's spam."""
+    name = " ".join((name or "").split())
+    with use_language(shop.current.language):
+        if not 0 < len(name) <= _GREETED_NAME_LENGTH:
+            return _("Hello,")
+        return _("Hello %(name)s,") % {"name": isolate_bidi(break_links(name))}
 
 
 def shop_link(shop: SettingsCache, label: str, url: str) -> Iterator[Link]:

@@ -17,13 +17,15 @@ if TYPE_CHECKING:
 
 def order_rows(order: Order, currency: Currency) -> list[Row]:
     """Return the rows of the table that itemises an order's total in a mail."""
-    parts = [
-        (
+    lines = [
+        Row(
             _line_label(line.quantity, line.name or line.item),
-            line.quantity * (line.price or 0),
+            format_money(line.quantity * (line.price or 0), currency),
+            item=line.item,
         )
         for line in order.lines
     ]
+    parts = []
     if order.discount:
         code = isolate_bidi(order.discount_code or "")
         parts.append((_("Discount (%(code)s)") % {"code": code}, -order.discount))
@@ -32,8 +34,8 @@ def order_rows(order: Order, currency: Currency) -> list[Row]:
     rows, taxes = _format(parts, currency), _format([*_taxes(order)], currency)
     total = Row(_("Total"), format_money(order.total or 0, currency), is_total=True)
     if order.prices_include_tax:
-        return [*rows, total, *taxes]
-    return [*rows, *taxes, total]
+        return [*lines, *rows, total, *taxes]
+    return [*lines, *rows, *taxes, total]
 
 
 def unrefunded_lines(order: Order) -> list[str]:

@@ -26,6 +26,7 @@ from cartnet.shop.notifications.mails.mail_layout import (
 from cartnet.shop.notifications.mails.mail_parts import (
     customer_letterhead,
     format_time,
+    greeting,
     owner_letterhead,
     shop_link,
 )
@@ -83,7 +84,10 @@ def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
             *(_withdrawal_notice(shop) if announcement.has_address else ()),
         ]
         letterhead = customer_letterhead(shop, withdrawal_form=form)
-    return MailMessage(address, title, blocks, change_time(order), letterhead)
+    # The contact of a gift names its recipient, and the billing address its buyer.
+    buyer = order.billing_address or order.contact
+    at, hello = change_time(order), greeting(shop, buyer.name if buyer else None)
+    return MailMessage(address, title, blocks, at, letterhead, greeting=hello)
 
 
 def _page(order: Order) -> str:

@@ -33,6 +33,7 @@ from cartnet.shop.notifications.commands import (
     RemoveMailFailure,
 )
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.mails.mail_pictures import MailPictures
 from cartnet.shop.notifications.mails.mail_texts import change_time, latest_change
 from cartnet.shop.notifications.sending.mail_retries import after_failure
 from cartnet.shop.notifications.tables import UndeliveredMailRow
@@ -90,6 +91,7 @@ class MailQueue:
         self._subscriber = subscriber
         self._store = context.store
         self._orders = orders
+        self._pictures = MailPictures(context)
         self._clock = context.clock
         self._request_timeout = context.timeout
         self._logger = context.logger
@@ -187,6 +189,7 @@ class MailQueue:
             if message is not None:
                 if not is_exempt:
                     await self._admit(cursor, order, message.to)
+                message = await self._pictures.add_to(message)
                 message_id = f"{cursor}.{subscriber.name.rpartition(' ')[2]}"
                 await subscriber.mailer.send(message, message_id)
         except (MailRejected, Undelivered) as error:
