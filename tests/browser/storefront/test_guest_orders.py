@@ -65,7 +65,7 @@ def test_private_link_and_registration(browsers, shop):
     assert violations(page) == []
 
     phone = browsers.page(width=360)
-    phone.goto(page.locator("#private-link").inner_text())
+    phone.goto(page.locator("[data-link]").get_attribute("data-link"))
     expect(phone.locator("#payment-text")).to_contain_text("IBAN CH93")
     expect(phone.get_by_role("button", name="Cancel order")).to_have_count(0)
 

@@ -90,7 +90,7 @@ def test_payment_is_resumed_through_the_private_link(
     expect(page.get_by_role("button", name="Pay by card")).to_be_visible()
     assert violations(page) == []
     phone = browsers.page(width=360)
-    phone.goto(page.locator("#private-link").inner_text())
+    phone.goto(page.locator("[data-link]").get_attribute("data-link"))
     phone.get_by_role("button", name="Pay by card").click()
     pay(phone)
     assert shown_order(phone, shop)["status"] == "placed"

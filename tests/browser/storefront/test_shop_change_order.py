@@ -201,7 +201,7 @@ def test_back_button_leads_to_the_order_on_any_device(browsers, shop):
     expect(change_button(page)).to_be_visible()
 
     phone = browsers.page(width=360)
-    phone.goto(page.locator("#private-link").inner_text())
+    phone.goto(page.locator("[data-link]").get_attribute("data-link"))
     expect(phone.locator("#to-pay")).to_contain_text("use the browser or the account")
     expect(change_button(phone)).to_have_count(0)
     log_in(phone, user)

@@ -459,6 +459,24 @@ def test_what_was_typed_is_text(browsers: Browsers, shop: ShopHelper) -> None:
     expect(facts.last).to_have_css("unicode-bidi", "plaintext")
 
 
+def test_shipment_appears_by_itself(browsers: Browsers, shop: ShopHelper) -> None:
+    user = shop.create_account()
+    placed = order(shop, user)
+    pay(browsers, shop, placed["id"], placed["total"])
+    page = browsers.page()
+    page.clock.install()
+    log_in(page, user)
+    page.goto(f"/#/orders/{placed['id']}")
+    expect(page.get_by_role("button", name="Copy link")).to_be_visible()
+    expect(page.locator("#view")).not_to_contain_text("key=")
+    sent = {"delivery": "shipped", "tracking": "https://post.example/99"}
+    shop.operator.call("mark_order", {"order": placed["id"], **sent})
+
+    page.clock.fast_forward(30_000)
+
+    expect(page.get_by_role("link", name="post.example")).to_be_visible()
+
+
 def test_receipt_prints_on_one_page(browsers: Browsers, shop: ShopHelper) -> None:
     """A shipped order links to its tracking, and prints as one plain page."""
     user = shop.create_account()

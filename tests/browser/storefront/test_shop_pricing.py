@@ -74,6 +74,46 @@ def assert_accessible(page: Page) -> None:
     assert keyboard_problems(page) == []
 
 
+@pytest.mark.parametrize(
+    ("thresholds", "hint"),
+    [
+        ((9000, 9000, 9000), "Spend €21.50 more for free shipping."),
+        ((9000, None, 7000), "Spend €21.50 more for free shipping (Parcel, Germany)."),
+        ((6850, 9000, 9000), None),
+        ((None, None, 9000), None),
+    ],
+)
+def test_cart_says_what_is_missing_for_free_shipping(
+    browsers: Browsers,
+    germany: ShopHelper,
+    thresholds: tuple[int, ...],
+    hint: str | None,
+) -> None:
+    """The thresholds are those of two German methods and of one for abroad."""
+    pairs = zip(GERMANY["shipping_methods"], (*thresholds, None), strict=True)
+    methods = [method | {"free_from": threshold} for method, threshold in pairs]
+    change_settings(germany, {"shipping_methods": methods})
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+
+    page.get_by_role("link", name="Edit cart").click()
+
+    expect(page.locator("#cart-total")).to_have_text("€68.50")
+    expect(page.get_by_text("more for free")).to_have_text([hint] if hint else [])
+
+
+def test_phone_shows_the_total_first(browsers: Browsers, germany: ShopHelper) -> None:
+    page = open_guest_checkout(browsers.page(width=360, height=640), {"LAMP": 1})
+    total = page.locator(".top-total")
+    expect(total).to_be_in_viewport()
+    expect(total).to_have_text("Total €74.40")
+
+    page.get_by_role("radio", name="Express").check()
+
+    expect(total).to_have_text("Total €83.40")
+    page.set_viewport_size({"width": 1280, "height": 860})
+    expect(total).to_be_hidden()
+
+
 @pytest.mark.standard
 def test_german_order(browsers: Browsers, germany: ShopHelper) -> None:
     """Two tax rates are included in the prices, and shipping is taxed like the goods.
@@ -611,7 +651,7 @@ def test_refund_invoice_and_credit_note(
     (refund,) = germany.operator.call("refund_order", target | book)["refunds"]
 
     phone = browsers.page("dark", width=320)
-    phone.goto(page.locator("#private-link").inner_text())
+    phone.goto(page.locator("[data-link]").get_attribute("data-link"))
     refunds = phone.get_by_role("region", name="Refunds")
     expect(refunds).to_contain_text(
         re.compile("€20.00To be refunded.*history of light")

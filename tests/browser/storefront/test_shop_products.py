@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import re
 
+import pytest
 from PIL import Image
 from playwright.sync_api import Locator, Page, Route, expect
 
@@ -336,6 +337,31 @@ def test_gallery_and_thumbnails(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.locator(".review-line img")).to_have_attribute("src", source)
     page.locator("#confirm").click()
     expect(page.locator(".receipt img")).to_have_attribute("src", source)
+
+
+@pytest.mark.parametrize("width", [390, 1280])
+def test_picture_enlarges(browsers: Browsers, shop: ShopHelper, width: int) -> None:
+    pictures = upload_pictures(browsers, shop, "navy", "teal", "olive")
+    shop.put_item("JUG", "Jug", pictures=pictures)
+    page = browsers.page(width=width)
+    page.goto("/items/JUG")
+    third = page.get_by_role("link", name="Picture 3 of 3")
+    third.click()
+    expect(third).to_have_attribute("aria-current", "true")
+    button = page.get_by_role("button", name="Enlarge picture")
+
+    press(button, "Enter")
+
+    large = page.get_by_role("dialog", name="Jug").get_by_alt_text("Picture 3 of 3")
+    expect(large).to_be_in_viewport(ratio=0.3)
+    small = page.locator("#picture-3")
+    assert large.bounding_box()["width"] > 1.8 * small.bounding_box()["width"]
+    assert violations(page) == []
+    page.keyboard.press("Escape")
+    expect(button).to_be_focused()
+    small.click()
+    page.get_by_role("button", name="Close").click()
+    expect(page.get_by_role("dialog")).to_have_count(0)
 
 
 def test_broken_picture_shows_a_placeholder(

@@ -1,5 +1,6 @@
 // The sentences that tell a customer what a price includes, and what the checkout adds to it.
 
+import { namedCountries } from "../../lib/country_names.js";
 import { formatMoney } from "../../lib/format.js";
 import { gettext, interpolate } from "../../lib/i18n.js";
 
@@ -18,6 +19,27 @@ export function isTotalOpen(settings, items) {
 export function cartPriceNote(settings, items) {
   const shipping = isTotalOpen(settings, items) && shippingNote(settings, items);
   return joinNotes(taxNote(settings, items), shipping);
+}
+
+/** Return the sentence that says how much more to spend for free shipping, or "". */
+export function freeShippingHint(settings, items, subtotal) {
+  const { shipping_methods: methods, country } = settings;
+  const flatFee = { price: settings.shipping, free_from: settings.shipping_free_from };
+  const rates = methods.length > 0 ? methods.filter((method) => !method.pickup) : [flatFee];
+  const freeFrom = (rate) => (rate.price > 0 ? (rate.free_from ?? Infinity) : 0);
+  // The cart knows no address, so assume the shop's own country.
+  const domestic = rates.filter((rate) => rate.countries?.includes(country));
+  const [best] = (domestic.length > 0 ? domestic : rates).sort((a, b) => freeFrom(a) - freeFrom(b));
+  const missing = best ? freeFrom(best) - subtotal : 0;
+  if (missing <= 0 || missing === Infinity || !items.some(isShipped)) return "";
+  const amount = formatMoney(missing);
+  if (rates.every((rate) => freeFrom(rate) === freeFrom(best)))
+    return interpolate(gettext("Spend %(amount)s more for free shipping."), { amount });
+  const isDomesticOnly = domestic.length > 0 && domestic.length < rates.length;
+  return interpolate(gettext("Spend %(amount)s more for free shipping (%(method)s)."), {
+    amount,
+    method: isDomesticOnly ? `${best.name}, ${namedCountries([country])[0].name}` : best.name,
+  });
 }
 
 function joinNotes(tax, shipping) {

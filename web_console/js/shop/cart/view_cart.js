@@ -32,7 +32,7 @@ import { itemUrl } from "../router.js";
 import { isStockPublic } from "../settings.js";
 import { lineError } from "./cart_form.js";
 import { totalOf } from "./offer.js";
-import { cartPriceNote, isTotalOpen } from "./price_notes.js";
+import { cartPriceNote, freeShippingHint, isTotalOpen } from "./price_notes.js";
 import { shippingPrice } from "./totals.js";
 
 /** Build the cart panel inside the page's cart section. */
@@ -292,40 +292,24 @@ export function cartPanel(shop, section) {
   function drawTotal(lines) {
     const items = lines.map(({ item }) => shop.inventory.items.get(item) ?? {});
     const isOpen = isTotalOpen(shop.settings, items);
-    shipping.hidden = cart.shipping === null || cart.lacksPrices;
+    const hint = freeShippingHint(shop.settings, items, totalOf(lines));
+    const hasFee = !isOpen && cart.shipping !== null;
+    shipping.hidden = !(hasFee || hint) || cart.lacksPrices;
     setChildren(
       shipping,
-      !isOpen &&
+      hasFee &&
         h(
           "div",
           { class: "row between muted shipping" },
           gettext("Shipping"),
           h("span", { class: "num" }, shippingPrice(cart.shipping)),
         ),
-      freeShippingHint(totalOf(lines)),
+      hint && h("p", { class: "muted" }, hint),
     );
     setText(totalLabel, isOpen ? gettext("Subtotal") : gettext("Total"));
     setText(total, formatMoney(isOpen && !cart.lacksPrices ? totalOf(lines) : cart.sum));
     setText(priceNote, cartPriceNote(shop.settings, items));
     priceNote.hidden = priceNote.textContent === "";
-  }
-
-  /** Create the hint that shows how much more the customer must spend for free shipping. */
-  function freeShippingHint(subtotal) {
-    const { shipping_free_from: from } = shop.settings;
-    const missing = from - subtotal;
-    return (
-      from !== null &&
-      cart.shipping > 0 &&
-      missing > 0 &&
-      h(
-        "p",
-        { class: "muted" },
-        interpolate(gettext("Spend %(amount)s more for free shipping."), {
-          amount: formatMoney(missing),
-        }),
-      )
-    );
   }
 
   const drawSoon = oncePerFrame(draw);

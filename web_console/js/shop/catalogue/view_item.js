@@ -3,7 +3,8 @@
 
 import { LOW_STOCK_MAX } from "../../../generated/constants.js";
 import { announce } from "../../lib/announce.js";
-import { icon, oncePerFrame, setAttribute, setChildren, setText } from "../../lib/dom.js";
+import { openDialog } from "../../lib/dialog.js";
+import { h, icon, oncePerFrame, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
 import { gettext, interpolate, ngettext } from "../../lib/i18n.js";
 import { toast } from "../../lib/toast.js";
@@ -179,9 +180,26 @@ export function itemView(shop, page) {
       setAttribute(link, "aria-current", n === shown && "true");
   }
 
+  /** Open all pictures at their largest size in a dialog, scrolled to the one on show. */
+  function enlarge() {
+    const strip = $(".item-large");
+    const pictures = [...strip.children].map((picture) => picture.cloneNode(true));
+    for (const each of pictures) for (const name of ["id", "srcset"]) each.removeAttribute(name);
+    const onclick = () => dialog.close();
+    const close = { class: "button icon-only", "aria-label": gettext("Close"), onclick };
+    const dialog = openDialog({
+      title: $("h1").textContent,
+      body: h("div", { class: "enlarged", tabindex: "0", onclick }, pictures),
+      actions: [h("button", close, icon("close"))],
+    });
+    const shown = pictures[Math.round(strip.scrollLeft / strip.clientWidth)];
+    shown.scrollIntoView({ block: "center", inline: "center" });
+  }
+
   const actions = {
     "a.option": choose,
     ".thumbnails a": showPicture,
+    "#enlarge, .item-large img": enlarge,
     "#choose:not([aria-disabled])": askForOption,
   };
   element.addEventListener("click", (event) => {

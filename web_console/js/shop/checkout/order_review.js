@@ -1,10 +1,10 @@
 // The checkout's card with the order's lines, its totals and the button that places it.
 
 import { announce } from "../../lib/announce.js";
-import { h, setAttribute, setText } from "../../lib/dom.js";
+import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { formatInteger, formatMoney } from "../../lib/format.js";
 import { gettext, interpolate } from "../../lib/i18n.js";
-import { totalsList } from "../cart/totals.js";
+import { totalRows, totalsList } from "../cart/totals.js";
 import { checkoutReadiness, lineNotes } from "../cart/view_cart.js";
 import { redrawer } from "../components.js";
 import { cartErrorText } from "../error_texts.js";
@@ -18,6 +18,7 @@ export function orderReview(shop, discountElement, { onorder, onaccept }) {
   const title = h("h2", { id: "review-title", tabindex: "-1" }, gettext("Review your order"));
   const lines = h("ul", { class: "review-lines", role: "list" });
   const totals = h("div", { id: "totals" });
+  const topTotal = h("p", { class: "card top-total" });
   const terms = termsCheckbox(shop);
   const note = h("p", { class: "small muted" });
   const changes = h("div");
@@ -103,6 +104,8 @@ export function orderReview(shop, discountElement, { onorder, onaccept }) {
 
   return {
     element,
+    /** The total once more, for above the form where that pushes the card out of sight. */
+    topTotal,
     terms,
     get canOrder() {
       return button.ariaDisabled !== "true";
@@ -122,14 +125,14 @@ export function orderReview(shop, discountElement, { onorder, onaccept }) {
       // While the total is outdated, keep the last amounts in view, so that the page does not jump.
       if (isCurrent) {
         drawTotals(offer, () => totalsList(offer));
+        const { label, text } = totalRows(offer).find(({ kind }) => kind === "total");
+        setChildren(topTotal, label, " ", h("strong", { class: "num" }, text));
         announceTotal(offer.total);
       }
-      totals.classList.toggle("unsettled", !isCurrent);
+      for (const each of [totals, topTotal]) each.classList.toggle("unsettled", !isCurrent);
       setAttribute(totals, "aria-busy", !isCurrent && "true");
       terms.draw();
-      const promise = gettext(
-        "You will be charged exactly this total. If it changes, the order will not be placed.",
-      );
+      const promise = gettext("This is the final total.");
       setText(note, cartNote || (settings.collectsPayment && !offer.needs ? promise : ""));
       note.hidden = note.textContent === "";
       setText(button, buttonText(state, isCartReady));
@@ -147,6 +150,7 @@ export function orderReview(shop, discountElement, { onorder, onaccept }) {
     reset() {
       currentTotal = null;
       drawTotals(null, () => null);
+      setChildren(topTotal);
     },
   };
 }

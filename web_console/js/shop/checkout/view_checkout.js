@@ -37,6 +37,7 @@ export function checkoutView(shop) {
     "div",
     { class: "narrow-view checkout" },
     h("div", { class: "page-head" }, heading(gettext("Checkout")), loginHint),
+    review.topTotal,
     form.element,
     summary,
   );

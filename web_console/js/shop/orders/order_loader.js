@@ -73,7 +73,8 @@ export function orderLoader(shop, body, { load, draw, nextDelay, isPublic = () =
       if (inactive || loadId !== latestLoadId) return;
       show(JSON.stringify(data));
       const wait = nextDelay();
-      if (wait !== null) timer = setTimeout(() => attempt(loadId), wait);
+      // A hidden tab stops polling, and reloads when it is shown again.
+      if (wait !== null) timer = setTimeout(() => document.hidden || attempt(loadId), wait);
     } catch (error) {
       if (inactive || loadId !== latestLoadId) return;
       if (error.code === "unauthenticated") session.onUnauthenticated();

@@ -25,6 +25,11 @@ import { refundsCard } from "./order_refunds.js";
 import { receipt } from "./receipt.js";
 import { withdrawalLink } from "./withdrawal_link.js";
 
+const SHIPMENT_MS = 30_000;
+
+const awaitsShipment = ({ status, delivery }) =>
+  status === "placed" && (delivery === "open" || delivery === "packed");
+
 export function orderView(shop) {
   const { inventory, session, settings } = shop;
   const body = h("div", { class: "stack-l" });
@@ -176,8 +181,11 @@ export function orderView(shop) {
             "This link opens the order on any device. Anyone who has it can see the order and the shipping address.",
           ),
         ),
-        h("p", { class: "small mono wrap-anywhere", id: "private-link" }, link),
-        h("div", {}, copyButton(link, gettext("Copy link"), { "data-focus": "copy" })),
+        h(
+          "div",
+          {},
+          copyButton(link, gettext("Copy link"), { "data-focus": "copy", "data-link": link }),
+        ),
       ),
     );
   }
@@ -227,7 +235,7 @@ export function orderView(shop) {
     load,
     draw,
     isPublic: () => Boolean(accessKey()),
-    nextDelay: () => (order === null ? null : pollDelay([order])),
+    nextDelay: () => order && (pollDelay([order]) ?? (awaitsShipment(order) ? SHIPMENT_MS : null)),
   });
   settings.subscribe(view.redraw);
   inventory.subscribe(() => {
