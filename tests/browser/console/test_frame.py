@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import WebSocketRoute, expect
 
-from tests.browser.browsers import Browsers, ShopHelper, log_in
+from tests.browser.browsers import Browsers, ShopHelper, expect_to_fit, log_in
 from tests.browser.operator_page import log_in_operator, open_page, wait_until_loaded
 
 ADDRESSES = {
@@ -97,7 +97,7 @@ def test_the_connection_is_shown_only_while_it_is_lost(
         if is_reachable:
             socket.connect_to_server()
 
-    page = browsers.page()
+    page = browsers.page(width=320)
     page.route_web_socket("**/ws", serve)
     log_in_operator(page, shop)
     page.goto("/operator#items")
@@ -109,3 +109,4 @@ def test_the_connection_is_shown_only_while_it_is_lost(
     sockets[-1].close()
 
     expect(badge.filter(has_text="Reconnecting")).to_be_visible()
+    expect_to_fit(page)

@@ -43,6 +43,8 @@ def test_orders_show_todays_pictures(browsers: Browsers, shop: ShopHelper) -> No
     expect(order_row(page, order).locator(".item-thumb")).to_have_count(3)
     expect(order_row(page, order).locator("img")).to_have_count(2)
     assert violations(page) == []
+    order_row(page, order).locator("img").first.click(force=True)
+    expect(page.locator(".order-lines")).to_be_visible()
 
 
 def test_a_packer_sees_no_hidden_product(browsers: Browsers, shop: ShopHelper) -> None:

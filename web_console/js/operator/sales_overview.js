@@ -230,7 +230,7 @@ function salesCard(sales, index, namesCurrency, timezone) {
           `The ${days.length} days before: ${money(sum("amount", before))}`,
           ` from ${plural(sum("orders", before), "order")}`,
         ),
-        chart(days, money),
+        chart(days, before, money),
       ),
       sum("orders") > 0 &&
         figuresTable(
@@ -256,17 +256,21 @@ function changeBadge(now, before) {
   return h("span", { class: `badge ${tone}` }, changeFormat.format(now / before - 1));
 }
 
-/** Create a bar for each day. Screen readers skip it, because the table has the same figures. */
-function chart(days, money) {
-  const highest = Math.max(1, ...days.map(({ amount }) => amount));
-  const bars = days.map((day, index) => {
+/** Draw a bar for each day, beside one from `before`. Screen readers get the table instead. */
+function chart(days, before, money) {
+  const highest = Math.max(1, ...[...days, ...before].map(({ amount }) => amount));
+  const bar = (day, x, width, isGrey) => {
     const height = Math.max(1, (100 * day.amount) / highest);
     return svg(
       "rect",
-      { x: index + 0.15, y: 100 - height, width: 0.7, height, class: day.amount ? null : "none" },
+      { x, y: 100 - height, width, height, class: isGrey ? "grey" : null },
       svg("title", {}, `${formatDay(day)}: ${money(day.amount)}`),
     );
-  });
+  };
+  const bars = days.map((day, index) => [
+    bar(before[index], index + 0.1, 0.3, true),
+    bar(day, index + 0.4, 0.5, !day.amount),
+  ]);
   return h(
     "div",
     { class: "sales-chart", "aria-hidden": "true" },
@@ -275,6 +279,7 @@ function chart(days, money) {
       "p",
       { class: "row between muted small" },
       h("span", {}, formatDay(days[0])),
+      h("span", {}, "Grey: the period before"),
       h("span", {}, "Today"),
     ),
   );

@@ -234,18 +234,26 @@ export class OrderDetail {
               h(
                 "th",
                 { scope: "row", class: "wrap-anywhere" },
-                this.thumbnails[index],
-                h("bdi", {}, name),
                 h(
-                  "p",
-                  { class: "item-id" },
-                  h("bdi", { class: "mono" }, item),
-                  quantity > 1 && ` · ${formatMoney(price, order)} each`,
-                  rate && ` · ${formatPercent(rate)} tax`,
+                  "div",
+                  { class: "item-what" },
+                  this.thumbnails[index],
+                  h(
+                    "div",
+                    {},
+                    h("bdi", {}, name),
+                    h(
+                      "p",
+                      { class: "item-id" },
+                      h("bdi", { class: "mono" }, item),
+                      quantity > 1 && ` · ${formatMoney(price, order)} each`,
+                      rate && ` · ${formatPercent(rate)} tax`,
+                    ),
+                    left < quantity &&
+                      order.status === "placed" &&
+                      h("span", { class: "badge warn" }, `${quantity - left} refunded`),
+                  ),
                 ),
-                left < quantity &&
-                  order.status === "placed" &&
-                  h("span", { class: "badge warn" }, `${quantity - left} refunded`),
               ),
               h("td", { class: "num" }, formatMoney(price * quantity, order)),
             ),

@@ -35,9 +35,7 @@ export class Sales {
     );
     this.problem = h("div", { role: "alert" });
     this.card = h("div", { class: "list" }, h("p", { class: "card-pad muted" }, "Loading sales …"));
-    const note =
-      "A sale takes a percentage off for a time, and keeps your regular prices. Discount codes " +
-      "are taken off sale prices too, unless they leave out reduced products.";
+    const note = "A sale takes a percentage off for a time, and keeps your regular prices.";
     const card = section("sales", "Sales", note, this.card, this.create);
     this.element = h("div", { class: "stack" }, this.problem, card);
     this.poller = new Poller(

@@ -57,7 +57,9 @@ class DiscountCodes {
     this.list = h("div", {}, h("p", { class: "card-pad muted" }, "Loading discounts …"));
     this.count = h("p", { class: "muted small", role: "status" });
     const body = h("div", { class: "list discounts" }, this.tools, this.list);
-    const note = "A code gives customers a percentage or an amount off, or free shipping.";
+    const note =
+      "A code gives a percentage or an amount off, or free shipping. It comes on top of a sale, " +
+      "unless it leaves out reduced products.";
     const card = section("codes", "Discount codes", note, body, this.create);
     this.element = h("div", { class: "stack" }, this.problem, card, this.count);
   }
