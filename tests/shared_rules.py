@@ -334,8 +334,7 @@ RULES: Final = {
                 700,
                 [
                     "item-price num on-sale",
-                    "Sale price $5.00"
-                    " Lowest price in the 30 days before the reduction: $7.00",
+                    "Sale price $5.00 30-day low: $7.00",
                 ],
             ),
         ],

@@ -209,10 +209,11 @@ class HttpApp:
             calls, Templates(pages, is_demo), settings, environment, caching
         )
         self._storefront = storefront
-        sitemap = Sitemap(calls, settings.config, environment.clock)
+        sitemap = Sitemap(calls, settings, environment.clock)
         for path, handle in (
             ("/", storefront.home),
             ("/products", storefront.products),
+            ("/offers", storefront.offers),
             ("/search", storefront.search),
             ("/categories", storefront.categories),
             ("/categories/{path:levels}", storefront.category),

@@ -205,13 +205,15 @@ class CatalogueReader:
         self._caching, self._generation = caching, generation
         self.is_current = generation is not None
 
-    async def read(self, call: BoundCall[T]) -> T:
+    async def read(
+        self, call: BoundCall[T], seconds: float = PAGE_WAIT_SECONDS_MAX
+    ) -> T:
         """Make a call, leaving out the arguments that are None or False.
 
         :raises ApiError: the call failed, and there is no cached response to use
             instead.
         """
-        return await self._read(call, PAGE_WAIT_SECONDS_MAX)
+        return await self._read(call, seconds)
 
     async def read_optional(self, call: BoundCall[T]) -> T | None:
         """Make a call for a part that the page can do without. Return None on error.

@@ -1,4 +1,4 @@
-"""The pages that list products or categories: home, category and search pages."""
+"""The pages that list products or categories: home, category, offers and search."""
 
 from __future__ import annotations
 
@@ -15,11 +15,12 @@ from cartnet.shop.search.calls import (
     SEARCH_CHARACTERS_MAX,
     Sort,
 )
-from cartnet.web.pages.catalogue import DisplayItems
+from cartnet.web.pages.catalogue import DisplayItem, DisplayItems
 from cartnet.web.pages.prices import list_price_note
 from cartnet.web.pages.structured_data import breadcrumb_list
 from cartnet.web.pages.templates import Link, Page
 from cartnet.web.pages.urls import (
+    OFFERS_PATH,
     all_products_url,
     picture_url,
     with_query,
@@ -28,6 +29,7 @@ from cartnet.web.pages.urls import (
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
+    from cartnet.shop.search.results import Category
     from cartnet.web.pages.storefront import Visit
 
 PRODUCTS_PER_PAGE: Final = 24
@@ -37,6 +39,12 @@ CATEGORY_LINKS_MAX: Final = 12
 
 CATEGORIES_PER_PAGE: Final = 120
 
+HOME_CATEGORIES_MAX: Final = 6
+"""The most categories that the home page shows with pictures."""
+
+HOME_OFFERS_MAX: Final = 4
+"""The most reduced products that the home page shows above its list."""
+
 _SEPARATORS: Final = re.compile(r"[\s\x00-\x1f\x7f-\x9f]+")
 
 
@@ -44,6 +52,7 @@ class _Found(DisplayItems, frozen=True):
     """The response of ``find_items``, with the corrected search text, if any."""
 
     searched_for: str | None = None
+    featured: bool = False
 
 
 def breadcrumbs(levels: Sequence[str]) -> list[Link]:
@@ -76,8 +85,7 @@ async def category_page(
     category = CATEGORY_SEPARATOR.join(levels) or None
     if category_levels(category or "") != list(levels):
         raise _no_such_category()
-    filters = _filters(visit.query, "name")
-    found = await _find(visit, filters, category=category)
+    found, filters = await _find(visit, category=category)
     if category and found is not None and not found.items:
         # Search again without filters, to find out whether the category exists.
         everything = await visit.catalogue.read(
@@ -96,10 +104,12 @@ async def category_page(
     trail = breadcrumbs(levels) if is_category else []
     is_first = is_home and not visit.query.get("after")
     has_hero = is_first and bool(visit.shop.headline or visit.shop.home_picture)
-    heading = _("Products") if has_hero else title
-    # With filters or another sort order, every page names the first unfiltered page as
-    # canonical, because the unfiltered pages show the same products.
-    canonical = with_query(path, after=None if filters else visit.query.get("after"))
+    has_tiles = is_first and visit.shop.home_categories
+    links, listed = await _category_links(visit, levels, filters, is_home, has_tiles)
+    tiles = listed if has_tiles else ()
+    offers = await _home_offers(visit) if is_first and visit.shop.home_offers else []
+    heading = _("Products") if has_hero or tiles or offers else title
+    canonical = _canonical(visit, path, filters)
     return Page(
         "listing.html",
         title,
@@ -109,7 +119,10 @@ async def category_page(
             "has_hero": has_hero,
             "is_new_shop": is_first and not (levels or filters) and _is_initial(found),
             "trail": trail,
-            "categories": await _category_links(visit, levels, filters, is_home),
+            "categories": links,
+            "tiles": [(c, category_url([c.name])) for c in tiles[:HOME_CATEGORIES_MAX]],
+            "has_more_tiles": len(tiles) > HOME_CATEGORIES_MAX,
+            "offers": offers,
         },
         description,
         canonical,
@@ -120,22 +133,39 @@ async def category_page(
     )
 
 
+async def offers_page(visit: Visit) -> Page:
+    """Build the page of the products that show a reduction."""
+    found, filters = await _find(visit, reduced=True)
+    title, canonical = _("Offers"), _canonical(visit, OFFERS_PATH, filters)
+    description = _("Reduced products at %(shop)s.") % {"shop": visit.shop.name}
+    return Page(
+        "listing.html",
+        title,
+        {
+            **_listing_values(visit, OFFERS_PATH, filters, found),
+            "heading": title,
+            "trail": [*breadcrumbs(()), Link(title, OFFERS_PATH)],
+        },
+        description,
+        canonical,
+        visit.preview("website", title, description)
+        | visit.preview_url(canonical)
+        | _preview_picture(visit),
+    )
+
+
 async def search_page(visit: Visit) -> Page:
     """Build the page of search results, which search engines should not list."""
     words = _SEPARATORS.sub(" ", visit.query.get("q", ""))
     text = words.strip()[:SEARCH_CHARACTERS_MAX]
-    filters = _filters(visit.query, "relevance" if text else "name")
-    found = await _find(visit, filters, text=text or None)
-    links = await _category_links(visit, (), filters)
+    found, filters = await _find(visit, text=text or None)
+    links, _listed = await _category_links(visit, (), filters)
     return Page(
         "listing.html",
         _("Search for “%(text)s”") % {"text": text} if text else _("Search results"),
         {
             **_listing_values(visit, "/search", filters, found, text),
             "heading": _("Search results"),
-            "has_hero": False,
-            "is_new_shop": False,
-            "trail": [],
             "categories": [link._replace(is_current=False) for link in links],
         },
     )
@@ -167,6 +197,21 @@ async def category_index(visit: Visit) -> Page:
     )
 
 
+async def _home_offers(visit: Visit) -> list[DisplayItem]:
+    search = FIND_ITEMS(
+        reduced=True, in_stock=True, sort="featured", limit=HOME_OFFERS_MAX
+    )
+    found = await visit.catalogue.read_optional(search.decoded_as(DisplayItems))
+    # The search index may not know yet that a sale has ended.
+    return [item for item in found.items if item.former_price] if found else []
+
+
+def _canonical(visit: Visit, path: str, filters: Mapping[str, str]) -> str:
+    # With filters or another sort order, every page names the first unfiltered page as
+    # canonical, because the unfiltered pages show the same products.
+    return with_query(path, after=None if filters else visit.query.get("after"))
+
+
 def _is_initial(found: _Found | None) -> bool:
     """Return whether a list consists of the demo items of a new shop."""
     listed = [(item.id, item.name) for item in found.items] if found else []
@@ -184,10 +229,10 @@ def _no_such_category() -> ApiError:
     return ApiError("not_found", "there is no such category")
 
 
-def _filters(query: Mapping[str, str], default_sort: str) -> dict[str, str]:
-    """Return the query's ``sort`` and ``in_stock``, if valid and not default."""
+def _filters(query: Mapping[str, str]) -> dict[str, str]:
+    """Return the query's ``sort`` and ``in_stock``, if they are valid."""
     filters = {}
-    if query.get("sort") in {"name", "price", "-price"} - {default_sort}:
+    if query.get("sort") in ("name", "price", "-price"):
         filters["sort"] = query["sort"]
     if query.get("in_stock") in ("1", "true"):
         filters["in_stock"] = "1"
@@ -196,27 +241,35 @@ def _filters(query: Mapping[str, str], default_sort: str) -> dict[str, str]:
 
 async def _find(
     visit: Visit,
-    filters: Mapping[str, str],
     *,
     category: str | None = None,
     text: str | None = None,
-) -> _Found | None:
-    """Return a page of products, or None if the search takes too much work."""
+    reduced: bool = False,
+) -> tuple[_Found | None, dict[str, str]]:
+    """Return a page of products, and the query's filters that are not the default.
+
+    The page is None if the search takes too much work.
+    """
+    filters = _filters(visit.query)
     search = FIND_ITEMS(
         category=category,
         text=text,
         forgiving=bool(text),
-        sort=cast("Sort | None", filters.get("sort")),
+        sort=cast("Sort | None", filters.get("sort", None if text else "featured")),
+        reduced=reduced,
         in_stock="in_stock" in filters,
         after=visit.query.get("after") or None,
         limit=PRODUCTS_PER_PAGE,
     )
     try:
-        return await visit.catalogue.read(search.decoded_as(_Found))
+        found = await visit.catalogue.read(search.decoded_as(_Found))
     except ApiError as error:
         if error.code != "too_large":
             raise
-        return None
+        return None, filters
+    if filters.get("sort") == "name" and not (text or found.featured):
+        del filters["sort"]  # Until the owner arranges products, this is the default.
+    return found, filters
 
 
 def _listing_values(
@@ -228,6 +281,12 @@ def _listing_values(
 ) -> dict[str, object]:
     is_refused, found = found is None, found or _Found([])
     return {
+        "has_hero": False,
+        "is_new_shop": False,
+        "trail": [],
+        "categories": [],
+        "tiles": [],
+        "offers": [],
         "is_refused": is_refused,
         "path": path,
         "search_text": text,
@@ -249,36 +308,40 @@ async def _category_links(
     levels: Sequence[str],
     filters: Mapping[str, str],
     is_home: bool = False,
-) -> list[Link]:
+    pictures: bool = False,
+) -> tuple[list[Link], Sequence[Category]]:
     """Return links to a category's subcategories, or else to its siblings.
 
-    The home page links to the top level, whichever category it shows.
+    The home page links to the top level, whichever category it shows. The second result
+    is the linked categories themselves.
     """
 
-    async def children(parent: Sequence[str]) -> list[str]:
+    async def children(parent: Sequence[str]) -> Sequence[Category]:
         found = await visit.catalogue.read_optional(
             LIST_CATEGORIES(
-                parent=CATEGORY_SEPARATOR.join(parent), limit=CATEGORY_LINKS_MAX + 1
+                parent=CATEGORY_SEPARATOR.join(parent),
+                limit=CATEGORY_LINKS_MAX + 1,
+                pictures=pictures,
             )
         )
-        return [each.name for each in found.categories] if found else []
+        return found.categories if found else ()
 
     def link(name: str, *target: str) -> Link:
         url = with_query(_list_url(visit, target), **filters)
         return Link(name, url, is_current=target == tuple(levels))
 
     parent = () if is_home else levels
-    names = await children(parent)
-    if parent and not names:
+    listed = await children(parent)
+    if parent and not listed:
         parent = levels[:-1]
-        names = await children(parent)
-    if not names:
-        return []
-    shown = names[:CATEGORY_LINKS_MAX]
+        listed = await children(parent)
+    if not listed:
+        return [], ()
+    shown = [each.name for each in listed[:CATEGORY_LINKS_MAX]]
     if len(parent) < len(levels) and levels[len(parent)] not in shown:
         shown.insert(0, levels[len(parent)])
     links = [link(_("All"), *parent), *(link(name, *parent, name) for name in shown)]
-    if len(names) > CATEGORY_LINKS_MAX:
+    if len(listed) > CATEGORY_LINKS_MAX:
         index = with_query("/categories", parent=CATEGORY_SEPARATOR.join(parent))
         links.append(Link(_("More categories"), index))
-    return links
+    return links, listed

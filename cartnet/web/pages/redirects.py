@@ -8,6 +8,7 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.redirects.calls import FIND_REDIRECT, REQUESTED_CHARACTERS_MAX
 from cartnet.shop.redirects.paths import path_of, to_ascii
 from cartnet.web.http.responses import respond
+from cartnet.web.pages.catalogue import PAGE_WAIT_SECONDS_MAX
 from cartnet.web.pages.urls import item_url
 
 if TYPE_CHECKING:
@@ -31,7 +32,9 @@ class Moved(NamedTuple):
 
 
 async def find_redirect(
-    request: HttpRequest, catalogue: CatalogueReader
+    request: HttpRequest,
+    catalogue: CatalogueReader,
+    seconds: float = PAGE_WAIT_SECONDS_MAX,
 ) -> Moved | None:
     """Return the redirect for a request's address, or None if there is none.
 
@@ -45,7 +48,7 @@ async def find_redirect(
     if len(address) > REQUESTED_CHARACTERS_MAX:
         address = path_of(address)
     try:
-        found = await catalogue.read(FIND_REDIRECT(path=address))
+        found = await catalogue.read(FIND_REDIRECT(path=address), seconds)
     except ApiError as error:
         if error.code in ("not_found", "bad_request"):
             return None

@@ -45,6 +45,7 @@ from cartnet.shop.sessions.users import GUEST_PREFIX, OPERATOR
 from cartnet.shop.settings.accent import DEFAULT_ACCENT
 from cartnet.shop.settings.field_types import (
     INVOICE_YEARS_MAX,
+    MENU_LINKS_MAX,
     NOTICE_CHARACTERS_MAX,
     PAYMENT_DAYS_MAX,
 )
@@ -124,6 +125,7 @@ CONSTANTS: Final[dict[str, object]] = {
     "DEFAULT_ACCENT": DEFAULT_ACCENT,
     "EU_COUNTRIES": EU_COUNTRIES,
     "ISO_DECIMALS": ISO_DECIMALS,
+    "MENU_LINKS_MAX": MENU_LINKS_MAX,
     "NOTICE_CHARACTERS_MAX": NOTICE_CHARACTERS_MAX,
     "OTHER_COUNTRIES": OTHER_COUNTRIES,
     "PAGE_CHARACTERS_MAX": PAGE_CHARACTERS_MAX,

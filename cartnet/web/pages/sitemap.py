@@ -15,14 +15,14 @@ from cartnet.web.http.responses import respond
 from cartnet.web.pages.catalogue import CatalogueReader
 from cartnet.web.pages.static_files import StaticFile
 from cartnet.web.pages.storefront import outage_response
-from cartnet.web.pages.urls import item_url, origin, page_url
+from cartnet.web.pages.urls import OFFERS_PATH, item_url, origin, page_url
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
 
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.config.shop import ShopConfig
+    from cartnet.shop.settings.cache import SettingsCache
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
@@ -46,10 +46,11 @@ class Sitemap:
     """Tells search engines the addresses of all items, categories and other pages."""
 
     def __init__(
-        self, calls: CallDispatcher, config: ShopConfig, clock: IReactorTime
+        self, calls: CallDispatcher, settings: SettingsCache, clock: IReactorTime
     ) -> None:
         self._calls = calls
-        self._config = config
+        self._settings = settings
+        self._config = settings.config
         self._clock = clock
 
     async def robots(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
@@ -61,7 +62,7 @@ class Sitemap:
 
     async def part(self, request: HttpRequest, params: Mapping[str, str]) -> bytes:
         if params["name"] == "categories":
-            return await self._serve(request, "urlset", "url", _category_paths)
+            return await self._serve(request, "urlset", "url", self._list_paths)
         if params["name"] == "pages":
             return await self._serve(request, "urlset", "url", _page_paths)
         items = _ITEMS_PART.fullmatch(params["name"])
@@ -70,6 +71,12 @@ class Sitemap:
         return await self._serve(
             request, "urlset", "url", lambda reader: _item_paths(reader, int(items[1]))
         )
+
+    async def _list_paths(self, reader: CatalogueReader) -> list[str]:
+        paths, shop = await _category_paths(reader), await self._settings.get()
+        if shop.home_offers or any(link.path == OFFERS_PATH for link in shop.menu):
+            paths.append(OFFERS_PATH)
+        return paths
 
     async def _serve(
         self,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
@@ -11,6 +12,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
 from cartnet.base.path_segments import decode_segment
 from cartnet.replication.rpc.requests import Request
+from cartnet.shop.assembly.rate_limits import FollowUpCaller
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.page_revision import PageCaller
 from cartnet.shop.pages.routes import MarkdownCache
@@ -19,17 +21,22 @@ from cartnet.web.http.errors import headers_of
 from cartnet.web.http.requests import HttpCaller, bearer, header
 from cartnet.web.http.responses import respond
 from cartnet.web.pages import urls
-from cartnet.web.pages.catalogue import CatalogueReader, RecentResults
+from cartnet.web.pages.catalogue import (
+    RECENT_RESULT_WAIT_SECONDS,
+    CatalogueReader,
+    RecentResults,
+)
 from cartnet.web.pages.content_page import content_page
 from cartnet.web.pages.item_page import item_page
 from cartnet.web.pages.listings import (
     category_index,
     category_page,
     home_page,
+    offers_page,
     search_page,
 )
 from cartnet.web.pages.lru import SegmentedLru
-from cartnet.web.pages.redirects import Moved, or_redirect
+from cartnet.web.pages.redirects import Moved, find_redirect, or_redirect
 from cartnet.web.pages.rendered import (
     RENDERED_PAGES_BYTES_MAX,
     PageInputs,
@@ -133,6 +140,7 @@ class Storefront:
             caching is None
             or request.method not in (b"GET", b"HEAD")
             or request.path.startswith((b"/api/", b"/static/", b"/pictures/"))
+            or request.path == b"/offers"  # A redirect may have been added since.
         ):
             return False
         base_url = urls.base_url(request, self._settings.config)
@@ -163,6 +171,21 @@ class Storefront:
 
     async def products(self, request: HttpRequest, _params: Mapping[str, str]) -> bytes:
         return await self._serve(request, lambda visit: category_page(visit, ()))
+
+    async def offers(self, request: HttpRequest, _params: Mapping[str, str]) -> bytes:
+        """Serve the offers, unless the owner redirects their address.
+
+        The lookup has a reader of its own, because its response would keep the page
+        out of the cache. If it fails, the page is served.
+        """
+        caller = FollowUpCaller(HttpCaller(request))
+        reader = CatalogueReader(self._calls, caller, self._clock, self._recent)
+        with suppress(ApiError):
+            if moved := await find_redirect(
+                request, reader, RECENT_RESULT_WAIT_SECONDS
+            ):
+                return moved.send(request)
+        return await self._serve(request, offers_page)
 
     async def search(self, request: HttpRequest, _params: Mapping[str, str]) -> bytes:
         return await self._serve(request, search_page)

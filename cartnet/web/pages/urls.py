@@ -17,6 +17,8 @@ if TYPE_CHECKING:
 
 _HOST: Final = re.compile(r"([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?")
 
+OFFERS_PATH: Final = "/offers"
+
 _PARAMETERS: Final = frozenset({"after", "choose", "in_stock", "parent", "q", "sort"})
 
 
@@ -30,7 +32,8 @@ def page_url(slug: str) -> str:
 
 def all_products_url(shop: Settings) -> str:
     """Return the path of the list of all products, which may be the home page."""
-    return "/products" if shop.home_category else "/"
+    is_separate = shop.home_category or shop.home_categories or shop.home_offers
+    return "/products" if is_separate else "/"
 
 
 def with_query(path: str, **parameters: str | None) -> str:

@@ -298,9 +298,7 @@ def test_open_pages_follow_a_sale(browsers: Browsers, germany: ShopHelper) -> No
         {"sale": "vases", "percent": "25", "items": ["VASE"], "starts_at": soon},
     )
 
-    expect(price).to_have_text(
-        "Sale price €30.00 Lowest price in the 30 days before the reduction: €40.00"
-    )
+    expect(price).to_have_text("Sale price €30.00 30-day low: €40.00")
     assert_accessible(page)
     germany.operator.call("remove_sale", {"sale": "vases"})
     expect(price).to_have_text("€40.00")

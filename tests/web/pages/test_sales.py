@@ -12,6 +12,10 @@ pytestmark = pytest.mark.standard
 LABEL = "Lowest price in the 30 days before the reduction:"
 
 
+def on_card(price: str) -> str:
+    return price.replace(LABEL, "30-day low:")
+
+
 class SaleTests(PagesTestCase):
     caches_pages = True
 
@@ -20,7 +24,7 @@ class SaleTests(PagesTestCase):
         self.console.clock.pump([0.5] * 4)
         page = self.page("/items/lamp")
         (text,) = page.texts("p[@id='item-price']")
-        self.assertEqual(self.page("/").texts("li[@data-item]/p"), [text])
+        self.assertEqual(self.page("/").texts("li[@data-item]/p"), [on_card(text)])
         offer = page.structured_data["Product"]["offers"]
         return text, offer.get("priceSpecification", {}).get("price")
 
@@ -57,7 +61,7 @@ class SaleTests(PagesTestCase):
 
         text = f"Sale price from €5.00 {LABEL} €10.00"
         home = self.page("/")
-        self.assertEqual(home.texts("li[@data-item]/p"), [text])
+        self.assertEqual(home.texts("li[@data-item]/p"), [on_card(text)])
         page = self.page(f"/items/{home.cards[0]}?choose")
         self.assertEqual(page.texts("p[@id='item-price']"), [text])
 

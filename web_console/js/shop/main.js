@@ -22,6 +22,7 @@ import { emptyState, linkButton } from "./components.js";
 import { errorText } from "./error_texts.js";
 import { footer } from "./footer.js";
 import { lazyView } from "./lazy_view.js";
+import { markCurrentLinks } from "./menu.js";
 import { UnpaidOrder } from "./orders/unpaid_order.js";
 import { Pages } from "./pages.js";
 import { currentRoute, navigate, searchedText, startRouter, urlFor, withQuery } from "./router.js";
@@ -300,13 +301,14 @@ function reloadIfOutdated() {
     location.reload();
 }
 
-/** Update the title, and the canonical address that browsers use to share the page. */
+/** Update the title, the menu, and the canonical address that browsers use to share the page. */
 function showTitle() {
   if (current === null) return;
   const { page, title } = current;
   document.title = page ? page.title || settings.name : `${title} · ${settings.name}`;
   document.querySelector("link[rel=canonical]")?.remove();
   if (page?.canonical) document.head.append(page.canonical);
+  markCurrentLinks();
 }
 
 // --- Navigation, banner and cart sidebar ---------------------------------------------------------

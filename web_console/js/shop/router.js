@@ -1,7 +1,7 @@
 // Routing for the shop. The server renders the pages that have a real path, such as
 // /items/LAMP-01. The scripts draw the views that are named in the hash, such as /#/orders/1e9c-6.
 
-const SERVER_PATHS = /^\/($|products$|search$|withdraw$|categories($|\/)|items\/|pages\/)/;
+const SERVER_PATHS = /^\/($|products$|offers$|search$|withdraw$|categories($|\/)|items\/|pages\/)/;
 const RELEASED_SORTS = { cheap: "price", dear: "-price" };
 
 /**

@@ -7,6 +7,13 @@ import { SelectField } from "../fields.js";
 const ALL_PRODUCTS = [undefined, "All products"];
 const HINT = "Customers still reach all other products through the categories.";
 
+/** Load the paths of the categories. If there are too many for a list, load only the top level. */
+export async function loadCategories() {
+  const all = await api("GET", "/categories");
+  const { categories } = all.next ? await api("GET", "/categories?parent=") : all;
+  return { paths: categories.map(({ path }) => path), isComplete: !all.next };
+}
+
 /** The setting `home_category`. It offers the categories that have products for sale. */
 export class HomeCategoryField extends SelectField {
   #paths = null; // All those categories, or null if they are not known.
@@ -15,14 +22,11 @@ export class HomeCategoryField extends SelectField {
     super("home_category", "Products on the home page", [ALL_PRODUCTS], { hint: HINT });
   }
 
-  /** Load the categories. If there are too many for a menu, offer the top level. */
   async load() {
     try {
-      const all = await api("GET", "/categories");
-      const { categories } = all.next ? await api("GET", "/categories?parent=") : all;
-      const paths = categories.map(({ path }) => path);
+      const { paths, isComplete } = await loadCategories();
       const offered = new Set([...paths, this.value].filter(Boolean));
-      this.#paths = all.next ? null : paths;
+      this.#paths = isComplete ? paths : null;
       this.setChoices([ALL_PRODUCTS, ...[...offered].map((path) => [path, path])]);
       this.update();
     } catch (error) {

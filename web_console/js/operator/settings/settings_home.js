@@ -1,7 +1,7 @@
 // @ts-check
 // The section of the Settings view for the shop's home page.
 
-import { TextField } from "../form_dialog.js";
+import { CheckboxField, TextField } from "../form_dialog.js";
 import { BrandPreview } from "./brand_preview.js";
 import { HomeCategoryField } from "./home_category_field.js";
 import { PictureField } from "./settings_brand.js";
@@ -15,11 +15,17 @@ export function homeSection({ draft }) {
     "Best at 1200 × 640 px, or 1200 × 375 px without a headline. The edges may be cropped.",
   );
   const category = new HomeCategoryField();
+  const tiles = new CheckboxField("home_categories", "Show categories", {
+    hint: "Up to six, each with the picture of one of its first products.",
+  });
+  const offers = new CheckboxField("home_offers", "Show offers", {
+    hint: "Up to four reduced products, whenever there are any.",
+  });
   const preview = new BrandPreview();
   return {
     description: "Choose what customers see first.",
-    fields: [headline, picture, category],
-    content: [headline.element, picture.element, preview.element, category.element],
+    fields: [headline, picture, tiles, offers, category],
+    content: [headline, picture, preview, tiles, offers, category].map((each) => each.element),
     opened: () => category.load(),
     update() {
       category.update();

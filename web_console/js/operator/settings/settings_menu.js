@@ -9,6 +9,7 @@ import { currencySection, detailsSection, stockSection } from "./settings_genera
 import { homeSection } from "./settings_home.js";
 import { invoicesSection } from "./settings_invoices.js";
 import { legalSection } from "./settings_legal.js";
+import { menuSection } from "./settings_links.js";
 import { mailSection } from "./settings_mail.js";
 import { paymentSection } from "./settings_payment.js";
 import { shippingSection } from "./settings_shipping.js";
@@ -25,6 +26,7 @@ const GROUPS = {
     details: ["Shop details", detailsSection],
     brand: ["Brand", brandSection, "colors, theme"],
     home: ["Home page", homeSection],
+    menu: ["Menu", menuSection],
     language: ["Language", languageSection],
     email: ["Email", mailSection],
     redirects: ["Redirects"],

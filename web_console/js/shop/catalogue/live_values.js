@@ -94,7 +94,9 @@ function showPrice(
         : h(
             "span",
             { class: "was prior-price" },
-            gettext("Lowest price in the 30 days before the reduction:"),
+            element.id // Only the price on an item's own page has one.
+              ? gettext("Lowest price in the 30 days before the reduction:")
+              : gettext("30-day low:"),
             " ",
             h("s", {}, formatMoney(prior)),
           ),

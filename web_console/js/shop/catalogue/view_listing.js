@@ -122,7 +122,7 @@ export function listingView(shop, page) {
       return;
     }
     // A product whose name or price has changed in the meantime may be on both pages.
-    const shown = new Set(cards.map((card) => productKey(card.element)));
+    const shown = new Set([...$("#items").children].map(productKey));
     const added = [...next.content.querySelectorAll(".item")];
     $("#items").append(...added.filter((card) => !shown.has(productKey(card))));
     const nextLink = next.content.querySelector("#more");
