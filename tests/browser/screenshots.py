@@ -67,6 +67,7 @@ OPERATOR_SCENES = {
     "operator new order": _operator_view("new-order"),
     "operator item": _operator_view("items/LAMP-01"),
     "operator new item": _operator_view("add-item"),
+    "operator arrange": _operator_view("arrange"),
     "operator import": _operator_view("import"),
     "operator overview, upgrade": _upgrade,
 }

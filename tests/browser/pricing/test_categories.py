@@ -9,6 +9,7 @@ from tests.browser.browsers import log_in, violations
 from tests.browser.console.selections import confirm
 from tests.browser.operator_page import dialog, open_page, row, stored
 from tests.browser.settings_page import click, fill
+from tests.browser.shops import change_settings
 
 
 def filter_by(page, category):
@@ -87,3 +88,57 @@ def test_staff_without_settings(browsers, shop):
     modal = start_moving_all(page)
     expect(modal).to_contain_text("discount codes, so they are not checked")
     expect(modal).to_contain_text("The sale “S” will no longer apply to 1 item.")
+
+
+def test_rename_during_a_sale(browsers, shop):
+    browsers.allow_error("status of 409")
+    call = shop.operator.call
+    shop.put_item("POT", "Pot", 1000, category="Home > Pots")
+    shop.put_item("HOE", "Hoe", 1000, category="Garden")
+    call("put_sale", {"sale": "S", "percent": "10", "categories": ["Home"]})
+    change_settings(shop, {"menu": [{"label": "Home", "path": "/categories/Home"}]})
+    page = open_page(browsers, shop, "items")
+    expect(page.get_by_role("button", name="Rename …")).to_have_count(0)
+    filter_by(page, "Home")
+    click(page, "Rename …")
+    modal = dialog(page, "Rename “Home”")
+    fill(modal, {"New name": "Garden"})
+    modal.get_by_role("button", name="Rename").click()
+    expect(modal.locator(".notice, .field-error")).to_contain_text(["Garden"])
+    assert violations(page) == []
+
+    fill(modal, {"New name": "House"})
+    confirm(modal, "Rename")
+    chooser = page.get_by_label("Category", exact=True)
+    expect(chooser).to_have_value("House")
+    expect(chooser.get_by_role("option")).to_have_text(
+        ["All categories", "Garden (1)", "House (1)", "House > Pots (1)"]
+    )
+    expect(row(page, "POT")).to_contain_text("House > Pots")
+    assert shop.price("POT") == 900
+    assert call("get_settings")["menu"][0]["path"] == "/categories/House"
+    page.goto("/categories/Home/Pots")
+    assert page.url.endswith("/categories/House/Pots")
+
+
+@pytest.mark.parametrize("shop", ["replicas"], indirect=True)
+def test_rename_that_is_cancelled(browsers, shop):
+    """The job is imitated, because a small catalogue is checked too quickly."""
+    job = {"batch": "b", "state": "staging"}
+    shop.put_item("POT", "Pot", category="Home")
+    page = open_page(browsers, shop, "items")
+    for url in ("categories/rename", "imports?batch=b", "imports/b"):
+        page.route(f"**/v1/{url}", lambda route: route.fulfill(json=job))
+    filter_by(page, "Home")
+    click(page, "Rename …")
+    modal = dialog(page, "Rename")
+    with page.expect_response("**/v1/imports?batch=b"):
+        modal.get_by_role("button", name="Rename").click()
+    job |= {"state": "cancelled", "reason": "the name is in use"}
+    expect(modal.get_by_role("alert")).to_contain_text("The name is in use")
+
+    job["state"] = "staging"
+    modal.get_by_role("button", name="Rename").click()
+    with page.expect_request(lambda request: request.method == "DELETE"):
+        click(modal, "Cancel")
+    expect(page.get_by_label("Category", exact=True)).to_have_value("Home")

@@ -26,6 +26,7 @@ const CLUSTER_VIEWS = {
 const SUBPAGES = {
   account: "settings",
   "add-item": "items",
+  arrange: "items",
   buyers: "people",
   google: "items",
   import: "items",

@@ -23,6 +23,7 @@ import { Orders } from "./orders/orders.js";
 import { RestoreReview } from "./orders/restore_review.js";
 import { TrackingUpload } from "./orders/shipments.js";
 import { Withdrawals } from "./orders/withdrawals.js";
+import { Arrange } from "./products/arrange.js";
 import { GoogleFeed } from "./products/google_feed.js";
 import { ProductPage } from "./products/product_page.js";
 import { Products } from "./products/products.js";
@@ -135,6 +136,7 @@ export class Views {
       "add-item": () =>
         new ProductPage(socket, { shop, retitle: onTitle, copy: query.get("copy") }),
       "approve-app": () => new AppApproval(),
+      arrange: () => new Arrange(),
       google: () => new GoogleFeed(),
       import: () => new ImportPage(),
       "new-order": () => new NewOrder(shop, this.account),

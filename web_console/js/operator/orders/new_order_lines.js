@@ -107,7 +107,7 @@ export class OrderLines {
   }
 }
 
-function describeItem(/** @type {any} */ item, /** @type {unknown} */ stock) {
+export function describeItem(/** @type {any} */ item, /** @type {unknown} */ stock) {
   const src = item.picture && pictureUrl(item.picture, THUMBNAIL_WIDTHS.small);
   const option = !item.name.endsWith(item.option) && item.option;
   const details = [option, item.id, item.hidden && "Hidden"].filter(Boolean).join(" · ");
@@ -115,7 +115,11 @@ function describeItem(/** @type {any} */ item, /** @type {unknown} */ stock) {
   return h(
     "div",
     { class: "item-what grow" },
-    h("div", { class: "item-thumb" }, src ? h("img", { src, alt: "" }) : icon("box")),
+    h(
+      "div",
+      { class: "item-thumb" },
+      src ? h("img", { loading: "lazy", src, alt: "" }) : icon("box"),
+    ),
     h("div", { class: "wrap-anywhere" }, h("bdi", {}, item.name), note),
   );
 }

@@ -18,18 +18,29 @@ export function findItems(query) {
   return get("/search", { all: true, ungrouped: true, limit: PAGE_SIZE, ...query });
 }
 
-/** Fetch all matching items, as a map by id. `onProgress(count)` is called after each page. */
-export async function findAllItems(query, onProgress = () => {}) {
-  const found = new Map();
+/**
+ * Fetch pages of matching items, as long as `needsMore` accepts those found so far.
+ * @type {(query: object, needsMore: (found: any[]) => unknown) => Promise<any[]>}
+ */
+export async function findWhile(query, needsMore) {
+  const found = [];
   let after;
   do {
-    // The order by price would move under the cursor when a sale starts or ends.
-    const page = await findItems({ ...query, sort: "name", limit: PAGE_SIZE_MAX, after });
-    for (const item of page.items) found.set(item.id, item);
-    onProgress(found.size);
+    const page = await findItems({ ...query, limit: PAGE_SIZE_MAX, after });
+    found.push(...page.items);
     after = page.next;
-  } while (after);
+  } while (after && needsMore(found));
   return found;
+}
+
+/** Fetch all matching items, as a map by id. `onProgress(count)` is called between pages. */
+export async function findAllItems(query, onProgress = () => {}) {
+  // The order by price would move under the cursor when a sale starts or ends.
+  const items = await findWhile({ ...query, sort: "name" }, (found) => {
+    onProgress(found.length);
+    return true;
+  });
+  return new Map(items.map((item) => [item.id, item]));
 }
 
 /** Fetch some items, and resolve to a map by id of those that exist. `all` adds hidden ones. */

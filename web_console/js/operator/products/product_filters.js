@@ -3,6 +3,7 @@
 import { h, setChildren } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
 import { searchField } from "../sections.js";
+import { openRenameDialog } from "./rename_dialog.js";
 
 const SEARCH_DELAY_MS = 200;
 
@@ -23,9 +24,10 @@ const SORT_ORDERS = [
 export class ProductFilters {
   #filter = "all";
   #searchTimer = 0;
+  #categories = [];
   #shownCategories = "";
 
-  constructor(shop, changed) {
+  constructor(shop, account, changed) {
     Object.assign(this, { shop, changed });
     this.chips = Object.entries(FILTERS).map(([name, [label]]) =>
       h(
@@ -46,7 +48,15 @@ export class ProductFilters {
       clearTimeout(this.#searchTimer);
       this.#searchTimer = setTimeout(changed, SEARCH_DELAY_MS);
     });
-    this.category = h("select", { class: "select", "aria-label": "Category", onchange: changed });
+    const choose = (category) => {
+      this.showCategories(this.#categories, category);
+      this.rename.hidden = !category || !account.hasPermission("settings");
+      changed();
+    };
+    const onchange = () => choose(this.category.value);
+    this.category = h("select", { class: "select", "aria-label": "Category", onchange });
+    const onclick = () => openRenameDialog(this.category.value, choose);
+    this.rename = h("button", { class: "button", hidden: true, onclick }, "Rename …");
     this.sort = h(
       "select",
       { class: "select", "aria-label": "Sort by", onchange: changed },
@@ -58,6 +68,7 @@ export class ProductFilters {
       h("div", { class: "chips", role: "group", "aria-label": "Filter products" }, this.chips),
       this.search,
       this.category,
+      this.rename,
       this.sort,
     );
     this.setFilter(this.#filter);
@@ -94,13 +105,14 @@ export class ProductFilters {
   }
 
   /** Offer these categories. The chosen one stays, even if it has no products any more. */
-  showCategories(categories) {
-    const chosen = this.category.value;
+  showCategories(categories, chosen = this.category.value) {
+    this.#categories = categories;
     const choices = new Map(
       categories.map(({ path, products }) => [path, `${path} (${formatInteger(products)})`]),
     );
-    if (chosen && !choices.has(chosen)) choices.set(chosen, chosen);
-    const signature = JSON.stringify([...choices]);
+    this.isOutdated = Boolean(chosen) && !choices.has(chosen); // The index lags after a rename.
+    if (this.isOutdated) choices.set(chosen, chosen);
+    const signature = JSON.stringify([chosen, ...choices]);
     if (signature === this.#shownCategories) return;
     this.#shownCategories = signature;
     setChildren(

@@ -35,6 +35,7 @@ export class Products {
     Object.assign(this, { model, shop });
     this.actions = [
       h("a", { class: "button primary", href: "#add-item" }, "Add product"),
+      h("a", { class: "button", href: "#arrange" }, "Arrange"),
       h("a", { class: "button", href: "#discounts" }, "Sales"),
       h("a", { class: "button", href: "#google" }, "Google"),
       h("a", { class: "button", href: "#import" }, "Import"),
@@ -49,7 +50,7 @@ export class Products {
     this.loadProblem = h("div", { role: "alert" });
     this.sample = new SampleCatalogue();
     this.welcome = importInvitation();
-    this.filters = new ProductFilters(shop, () => this.#showPage([]));
+    this.filters = new ProductFilters(shop, account, () => this.#showPage([]));
     this.emptyMessage = h("p", {}, LOADING);
     this.emptyState = h("div", { class: "empty" }, this.emptyMessage);
     this.table = new ProductTable(
@@ -160,7 +161,8 @@ export class Products {
       findItems({ ...query, after: this.#cursors.at(-1) }),
       getStockSummary(),
     ]);
-    const categories = summary.items === this.#summary?.items ? null : await listCategories();
+    const isKnown = summary.items === this.#summary?.items && !this.filters.isOutdated;
+    const categories = isKnown ? null : await listCategories();
     return { query, page, summary, categories };
   }
 

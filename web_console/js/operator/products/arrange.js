@@ -1,0 +1,219 @@
+// @ts-check
+// The Arrange view, which sets the order of products in the shop's lists.
+
+import { ITEM_IDS_MAX } from "../../../generated/constants.js";
+import { announce } from "../../lib/announce.js";
+import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
+import { confirmDialog } from "../../lib/dialog.js";
+import { h, KeyedList, setChildren, setText } from "../../lib/dom.js";
+import { plural } from "../../lib/format.js";
+import { toast } from "../../lib/toast.js";
+import { combobox } from "../combobox.js";
+import { errorNotice } from "../error_notice.js";
+import { icon } from "../icons.js";
+import { describeItem } from "../orders/new_order_lines.js";
+import { Poller } from "../poller.js";
+import { backLink, section } from "../sections.js";
+import { findItems, findWhile } from "./item_api.js";
+import { titleOf } from "./item_values.js";
+
+/** @typedef {any} Product a result of `findItems` */
+
+const DESCRIPTION =
+  "Drag products, or use the arrows. Numbered ones come first in the shop and in each category, " +
+  "and the rest follow by name. Changes are saved at once.";
+const TOO_MANY = `At most ${ITEM_IDS_MAX} products can have a number. Remove one first.`;
+const SCROLL_MARGIN_PX = 140;
+
+const keyOf = (/** @type {Product} */ { group, id }) => (group ? `group ${group}` : `item ${id}`);
+const isPlaced = (/** @type {Product} */ product) => product?.position;
+
+function describeProduct(/** @type {Product} */ product) {
+  const id = product.variants ? plural(product.variants, "variant") : product.id;
+  return describeItem({ ...product, name: titleOf(product), option: "", id }, null);
+}
+
+export class Arrange {
+  title = "Arrange products";
+  backLink = backLink("Products", "#items");
+  /** @type {Product[]} */
+  #products = [];
+  #count = 0; // The number of products, from the top, that have a position.
+  /** @type {Product[] | null} The items that have a position. The first save fetches them. */
+  #stored = null;
+  #saves = Promise.resolve();
+
+  constructor() {
+    const search = combobox("Find any product, and move it to the top", {
+      placeholder: "Name or SKU",
+      search: async (text) => (await findItems({ text, ungrouped: false })).items,
+      describe: describeProduct,
+      pick: (product) => this.#move(product, 0),
+    });
+    this.list = h("ol", { class: "arrange", "aria-label": "Products" });
+    this.rows = new KeyedList(this.list, keyOf, this.#createRow);
+    this.problem = h("div", { role: "alert" });
+    this.note = h("p", { class: "empty muted" }, "Loading products …");
+    this.actions = h("button", { class: "button", onclick: this.#reset }, "Sort by name …");
+    const body = [h("div", { class: "card-pad" }, search.element), this.list, this.note];
+    const card = section("arrange", "Order in the shop", DESCRIPTION, body);
+    this.element = h("div", { class: "stack" }, this.problem, card);
+    // The poller only repeats a load that has failed.
+    this.loader = new Poller(
+      () => findWhile({ sort: "featured", ungrouped: false }, (found) => isPlaced(found.at(-1))),
+      (/** @type {Product[]} */ products) => {
+        this.stop();
+        if (this.#products.length === 0) this.problem.replaceChildren();
+        this.#show(products, products.filter(isPlaced).length);
+        setText(this.note, products.length ? "" : "No products yet.");
+      },
+      (error) => setChildren(this.problem, errorNotice(error, { read: true })),
+    );
+  }
+
+  draw() {}
+  opened = () => this.loader.start();
+  stop = () => this.loader.stop();
+
+  #show(products = this.#products, count = this.#count) {
+    [this.#products, this.#count] = [products, count];
+    this.rows.show(products.map((each, index) => ({ ...each, index })));
+  }
+
+  #createRow = (/** @type {Product} */ product) => {
+    const name = titleOf(product);
+    /** @type {(label: string, symbol: string, onclick: () => void) => any} */
+    const button = (label, symbol, onclick) => {
+      const names = { title: label, "aria-label": `${label}: ${name}` };
+      return h(
+        "button",
+        { class: "button small quiet icon-only", onclick, ...names },
+        icon(symbol),
+      );
+    };
+    const buttons = [
+      button("Move to the top", "top", () => this.#move(product, 0)),
+      button("Move up", "up", () => this.#move(product, product.index - 1)),
+      button("Move down", "down", () => this.#move(product, product.index + 1)),
+      button("Remove the number", "cross", () => this.#unplace(product)),
+    ];
+    const number = h("span", { class: "num" });
+    const grip = h("div", { class: "grip" }, icon("grip"), number);
+    const onpointerdown = (/** @type {any} */ event) => {
+      // A finger must still be able to scroll the page.
+      const isHandle =
+        event.pointerType === "mouse" || (event.isPrimary && grip.contains(event.target));
+      if (isHandle && !event.button && !event.target.closest("button")) this.#drag(product, event);
+    };
+    const element = h("li", { onpointerdown }, grip, describeProduct(product), buttons);
+    const update = (/** @type {Product} */ { index }) => {
+      product.index = index;
+      setText(number, index < this.#count ? index + 1 : "");
+      buttons[0].ariaDisabled = index === 0 && this.#count > 0;
+      buttons[1].ariaDisabled = index === 0;
+      buttons[2].ariaDisabled = index === this.#products.length - 1;
+      buttons[3].ariaDisabled = index >= this.#count;
+    };
+    return { element, update };
+  };
+
+  /** Let a row follow the pointer, and move its product when the pointer is released. */
+  #drag(/** @type {Product} */ product, /** @type {PointerEvent} */ start) {
+    const [{ list }, { element }] = [this, this.rows.get(keyOf(product))];
+    let [y, to, frame] = [start.clientY, product.index, 0];
+    const follow = () => {
+      const [top, bottom] = [y - SCROLL_MARGIN_PX, y + SCROLL_MARGIN_PX / 2 - innerHeight];
+      if (y !== start.clientY) scrollBy(0, (Math.min(top, 0) + Math.max(bottom, 0)) / 4);
+      const offset = Math.min(y - list.getBoundingClientRect().top, list.offsetHeight);
+      const others = [...list.children].filter((row) => row !== element);
+      // A row changes sides when the pointer reaches it.
+      to = others.filter(
+        (row, at) => row.offsetTop + (at < to ? element.offsetHeight : 0) < offset,
+      ).length;
+      if (list.children[to] !== element) list.insertBefore(element, others[to] ?? null);
+      element.style.translate = `0 ${offset - element.offsetTop - element.offsetHeight / 2}px`;
+      if (list.isConnected) frame = requestAnimationFrame(follow);
+    };
+    this.stop();
+    list.setPointerCapture(start.pointerId);
+    list.onpointermove = (/** @type {PointerEvent} */ event) => (y = event.clientY);
+    list.onpointerup = list.onpointercancel = (/** @type {Event} */ { type }) => {
+      cancelAnimationFrame(frame);
+      list.onpointerup = list.onpointercancel = element.style.translate = null;
+      if (type === "pointerup" && to !== product.index) this.#move(product, to);
+      this.#show();
+    };
+    follow();
+  }
+
+  /** Move a product, and give a position to all products above it. */
+  #move(/** @type {Product} */ product, /** @type {number} */ to) {
+    const others = this.#products.filter((each) => keyOf(each) !== keyOf(product));
+    const placed = new Set([...this.#products.slice(0, this.#count), product].map(keyOf));
+    const count = Math.max(placed.size, to + 1);
+    if (to < 0 || to > others.length) return;
+    if (count > ITEM_IDS_MAX) return toast(TOO_MANY);
+    this.#set(others.toSpliced(to, 0, product), count);
+    announce(`${titleOf(product)} is now number ${to + 1}.`);
+    this.list.querySelector(":focus-visible")?.scrollIntoView({ block: "nearest" });
+  }
+
+  #unplace(/** @type {Product} */ product) {
+    if (product.index >= this.#count) return;
+    const others = this.#products.toSpliced(product.index, 1);
+    this.#set(others.toSpliced(this.#count - 1, 0, product), this.#count - 1);
+    announce(`${titleOf(product)} is now sorted by name.`);
+  }
+
+  #reset = async () => {
+    const text = "All products lose their numbers. This cannot be undone.";
+    if (await confirmDialog({ title: "Sort by name?", text, confirmLabel: "Sort" }))
+      this.#set([...this.#products], 0);
+  };
+
+  /** Show an order at once, and save it after the earlier ones. */
+  #set(/** @type {Product[]} */ products, /** @type {number} */ count) {
+    let needsLoad = count < this.#count; // Only the server knows the order by name.
+    this.stop();
+    this.#show(products, count);
+    this.#saves = this.#saves.then(async () => {
+      try {
+        this.#stored = await savePositions(products.slice(0, count), this.#stored);
+        this.problem.replaceChildren();
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error;
+        [this.#stored, needsLoad] = [null, true];
+        setChildren(this.problem, errorNotice(error));
+        this.problem.scrollIntoView({ block: "nearest" });
+      }
+      if (needsLoad && products === this.#products) this.opened();
+    });
+  }
+}
+
+/**
+ * Number the products, each on one of its items, and clear all other positions.
+ * @type {(products: Product[], stored: Product[] | null) => Promise<Product[]>}
+ */
+async function savePositions(products, known) {
+  const stored = known ?? (await findPositionedItems());
+  const placed = products.map((product, index) => {
+    const item = stored.find((each) => keyOf(each) === keyOf(product)) ?? product;
+    return { ...item, position: index + 1 };
+  });
+  const positions = new Map(stored.map(({ id }) => [id, 0]));
+  for (const { id, position } of placed) positions.set(id, position);
+  // An unchanged item is left out, because each change is reported to apps.
+  for (const { id, position } of stored) if (positions.get(id) === position) positions.delete(id);
+  const items = [...positions].map(([id, position]) => ({ ids: [id], position }));
+  await api("PATCH", "/inventory", { body: { items }, key: newIdempotencyKey() });
+  return placed;
+}
+
+/** Fetch the items that have a position. Their products come first, each with all its variants. */
+async function findPositionedItems() {
+  const count = (/** @type {Product[]} */ items) => new Set(items.map(keyOf)).size;
+  // The last product's position may be on the next page.
+  const needsMore = (/** @type {Product[]} */ all) => count(all) < count(all.filter(isPlaced)) + 2;
+  return (await findWhile({ sort: "featured" }, needsMore)).filter(isPlaced);
+}

@@ -1,0 +1,38 @@
+// @ts-check
+// The dialog that renames a category.
+
+import { ApiError, api } from "../../lib/api.js";
+import { toast } from "../../lib/toast.js";
+import { openFormDialog, TextField } from "../form_dialog.js";
+import { categoryPath } from "./item_fields.js";
+
+const POLL_INTERVAL_MS = 300;
+
+/** @type {(category: string, renamed: (to: string) => void) => void} */
+export function openRenameDialog(category, renamed) {
+  const hint = "Garden > Chairs is a subcategory of Garden.";
+  const name = new TextField("to", "New name", { value: category, missing: "Enter a name.", hint });
+  openFormDialog({
+    title: `Rename “${category}”`,
+    description: "Subcategories, sales, discount codes and links follow, so prices stay the same.",
+    fields: [name],
+    confirmLabel: "Rename",
+    send: async (values, { key }) => {
+      const to = categoryPath(values.to);
+      let job = await api("POST", "/categories/rename", { body: { category, to }, key });
+      while (job.state === "staging") {
+        await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+        // Closing the dialog cancels the job, unless it has just taken effect.
+        if (!name.element.isConnected) await api("DELETE", `/imports/${job.batch}`).catch(() => {});
+        job = await api("GET", `/imports?batch=${job.batch}`);
+      }
+      if (job.state === "cancelled") throw new ApiError("conflict", job.reason);
+      return to;
+    },
+    done: (to) => {
+      toast(`“${category}” is now “${to}”.`);
+      renamed(to);
+    },
+  });
+  name.input.select();
+}
