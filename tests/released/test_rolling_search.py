@@ -6,6 +6,7 @@ from contextlib import closing
 
 import pytest
 
+from cartnet import __version__
 from tests.released import LATEST
 from tests.released.rolling_shop import (
     OPERATOR,
@@ -46,29 +47,39 @@ def expect(cluster, host, ids, **args):
     eventually(lambda: find(cluster, host, **args) == ids, f"{args} finds {ids}")
 
 
+def new_output(cluster, host):
+    return cluster.out(f"host{host}").partition(f"cartnet {__version__},")[2]
+
+
+def upgrade(cluster, host):
+    replace(cluster, host)
+    eventually(lambda: "serving after" in new_output(cluster, host), "the host serves")
+
+
 def test_the_index_is_upgraded_in_place(cluster):
     open_old_shop(cluster, LATEST)
     change(cluster, 2, item="B", compare_at_price=300, category="Garden")
     expect(cluster, 2, "B", category="Garden")
 
     for host, item in enumerate("AC"):
-        replace(cluster, host)
+        upgrade(cluster, host)
         assert find(cluster, host, sort="featured") == "ABC"
         with closing(LineClient(cluster.balancers[host])) as line:
             assert line.call("list_categories", {"pictures": True})["categories"]
         # On PostgreSQL, this search makes 0.8.0 write the item to the shared index.
         change(cluster, 2, item=item, compare_at_price=5_000, brand=f"Make{item}")
         expect(cluster, 2, item, text=f"Make{item}")
-    replace(cluster, 2)
+    upgrade(cluster, 2)
 
     expect(cluster, 0, "ABC", reduced=True)
     cluster.wait_until_upgraded()
     change(cluster, 0, item="C", position=1)
     expect(cluster, 1, "CAB", sort="featured")
     for host in range(3):
-        assert "rebuilding the search index" not in cluster.out(f"host{host}")
+        assert "search index" not in new_output(cluster, host), "it was rebuilt"
 
 
+@pytest.mark.parametrize("cluster", ["replicas"], indirect=True)
 def test_the_sample_shop_is_set_up_beside_the_old_release(cluster):
     for host in range(3):
         start(cluster, host, is_old=True, release=LATEST)

@@ -114,6 +114,22 @@ class DatabaseIndexTests(ModelCase):
         self.assertEqual(searcher.log, [])
         self.assertFalse(await searcher.index.open())
 
+    async def test_the_index_of_release_0_8_0_gains_its_reductions(self) -> None:
+        searcher = await self.start()
+        await searcher.put("cap", "Cap", compare_at_price=9)
+        await searcher.settle()
+        searcher.indexer.stop()
+        self.sql(
+            f"SET {VERSION_SETTING} = {versions.NEWEST};"
+            " ALTER TABLE it.search_items DROP position, DROP reduced;"
+            " UPDATE it.search_state SET state = state::jsonb - 'has_reductions'"
+        )
+        searcher = await self.start()
+        await searcher.settle()
+        self.assertEqual(await searcher.ids(reduced=True), ["cap"])
+        self.assertEqual(searcher.log, [])
+        self.assertFalse(await searcher.index.open())
+
     async def test_processes_take_turns(self) -> None:
         self.shrink_limits()
         random = Random(5)
