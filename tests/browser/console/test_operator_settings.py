@@ -443,6 +443,10 @@ def test_search_on_a_phone(browsers: Browsers, shop: ShopHelper) -> None:
 
     expect(field(page, "Weight limit")).to_be_focused()
     expect(links).to_have_count(0)
+    click(menu, "All settings")
+    fill(menu, {"Search settings": "weight"})
+    links.last.click()  # This is the current address.
+    expect(field(page, "Weight limit")).to_be_focused()
 
 
 def test_old_address_of_the_redirects(browsers: Browsers, shop: ShopHelper) -> None:

@@ -114,7 +114,12 @@ function matches(/** @type {string} */ query, /** @type {string} */ text) {
 
 /** The menu beside the pages of the Settings tab. On a narrow screen, it folds above them. */
 export class SettingsMenu {
-  #list = h("div", { class: "settings-links" });
+  #list = h("div", {
+    class: "settings-links",
+    // The browser ignores a link to the current address, but the menu must fold as usual.
+    onclick: (/** @type {any} */ { target }) =>
+      target.hash === location.hash && dispatchEvent(new Event("hashchange")),
+  });
   #toggle = h(
     "button",
     { type: "button", class: "button", onclick: () => this.#unfold() },
