@@ -50,7 +50,7 @@ from cartnet.shop.settings.field_types import (
     PAYMENT_DAYS_MAX,
 )
 from cartnet.shop.settings.model import OTHER_COUNTRIES, STANDARD_CLASS
-from cartnet.shop.settings.sample import SAMPLE_CURRENCY, SAMPLE_SETTINGS
+from cartnet.shop.settings.sample import SAMPLE_BRAND, SAMPLE_CURRENCY, SAMPLE_SETTINGS
 from cartnet.shop.settings.validation import BANK_TRANSFER_DAYS_DEFAULT
 from cartnet.web.definitions import HISTORY_SECONDS_MAX
 from cartnet.web.files.upload_limits import (
@@ -133,6 +133,7 @@ CONSTANTS: Final[dict[str, object]] = {
     "PAYMENT_MINUTES_MAX": PAYMENT_MINUTES_MAX,
     "REDIRECTS_MAX": REDIRECTS_MAX,
     "REDIRECT_FILE_BYTES_MAX": REDIRECT_FILE_BYTES_MAX,
+    "SAMPLE_BRAND": SAMPLE_BRAND,
     "SAMPLE_CURRENCY": SAMPLE_CURRENCY,
     "SAMPLE_SETTINGS": SAMPLE_SETTINGS,
     "SLUG": SLUG,

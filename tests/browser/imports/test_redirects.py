@@ -49,7 +49,7 @@ def test_owner_manages_redirects(browsers, shop):
     expect(page.get_by_text("200 of 602 redirects")).to_be_visible()
     page.get_by_role("button", name="Show more").click()
     expect(rows).to_have_count(400)
-    page.get_by_role("searchbox").fill("über")
+    page.get_by_placeholder("Search addresses").fill("über")
     expect(rows).to_have_count(1)
     page.get_by_role("button", name="Remove /über-uns").click()
     dialog(page, "Remove this redirect?").get_by_role("button", name="Remove").click()

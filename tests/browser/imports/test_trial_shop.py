@@ -62,14 +62,16 @@ def test_a_visitor_sees_the_whole_shop(browsers, shop):
 def test_the_setup_guide_asks_for_the_owners_settings(browsers, shop):
     assert "ended their sale" in shop.cluster.tool("sample", "--remove").stdout
     shop.put_item("mug", "Mug")
-    change_settings(shop, {"name": "Mine"})
+    change_settings(shop, {"address": "Weg 1"})
     page = open_page(browsers, shop, "")
     steps = ["details", "currency", "shipping", "tax", "customers pay", "legal pages"]
+    steps.insert(1, "own brand")
     links = page.locator(".setup a")
     expect(links).to_contain_text(steps)
 
     post = {"id": "delivery", "name": "Post", "price": 490, "countries": ["DE"]}
     for settings, done in (
+        ({"name": "Mine", "accent": None}, ["details", "own brand"]),
         ({"shipping_methods": [{**post, "countries": ["*"]}]}, []),
         ({"shipping_methods": [post]}, ["shipping"]),
         ({"tax_rates": [{"country": "DE", "rate": "19"}]}, ["tax"]),

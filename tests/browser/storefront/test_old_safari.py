@@ -147,8 +147,8 @@ def test_colours_are_the_same(browsers: Browsers, theme: str, schemes: int) -> N
 def test_brand_previews_keep_their_schemes(page: Page, shop: ShopHelper) -> None:
     log_in_operator(page, shop)
     page.goto("/operator#settings?show=brand")
-    expect(page.locator(".brand-preview > *")).to_have_count(2)
+    expect(page.locator(".brand-preview > div")).to_have_count(2)
 
     light = ["rgb(18, 22, 31)", "rgb(246, 247, 249)"]
     dark = ["rgb(238, 240, 244)", "rgb(13, 16, 21)"]
-    assert colours(page, ".brand-preview > *") == [[light, dark]] * 6
+    assert colours(page, ".brand-preview > div") == [[light, dark]] * 6

@@ -193,9 +193,11 @@ def test_european_union(browsers: Browsers, shop: ShopHelper) -> None:
         *("FR standard 20", "NO standard 0"),
     }
     page.reload()
+    open_settings(page, "shipping")
     expect(abroad.locator(".chip")).to_have_text(
         ["European Union except Germany", "Norway"]
     )
+    open_settings(page, "tax")
     expect(tax.locator(".tax-row")).to_have_count(3)
     expect(page.get_by_text("No unsaved changes")).to_be_visible()
     assert violations(page) == []

@@ -1,6 +1,6 @@
 // The setup guide of a new shop. It disappears when it is complete or dismissed.
 
-import { SAMPLE_CURRENCY, SAMPLE_SETTINGS } from "../../generated/constants.js";
+import { SAMPLE_BRAND, SAMPLE_CURRENCY, SAMPLE_SETTINGS } from "../../generated/constants.js";
 import { ApiError, api } from "../lib/api.js";
 import { copyButton } from "../lib/clipboard.js";
 import { h, isRendered, setChildren } from "../lib/dom.js";
@@ -17,6 +17,7 @@ const SETTINGS_STEPS = {
     "The name and address appear on invoices.",
     ({ name, address }) => name !== "cartnet" && address !== null,
   ],
+  brand: ["Use your own brand", "", () => true], // Only the samples need replacing.
   currency: [
     "Choose a currency",
     "Prices have none until you do.",
@@ -179,6 +180,10 @@ function findSamples(settings) {
   // The owner may want this currency too, so its step ends with the last of the other samples.
   const currency = settings.currency === SAMPLE_CURRENCY && (shipping || tax || payment);
   return {
+    details: settings.name === SAMPLE_BRAND.name && `Replace the sample's name, ${settings.name}.`,
+    brand:
+      settings.accent === SAMPLE_BRAND.accent &&
+      "Replace the sample's logo, colour and footer. Then check the home page and the menu.",
     currency: currency && `Prices are in ${SAMPLE_CURRENCY}. If that is wrong, change it first.`,
     shipping: shipping && `Replace “${shipping.name}”, and set your own countries and prices.`,
     tax: tax && `Replace the made-up rate of ${tax.rate} %.`,

@@ -131,8 +131,9 @@ export class SettingsPage {
     )?.focus();
   }
 
-  /** Return whether newer settings change this page's own, or the meaning of its amounts. */
+  /** Return whether newer settings may change this page's own, or the meaning of its amounts. */
   #isAffectedBy(settings) {
+    if (this.#section.afterSave) return true; // Only the version shows a change of its other data.
     const money = [{ name: "currency" }, { name: "decimals" }];
     const watched = this.form.querySelector(".unit.currency") ? money : [];
     return [...this.#fields, ...watched].some((field) => differs(field, settings, this.#saved));
@@ -248,7 +249,9 @@ export class SettingsPage {
       const other = indexPages().find(({ settings }) => settings.includes(path[0]));
       const notice = errorNotice(error);
       if (other && other.title !== this.title)
-        notice.lastChild.append(h("a", { href: other.href }, `Open ${other.title}`));
+        notice.lastChild.append(
+          h("a", { class: "button small", href: other.href }, `Open ${other.title}`),
+        );
       setChildren(this.problem, notice);
       return false;
     }
