@@ -16,6 +16,7 @@ from tests.browser.browsers import Browsers, ShopHelper, Theme
 from tests.browser.conftest import launch
 from tests.browser.operator_page import (
     VIEWS,
+    add_chip,
     log_in_operator,
     override_groups,
     wait_until_loaded,
@@ -61,11 +62,22 @@ def _order(page: Page, shop: ShopHelper) -> None:
     page.get_by_role("region", name="Customer").wait_for()
 
 
+def _variants(page: Page, shop: ShopHelper) -> None:
+    """Make variants from the values of two options, without saving them."""
+    _operator_view("items/LAMP-01")(page, shop)
+    options = (("Size", "S, M, L"), ("Colour", "Red, Blue"))
+    for number, (name, values) in enumerate(options, 1):
+        page.get_by_role("button", name="Add option").click()
+        page.get_by_label(f"Option {number}", exact=True).fill(name)
+        add_chip(page, f"Values of option {number}", values)
+
+
 OPERATOR_SCENES = {
     **{f"operator {view}": _operator_view(view) for view in VIEWS},
     "operator order": _order,
     "operator new order": _operator_view("new-order"),
     "operator item": _operator_view("items/LAMP-01"),
+    "operator item, variants": _variants,
     "operator new item": _operator_view("add-item"),
     "operator arrange": _operator_view("arrange"),
     "operator import": _operator_view("import"),

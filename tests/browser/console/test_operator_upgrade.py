@@ -36,7 +36,7 @@ def test_product_form_with_older_replicas(chromium, tmp_path):
             page.get_by_label("For sale", exact=True).uncheck()
             page.get_by_label("Description").fill("Linen.")
             page.get_by_label("In stock of S").fill("25")
-            page.get_by_role("button", name="Remove L").click()
+            page.get_by_role("table").get_by_role("button", name="Remove L").click()
             page.get_by_role("button", name="Add variant").click()
             type_text(page, "XL")
             save_item(page)

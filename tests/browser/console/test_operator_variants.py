@@ -11,6 +11,7 @@ from tests.browser.accessibility import check_accessibility
 from tests.browser.keyboard import keyboard_problems, type_text
 from tests.browser.operator_page import (
     UPGRADING,
+    add_chip,
     add_shirts,
     choose_files,
     dialog,
@@ -82,7 +83,7 @@ def test_only_edited_fields_are_saved(browsers, shop):
     page = open_page(browsers, shop, "orders")
     page.route("https://cdn.example/*", lambda route: route.fulfill(body=png("red")))
     page.goto(f"/operator#items/{large}")
-    category = field(page, "Category")
+    category = field(page, "Categories")
     expect(category).to_have_accessible_description(re.compile("The variants differ"))
     expect(page.get_by_role("button", name="Add photos")).to_be_hidden()
     field(page, "Price of M").fill("31")
@@ -100,7 +101,8 @@ def test_only_edited_fields_are_saved(browsers, shop):
         before[2] | {"stock": 18},
     ]
 
-    category.fill("Tops")
+    click(page, "Remove Sale")
+    add_chip(page, "Categories", "Tops")
     field(page, "Brand").fill("Them")
     page.get_by_role("button", name="Keep the differences").last.click()
     field(page, "Description").fill(f"{plain}!")
@@ -139,6 +141,7 @@ def test_title_and_names(browsers, shop):
     page.goto("/operator#add-item")
     field(page, "Title").fill("Shirt")
     field(page, "Price").fill("5")
+    click(page, "Add option")
     click(page, "Add variant")
     field(page, "Option of variant 1").fill("S")
     field(page, "Option of variant 2").fill("M")
@@ -168,9 +171,10 @@ def test_add_and_remove_variants(browsers, shop):
     page = open_page(browsers, shop, f"items/{item}")
     choose_files(page, {"photo.png": png("red")})
     expect(page.get_by_alt_text("Image 1 of 1")).to_be_visible()
-    click(page, "Add variant")
+    click(page, "Add option")
     expect(field(page, "Option 1")).to_be_focused()
     type_text(page, "Size")
+    click(page, "Add variant")
     click(page, "Add option")
     type_text(page, "size")
     click(page, "Save")
@@ -220,11 +224,9 @@ def test_new_fields(browsers, shop):
     text = "**Fine** <b>linen</b> " + "亚麻" * 4900
     field(page, "Description").fill(text)
     field(page, "Format with Markdown").check()
-    click(page, "Preview")
-    preview = dialog(page, "Preview")
+    preview = field(page, "Preview")
     expect(preview.locator("strong")).to_have_text("Fine")
     expect(preview).to_contain_text("<b>linen</b>")
-    preview.get_by_role("button", name="Close").click()
     click(page, "Details of M")
     barcode, content = page.get_by_label("Barcode"), field(page, "Net content")
     barcode.fill("4006381333932")
@@ -289,11 +291,12 @@ def test_lost_response(browsers, shop, is_upgrading):
         page.route("**/inventory", lambda route: route.fulfill(**refusal))
     last_step = f"**/inventory/{large}" if is_upgrading else "**/inventory"
     page.route(last_step, lose_response, times=1)
-    field(page, "Category").fill("Tops")
+    click(page, "Remove Clothes")
+    add_chip(page, "Categories", "Tops")
     field(page, "In stock of S").fill("25")
     field(page, "In stock of M").fill("0")
     shop.operator.call("update_inventory", {"item": medium, "quantity_change": -1})
-    click(page, "Remove L")
+    page.get_by_role("table").get_by_role("button", name="Remove L").click()
     click(page, "Add variant")
     type_text(page, "XL")
     click(page, "Save")

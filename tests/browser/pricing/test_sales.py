@@ -98,12 +98,15 @@ def test_product_form_during_a_sale(browsers, shop):
     expect(field(page, "Compare-at price")).to_have_value("")
     expect(page.get_by_text("A sale reduces $10.00 to $5.00.")).to_be_visible()
     # The server would ignore a `price` that equals the sale price.
-    fill(page, {"Price": "5", "Also listed under": "Gifts >Tea\n\nGarden\nGarden"})
+    fill(page, {"Price": "5"})
+    for category in ("Gifts >Tea", "Garden", "Garden"):
+        add_chip(page, "Categories", category)
     save_item(page)
     expect(page.get_by_text("A sale reduces $5.00 to $2.50.")).to_be_visible()
     assert stored(shop, "POT")["extra_categories"] == ["Gifts > Tea", "Garden"]
 
-    fill(page, {"Also listed under": ""})
+    for category in ("Gifts > Tea", "Garden"):
+        page.get_by_role("button", name=f"Remove {category}").click()
     save_item(page)
     shop.operator.call("remove_sale", {"sale": "half"})
     item = stored(shop, "POT")

@@ -36,7 +36,7 @@ export class ChipsField extends TextField {
     this.list = h("datalist", { id: `${this.input.id}-options` });
     this.input.setAttribute("list", this.list.id);
     this.input.before(this.chips, this.list);
-    this.input.onchange = () => this.#addTyped();
+    this.input.onchange = () => this.addTyped();
     this.input.onfocus = this.input.oninput = () => {
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.#search(), SEARCH_DELAY_MS);
@@ -45,7 +45,7 @@ export class ChipsField extends TextField {
       if (event.key !== "Enter") return;
       event.preventDefault(); // Do not submit the form.
       if (search) await this.#search();
-      this.#addTyped();
+      this.addTyped();
       if (this.input.value) this.read();
     };
   }
@@ -85,7 +85,7 @@ export class ChipsField extends TextField {
   }
 
   /** Add the only choice that the text identifies. "Mug", "M-1" or "Mu" may be "Mug (M-1)". */
-  #addTyped() {
+  addTyped() {
     const text = normaliseText(this.input.value);
     /** @type {((name: string) => boolean)[]} */
     const tests = [
@@ -108,6 +108,11 @@ export class ChipsField extends TextField {
     this.showValue([...new Set([...this.chosen, ...values])]);
   }
 
+  /** @param {string[]} values */
+  remove(values) {
+    this.chosen = this.chosen.filter((each) => !values.includes(each));
+  }
+
   draw() {
     setChildren(
       this.chips,
@@ -122,7 +127,7 @@ export class ChipsField extends TextField {
    */
   chip(name, values) {
     const onclick = () => {
-      this.chosen = this.chosen.filter((each) => !values.includes(each));
+      this.remove(values);
       this.draw();
       this.input.focus();
       reportEdit(this.element);
@@ -133,5 +138,34 @@ export class ChipsField extends TextField {
       name,
       icon("close"),
     );
+  }
+}
+
+/** A field that also takes names which are not in its list. */
+export class OpenChipsField extends ChipsField {
+  /** Return the values in a text, or an error. @type {(text: string) => string[] | string} */
+  parse(text) {
+    return [text];
+  }
+
+  /** @param {string[]} values */
+  showValue(values) {
+    if (JSON.stringify(values) === JSON.stringify(this.chosen)) return;
+    this.chosen = values;
+    this.draw();
+  }
+
+  addTyped() {
+    const text = this.input.value.replace(/\p{Cc}/gu, " ").trim();
+    const result = text && this.parse(text);
+    if (typeof result === "string") return this.showError(result);
+    super.showValue(this.chosen); // Empty the input.
+    this.add(result);
+    reportEdit(this.element);
+  }
+
+  read() {
+    this.addTyped();
+    return this.input.value.trim() ? null : this.chosen;
   }
 }

@@ -1,33 +1,70 @@
-// A product's description: plain text, or Markdown with a preview.
+// A product's description: plain text, or Markdown with a toolbar and a preview.
 
 import { SEARCHED_DESCRIPTION_CHARACTERS_MAX } from "../../../generated/constants.js";
-import { ApiError, api } from "../../lib/api.js";
+import { api } from "../../lib/api.js";
 import { h, setText } from "../../lib/dom.js";
-import { CheckboxField, showFieldError } from "../form_dialog.js";
-import { MARKDOWN_HINT, showPreview } from "../markdown_preview.js";
+import { errorNotice } from "../error_notice.js";
+import { CheckboxField } from "../form_dialog.js";
+import { MARKDOWN_HINT, previewNodes } from "../markdown_preview.js";
 import { ItemField } from "./item_fields.js";
 
+const PREVIEW_DELAY_MS = 300;
 const PLAIN_HINT = `Shown on the product page. Search covers the first ${SEARCHED_DESCRIPTION_CHARACTERS_MAX} characters.`;
+
+/** The buttons. Each changes the selection, including what `before` and `after` find around it. */
+const FORMATS = {
+  Bold: {
+    before: /(\*\*)?$/,
+    after: /^(\*\*)?/,
+    change: (text) =>
+      /\*\*.*\*\*/.test(text)
+        ? text.replaceAll("**", "")
+        : (text || "bold text").replace(/^( *(?:- |#+ )?)(.*\S)/gm, "$1**$2**"),
+    selects: /^(\**).*?(\**)$/s, // Its groups are what stays unselected afterwards.
+  },
+  List: {
+    before: /^.*$(?!\n)/m,
+    after: /^.*/,
+    change: (text) =>
+      text.replace(/^- /.test(text) ? /^- /gm : /^(?=.)/gm, (dash) => (dash ? "" : "- ")) || "- ",
+    selects: /(.*)()/s,
+  },
+  Link: {
+    change: (text) =>
+      (text.trim() ? text : `${text}link text`).replace(/\S(.*\S)?/, "[$&](https://)"),
+    selects: /(.*\]\()https:\/\/(.*)/s,
+  },
+};
 
 /**
  * The description, whose value is `{ text, isMarkdown }`. A plain text only becomes Markdown when
  * the user says so, because its asterisks and dashes would change their meaning.
  */
 export class DescriptionField extends ItemField {
+  #previewed = "";
+  #timer = 0;
+
   constructor() {
     super("description", "Description", { lines: 6 });
     this.formatted = new CheckboxField("formatted", "Format with Markdown");
     this.formatted.input.addEventListener("input", () => {
       this.touched = true;
     });
-    this.previewButton = h(
-      "button",
-      { type: "button", class: "button small", onclick: () => this.#preview() },
-      "Preview",
+    const tools = Object.entries(FORMATS).map(([label, format]) => {
+      const onclick = () => this.#format(format);
+      return h("button", { type: "button", class: "button small", onclick }, label);
+    });
+    this.input.before(
+      h(
+        "div",
+        { class: "row between" },
+        h("div", { class: "row-s" }, tools),
+        this.formatted.element,
+      ),
     );
-    this.element.append(
-      h("div", { class: "row between" }, this.formatted.element, this.previewButton),
-    );
+    this.preview = h("section", { class: "prose", dir: "auto", tabindex: "0" });
+    this.preview.setAttribute("aria-label", "Preview");
+    this.element.append(this.preview);
   }
 
   showValue({ text, isMarkdown }) {
@@ -35,8 +72,13 @@ export class DescriptionField extends ItemField {
     if (!this.touched) this.formatted.showValue(isMarkdown);
     const isFormatted = this.formatted.value;
     this.check = isFormatted ? "description_markdown" : "description";
-    this.previewButton.hidden = !isFormatted;
     setText(this.hint, isFormatted ? MARKDOWN_HINT : PLAIN_HINT);
+    const previewed = isFormatted ? this.text : "";
+    this.preview.hidden = !previewed;
+    if (previewed === this.#previewed) return;
+    this.#previewed = previewed;
+    clearTimeout(this.#timer);
+    if (previewed) this.#timer = setTimeout(() => this.#preview(previewed), PREVIEW_DELAY_MS);
   }
 
   read() {
@@ -44,16 +86,25 @@ export class DescriptionField extends ItemField {
     return text === null ? null : { text, isMarkdown: text !== "" && this.formatted.value };
   }
 
-  async #preview() {
-    const value = this.read();
-    if (value === null) return this.input.focus();
-    try {
-      const { html } = await api("POST", "/description-preview", { body: { text: value.text } });
-      showPreview("Preview", html);
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      showFieldError(this, error);
-      this.input.focus();
-    }
+  async #preview(text) {
+    const nodes = await api("POST", "/description-preview", { body: { text } }).then(
+      ({ html }) => previewNodes(html),
+      (error) => [errorNotice(error, { read: true })],
+    );
+    if (text === this.#previewed) this.preview.replaceChildren(...nodes);
+  }
+
+  #format({ before = /$/, after = /^/, change, selects }) {
+    const { input } = this;
+    const { value, selectionStart: from, selectionEnd: to } = input;
+    const start = from - value.slice(0, from).match(before)[0].length;
+    const end = to + value.slice(to).match(after)[0].length;
+    const text = change(value.slice(start, end));
+    this.formatted.showValue(true);
+    input.focus();
+    input.setSelectionRange(start, end);
+    document.execCommand("insertText", false, text); // Unlike setRangeText, this can be undone.
+    const [, head, tail] = text.match(selects);
+    input.setSelectionRange(start + head.length, start + text.length - tail.length);
   }
 }

@@ -1,11 +1,9 @@
 // The fields of the product form, and their validation.
 
 import {
-  CATEGORY_CHARACTERS_MAX,
   CATEGORY_SEPARATOR,
   DESCRIPTION_CHARACTERS_MAX,
   DESCRIPTION_MARKDOWN_CHARACTERS_MAX,
-  EXTRA_CATEGORIES_MAX,
   ITEM_ID_CHARACTERS_MAX,
   ITEM_NAME_CHARACTERS_MAX,
   LABEL_CHARACTERS_MAX,
@@ -13,7 +11,7 @@ import {
   STOCK_MAX,
   WEIGHT_GRAMS_MAX,
 } from "../../../generated/constants.js";
-import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
+import { h, setAttribute, setText } from "../../lib/dom.js";
 import { decimals, formatAmount, formatInteger, formatMoney } from "../../lib/format.js";
 import { normaliseText, parseAmount, parseInteger, parseRate } from "../../lib/input.js";
 import { capitalise } from "../cluster/quorum.js";
@@ -36,19 +34,6 @@ const PARSERS = {
     text !== "" && isValidText(text, ITEM_NAME_CHARACTERS_MAX)
       ? [text]
       : [null, `1 to ${ITEM_NAME_CHARACTERS_MAX} characters`],
-  category: (text) => {
-    const path = categoryPath(text);
-    return isValidText(path, CATEGORY_CHARACTERS_MAX)
-      ? [path]
-      : [null, `at most ${CATEGORY_CHARACTERS_MAX} characters`];
-  },
-  extra_categories: (text) => {
-    const lines = text.split("\n").map((line) => PARSERS.category(line.trim())[0]);
-    const paths = [...new Set(lines)].filter((path) => path !== "");
-    return paths.length <= EXTRA_CATEGORIES_MAX && !paths.includes(null)
-      ? [paths]
-      : [null, `at most ${EXTRA_CATEGORIES_MAX} lines of ${CATEGORY_CHARACTERS_MAX} characters`];
-  },
   label: (text) =>
     isValidText(text, LABEL_CHARACTERS_MAX)
       ? [text]
@@ -136,7 +121,6 @@ const INPUT_MODES = {
 
 /** Formatters for the fields whose values are not shown as plain strings. */
 const FORMATTERS = {
-  extra_categories: (paths) => paths.join("\n"),
   price: formatAmount,
   compare_at_price: (amount) => (amount ? formatAmount(amount) : ""),
   weight_grams: (grams) => (grams ? String(grams) : ""),
@@ -179,8 +163,13 @@ export class ItemField {
     this.label = h("label", { for: id }, label);
     this.hint = h("p", { class: "hint", id: `${id}-hint` }, hint);
     this.error = h("p", { class: "field-error", id: `${id}-error` });
-    this.suggestions = options && h("datalist", { id: `${id}-options` });
-    if (options) this.suggest(options);
+    this.suggestions =
+      options &&
+      h(
+        "datalist",
+        { id: `${id}-options` },
+        options.map((value) => h("option", { value })),
+      );
     this.element = h(
       "div",
       { class: "field" },
@@ -196,12 +185,10 @@ export class ItemField {
     return this.input.value.trim();
   }
 
-  /** Replace the suggested values. */
-  suggest(values) {
-    setChildren(
-      this.suggestions,
-      [...values].map((value) => h("option", { value })),
-    );
+  /** Set the text as if the user had typed it, but without drawing the form. */
+  enter(text) {
+    this.input.value = text;
+    this.input.dispatchEvent(new Event("input"));
   }
 
   /** Show the item's current value, unless the user has edited the field. */

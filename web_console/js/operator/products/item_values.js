@@ -24,9 +24,7 @@ export function formValues(item) {
   const { description = "", description_markdown: markdown, picture } = item;
   return {
     brand: "",
-    category: "",
     compare_at_price: 0,
-    extra_categories: [],
     group: "",
     gtin: "",
     handle: "",
@@ -40,10 +38,17 @@ export function formValues(item) {
     weight_grams: 0,
     ...withoutSale(item),
     title: titleOf(item),
+    categories: [item.category ?? "", ...(item.extra_categories ?? [])],
     description: { text: markdown ?? description, isMarkdown: markdown !== undefined },
     options: optionsOf(item),
     stock: isTracked(item) ? (item.stock ?? 0) : 0,
   };
+}
+
+/** Return a hidden copy of an item, without its stock, its sale and everything that identifies it. */
+export function copyOf(item) {
+  const { group, gtin, handle, position, ...rest } = withoutSale(item);
+  return { ...rest, id: "", title: titleOf(item), stock: 0, hidden: true };
 }
 
 export function isSame(first, second) {
@@ -55,6 +60,10 @@ export function isSame(first, second) {
  * suffices, because a newer one shuts out the processes of older releases.
  */
 const ENCODERS = {
+  categories: ([category = "", ...extra], item) => ({
+    ...(category !== (item.category ?? "") && { category }),
+    ...(!isSame(extra, item.extra_categories ?? []) && { extra_categories: extra }),
+  }),
   description: ({ text, isMarkdown }) =>
     isMarkdown ? { description_markdown: text } : { description: text },
   pictures: (pictures, item) =>

@@ -1,10 +1,11 @@
-// The names of the options that tell a product's variants apart, such as Size and Colour.
+// The options that tell a product's variants apart, such as Size and Colour.
 
 import { ITEM_OPTIONS_MAX } from "../../../generated/constants.js";
 import { h, icon, KeyedList, setAttribute, setText } from "../../lib/dom.js";
 import { reportEdit } from "../fields.js";
 import { ItemField } from "./item_fields.js";
 import { optionsOf } from "./item_values.js";
+import { OptionValues } from "./variant_maker.js";
 
 const USUAL_NAMES = ["Size", "Colour", "Material", "Style"];
 
@@ -13,7 +14,7 @@ let lastId = 0;
 /** The name of one option, which heads a column of the variants' table. */
 class OptionName extends ItemField {
   /** @param stored the name under which the variants have the option, or null if it is new */
-  constructor(stored, onRemove) {
+  constructor(stored, product, onRemove) {
     lastId += 1;
     const prefix = `option-${lastId}`;
     super("name", "", { check: "label", prefix, placeholder: "e.g. Size", options: USUAL_NAMES });
@@ -24,14 +25,22 @@ class OptionName extends ItemField {
       { type: "button", class: "button quiet icon-only", onclick: () => onRemove(this) },
       icon("trash"),
     );
-    this.label.after(h("div", { class: "option-name" }, this.input, this.removeButton));
+    this.values = new OptionValues(this, product);
+    this.row = h(
+      "div",
+      { class: "field-row" },
+      this.element,
+      this.values.element,
+      this.removeButton,
+    );
   }
 
   get heading() {
     return this.text || "Option";
   }
 
-  showNumber(number) {
+  draw(number) {
+    setAttribute(this.values.input, "aria-label", `Values of option ${number}`);
     setText(this.label, `Option ${number}`);
     for (const name of ["aria-label", "title"])
       setAttribute(this.removeButton, name, `Remove option ${number}`);
@@ -43,14 +52,15 @@ export class OptionNames {
   columns = [];
   #removed = new Set(); // The stored names of the options that the user has removed.
 
-  constructor() {
-    const list = h("div", {});
+  constructor(product) {
+    this.product = product;
+    this.element = h("div", { class: "stack option-names" });
     this.rows = new KeyedList(
-      list,
+      this.element,
       (column) => column,
       (column) => ({
-        element: column.element,
-        update: () => column.showNumber(this.columns.indexOf(column) + 1),
+        element: column.row,
+        update: () => column.draw(this.columns.indexOf(column) + 1),
       }),
     );
     this.addButton = h(
@@ -59,7 +69,8 @@ export class OptionNames {
       icon("plus"),
       "Add option",
     );
-    this.element = h("div", { class: "option-names" }, list, this.addButton);
+    // Otherwise typed values would become chips, and move the button from under the pointer.
+    this.addButton.onmousedown = (event) => event.preventDefault();
   }
 
   get touched() {
@@ -69,12 +80,13 @@ export class OptionNames {
   add() {
     const column = this.#create(null);
     this.columns.push(column);
-    reportEdit(this.element);
+    reportEdit(this.addButton);
     return column;
   }
 
   #create(stored) {
-    return new OptionName(stored, (column) => {
+    return new OptionName(stored, this.product, (column) => {
+      column.values.dropRepeated();
       this.columns.splice(this.columns.indexOf(column), 1);
       if (column.stored !== null) this.#removed.add(column.stored);
       reportEdit(this.element);
@@ -97,7 +109,7 @@ export class OptionNames {
   check() {
     const names = this.columns.map(({ text }) => text.toLowerCase());
     const results = this.columns.map((column, index) => {
-      if (column.read() === null) return false;
+      if (column.read() === null || column.values.read() === null) return false;
       const isRepeated = this.touched && names[index] && names.indexOf(names[index]) < index;
       if (isRepeated) column.showError("Each option needs a different name.");
       return !isRepeated;

@@ -289,3 +289,11 @@ class PictureTile {
     }
   }
 }
+
+/** Show pictures in an element, unless it shows them already. */
+export function showThumbnails(element, pictures, size) {
+  if (element.dataset.shown === pictures.join()) return;
+  element.dataset.shown = pictures.join();
+  const image = (each) => h("img", { src: pictureUrl(each, THUMBNAIL_WIDTHS[size]), alt: "" });
+  element.replaceChildren(...pictures.map(image));
+}

@@ -4,7 +4,9 @@ import { LABEL_CHARACTERS_MAX } from "../../../generated/constants.js";
 import { h, setText } from "../../lib/dom.js";
 import { CheckboxField } from "../form_dialog.js";
 import { getRevision } from "./item_api.js";
+import { copyOf } from "./item_values.js";
 import { OptionNames } from "./option_names.js";
+import { showThumbnails } from "./pictures_field.js";
 import { listVariants } from "./product_api.js";
 import { SharedFields } from "./shared_fields.js";
 import { Variant } from "./variant.js";
@@ -13,10 +15,12 @@ import { VariantsCard } from "./variants_card.js";
 /** The form of one product: the fields that its variants share, and those of each variant. */
 export class ProductForm {
   variants = [];
+  #copies = null; // The items that a duplicate began with. They give the shared fields their values.
 
   constructor(shop) {
     this.shared = new SharedFields(shop);
-    this.options = new OptionNames();
+    this.options = new OptionNames(this);
+    this.gallery = h("div", { class: "picture-list" });
     this.card = new VariantsCard(this);
     this.forSale = new CheckboxField("for_sale", "For sale", {
       hint: "When this is off, only you and your staff can see the product.",
@@ -45,18 +49,17 @@ export class ProductForm {
         "div",
         {},
         card("Details", place(shared.title), place(shared.description)),
+        titledCard("Images", this.gallery, place(shared.pictures)),
         this.card.element,
         titledCard("Shipping and tax", place(shared.shipped), row(shared.taxClass, shared.tax)),
       ),
       h(
         "div",
         {},
-        titledCard("Images", place(shared.pictures)),
         card(
           "Visibility, category and brand",
           h("div", { class: "field" }, this.forSale.element, this.saleNote),
-          place(shared.category),
-          place(shared.extraCategories),
+          place(shared.categories),
           place(shared.brand),
         ),
       ),
@@ -96,14 +99,20 @@ export class ProductForm {
     this.draw();
   }
 
-  /** Add a variant with the price and the weight of the last one, and return it. */
-  addVariant() {
-    const last = this.kept.at(-1);
-    const variant = new Variant(last ? { hidden: !this.forSale.value } : { stock: 1 }, this);
-    for (const name of last ? ["price", "usualPrice", "weight"] : []) {
-      variant[name].input.value = last[name].text;
-      variant[name].touched = true;
-    }
+  /** Begin a new product that is like the one with these items. */
+  showCopy(items) {
+    this.#copies = items.map(copyOf);
+    this.variants = this.#copies.map((item) => new Variant(item, this));
+    this.shared.title.enter(`Copy of ${this.#copies[0].title}`);
+  }
+
+  /** Add a variant with the price, the weight and the images of another one, and return it. */
+  addVariant(model = this.kept.at(-1)) {
+    if (model?.isNew && !model.item.name) model.item.stock = 0; // It suits a single product only.
+    const own = model && { hidden: !this.forSale.value, pictures: model.shownPictures };
+    const variant = new Variant(own ?? { stock: 1 }, this);
+    for (const name of model ? ["price", "usualPrice", "weight"] : [])
+      variant[name].enter(model[name].text);
     this.variants.push(variant);
     return variant;
   }
@@ -120,12 +129,19 @@ export class ProductForm {
   }
 
   draw() {
-    const items = this.variants.map(({ item }) => item).filter(({ id }) => id !== undefined);
+    const items = this.#copies ?? this.variants.map(({ item }) => item).filter(({ id }) => id);
     this.shared.draw(items);
     this.options.draw(items);
     for (const variant of this.variants) variant.draw();
+    for (const { values } of this.options.columns) values.update();
     this.card.draw();
     const { kept } = this;
+    const pictures = new Set(kept.flatMap(({ shownPictures }) => shownPictures));
+    showThumbnails(
+      this.gallery,
+      this.shared.pictures.element.hidden ? [...pictures] : [],
+      "medium",
+    );
     const count = kept.filter(({ forSale }) => forSale.input.checked).length;
     this.forSale.showValue(count > 0);
     const verb = count === 1 ? "is" : "are";
@@ -138,12 +154,19 @@ export class ProductForm {
 
   /** Resolve to the edit for `changeItems`. If a field is invalid, show why and resolve to null. */
   async read() {
+    const areNamesValid = this.options.check();
+    const isApplied = this.card.tools.apply();
     const { kept } = this;
     await Promise.all(kept.filter(({ isNew }) => isNew).map(({ sku }) => sku.settle()));
     const shared = this.shared.read();
-    const areNamesValid = this.options.check();
     const values = kept.map((variant) => variant.read());
-    if (!shared || !areNamesValid || values.includes(null) || !this.#checkVariants(kept)) {
+    if (
+      !shared ||
+      !areNamesValid ||
+      !isApplied ||
+      values.includes(null) ||
+      !this.#checkVariants(kept)
+    ) {
       this.card.revealErrors();
       this.element.querySelector("[aria-invalid]")?.focus();
       return null;
@@ -175,6 +198,7 @@ export class ProductForm {
   #checkVariants(variants) {
     const { columns } = this.options;
     const key = ({ options }) => JSON.stringify(options.toSorted()).toLowerCase();
+    const keys = new Map(variants.map((each) => [each, key(each)]));
     const isGrowing = variants.length > 1 && !this.variants[0].item.group;
     const errors = [];
     for (const variant of variants.filter((each) => isGrowing || each.hasNewOptions)) {
@@ -191,7 +215,7 @@ export class ProductForm {
           errors.push([variant.name, "Enter a name of its own, or add an option."]);
       } else if (options.length === 0)
         errors.push([fields[0], "Enter a value, such as M or Blue."]);
-      else if (others.some((other) => key(other) === key(variant)))
+      else if (others.some((other) => keys.get(other) === keys.get(variant)))
         errors.push([fields[0], "Another variant has the same options."]);
     }
     for (const [field, text] of errors) field.showError(text);

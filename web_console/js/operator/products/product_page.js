@@ -28,9 +28,12 @@ export class ProductPage {
   #unconfirmed = null; // The edit, and its key, that may or may not have been saved.
   #busy = false;
 
-  /** @param id the id of one of the product's items, or null to add a product */
-  constructor(socket, { id = null, shop, retitle }) {
-    Object.assign(this, { socket, id, retitle });
+  /**
+   * @param id the id of one of the product's items, or null to add a product
+   * @param copy the id of an item of the product that the new one duplicates
+   */
+  constructor(socket, { id = null, copy = null, shop, retitle }) {
+    Object.assign(this, { socket, id, copy, retitle });
     if (id === null) this.title = "Add product";
     this.backLink = h("a", { class: "back-link", href: "#items" }, icon("back"), "Products");
     this.product = new ProductForm(shop);
@@ -54,10 +57,12 @@ export class ProductPage {
       h("div", { class: "dock" }, this.problem, this.save, id === null && h("a", cancel, "Cancel")),
     );
     this.shopLink = h("a", { class: "button", target: "_blank", rel: "noopener" }, "View in shop");
+    this.copyLink = h("a", { class: "button" }, "Duplicate");
     this.actions = h(
       "div",
       { class: "row-s", hidden: true },
       this.shopLink,
+      this.copyLink,
       button("Remove product …", () => this.#run(() => this.#remove()), "quiet away"),
     );
     this.loading = h("div", { class: "muted", role: "status" }, "Loading product …");
@@ -82,13 +87,18 @@ export class ProductPage {
   opened() {
     document.addEventListener("paste", this.#onPaste);
     listCategories().then(
-      (categories) => this.product.shared.category.suggest(categories.map(({ path }) => path)),
+      (categories) =>
+        this.product.shared.categories.offer(categories.map(({ path }) => [path, path])),
       () => {}, // The form works without suggestions.
     );
     this.#watch();
-    if (this.id !== null && (this.form.hidden || !this.#isComplete)) this.loader.start();
-    if (this.id !== null || !this.form.hidden) return;
+    if (!this.form.hidden && this.#isComplete) return;
+    if (this.id !== null || this.copy) return this.loader.start();
     this.product.addVariant();
+    this.#showNew();
+  }
+
+  #showNew() {
     this.product.draw();
     this.loading.hidden = true;
     this.form.hidden = false;
@@ -113,7 +123,7 @@ export class ProductPage {
 
   #fetch() {
     const ids = this.#storedIds;
-    return loadProduct(ids.length === 0 || ids.includes(this.id) ? this.id : ids[0], ids);
+    return loadProduct(ids.includes(this.id) ? this.id : (ids[0] ?? this.id ?? this.copy), ids);
   }
 
   #show({ items, isComplete, isTooLarge }) {
@@ -127,6 +137,11 @@ export class ProductPage {
           )
         : !isComplete && warningNotice(INCOMPLETE, "They will appear in a moment."),
     );
+    if (this.copy && this.form.hidden) {
+      if (!isComplete) return;
+      this.product.showCopy(items);
+      return this.#showNew();
+    }
     this.product.show(items);
     this.loading.hidden = true;
     this.form.hidden = this.actions.hidden = false;
@@ -174,6 +189,7 @@ export class ProductPage {
   #drawHeader() {
     const items = this.product.stored.map(({ item }) => item);
     const visible = items.find(({ hidden }) => !hidden);
+    this.copyLink.href = `#add-item?copy=${encodeURIComponent(items[0].id)}`;
     this.shopLink.hidden = !visible;
     if (visible) this.shopLink.href = `/items/${encodeURIComponent(visible.id)}`;
     if (this.title === titleOf(items[0])) return;
@@ -244,7 +260,7 @@ export class ProductPage {
     const staying = product.kept.filter(({ isLeaving }) => !isLeaving).map(({ id }) => id);
     const id = staying.includes(this.id) ? this.id : (staying[0] ?? ids[0]);
     // If this fails, the edit is saved all the same, and the loader tries again.
-    const saved = await loadProduct(id, ids).catch(() => null);
+    const saved = id === this.id && (await loadProduct(id, ids).catch(() => null));
     const { text: title } = product.shared.title;
     product.markSaved();
     if (this.id !== null) toast("Saved.");

@@ -2,6 +2,7 @@
 
 import { h, setText } from "../../lib/dom.js";
 import { reportEdit } from "../fields.js";
+import { CategoriesField } from "./categories_field.js";
 import { DescriptionField } from "./description_field.js";
 import { ItemField, ItemSwitch, readAll, TaxClassField } from "./item_fields.js";
 import { formValues, isSame } from "./item_values.js";
@@ -18,14 +19,7 @@ export class SharedFields {
     this.title = new ItemField("title", "Title", { check: "name" });
     this.description = new DescriptionField();
     this.brand = new ItemField("brand", "Brand", { check: "label" });
-    this.category = new ItemField("category", "Category", {
-      options: [],
-      hint: "Garden > Chairs is a subcategory of Garden.",
-    });
-    this.extraCategories = new ItemField("extra_categories", "Also listed under", {
-      lines: 2,
-      hint: "Further categories, one on each line.",
-    });
+    this.categories = new CategoriesField();
     this.pictures = new PicturesField();
     this.tracked = new ItemSwitch("track_stock", "Track stock", {
       hint: "Turn this off for goods that never run out.",
@@ -38,7 +32,7 @@ export class SharedFields {
       hint: "Leave empty to use the rate of the class.",
     });
     this.fields = [
-      ...[this.title, this.description, this.brand, this.category, this.extraCategories],
+      ...[this.title, this.description, this.brand, this.categories],
       ...[this.pictures, this.tracked, this.shipped, this.taxClass, this.tax],
     ];
     this.notes = new Map(this.fields.map((field) => [field, new DifferenceNote(field)]));
@@ -114,7 +108,7 @@ class DifferenceNote {
     const [text, label] = this.field.touched
       ? [`Saving sets this for all ${count} variants.`, "Keep the differences"]
       : this.field instanceof PicturesField
-        ? ["The variants have different images. See their details.", "Use the same for all"]
+        ? ["Each variant has its images under Details.", "Use the same for all"]
         : ["The variants differ in this. A change applies to all.", "Use this for all"];
     this.element.hidden = !isMixed;
     setText(this.text, isMixed ? text : "");

@@ -20,11 +20,11 @@ export class Variant {
   #stockAtEdit = null; // The stock when the user began to edit it.
 
   /**
-   * @param item the stored item, or the initial fields of a new one, which has no `id`
+   * @param item the stored item, a copy with an empty `id`, or a new one's fields without any
    * @param product an object with the form's `shared` fields, `options` and `variants`
    */
   constructor(item, product) {
-    Object.assign(this, { item, product, isNew: item.id === undefined });
+    Object.assign(this, { item, product, isNew: !item.id });
     lastId += 1;
     const prefix = `variant-${lastId}`;
     const text = (name, label, options) => new ItemField(name, label, { prefix, ...options });
@@ -61,6 +61,12 @@ export class Variant {
   get pictures() {
     this.#pictures ??= new PicturesField(this.prefix);
     return this.#pictures;
+  }
+
+  /** The images that it will have once it is saved. */
+  get shownPictures() {
+    if (this.#pictures?.touched) return this.#pictures.value;
+    return this.product.shared.draft.pictures ?? this.#unedited.pictures;
   }
 
   get #fields() {
@@ -108,7 +114,8 @@ export class Variant {
   /** The values that it has without any edits. A new variant takes the shared ones. */
   get #unedited() {
     const values = formValues(this.item);
-    return this.item.id === undefined ? { ...values, ...this.product.shared.shown } : values;
+    if (this.item.id !== undefined) return values;
+    return { ...values, ...this.product.shared.shown, ...this.item };
   }
 
   /** Update the unedited fields, because sales, other staff and the shared fields change them. */
@@ -203,6 +210,7 @@ function describeReduction({ price, regular_price: regular, prior_price: prior, 
 }
 
 /** Drop the values that only repeat others in the API's form. */
-function pickWritable({ id, option, picture, description_markdown, ...values }) {
+function pickWritable({ id, option, picture, description_markdown, ...rest }) {
+  const { category, extra_categories, ...values } = rest;
   return values;
 }

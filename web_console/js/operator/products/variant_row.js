@@ -3,6 +3,7 @@
 import { h, icon, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { fieldRow, reportEdit } from "../fields.js";
 import { optionText } from "./item_values.js";
+import { showThumbnails } from "./pictures_field.js";
 
 export class VariantRow {
   #columns = null;
@@ -12,6 +13,7 @@ export class VariantRow {
   constructor(variant, onRemove) {
     this.variant = variant;
     this.id = h("span", { class: "mono wrap-anywhere" });
+    this.thumbnail = h("td", { role: "cell", class: "variant-image" });
     this.detailsButton = h(
       "button",
       {
@@ -56,6 +58,7 @@ export class VariantRow {
     name(this.details, `Details of ${label}`);
     name(this.removeButton, `Remove ${label}`);
     setText(this.id, variant.id);
+    showThumbnails(this.thumbnail, variant.shownPictures.slice(0, 1), "small");
     setAttribute(this.element, "data-variant", variant.id);
     // The last variant can only be removed together with its product.
     this.removeButton.hidden = !variants.some((each) => each !== variant && !each.isRemoved);
@@ -91,6 +94,7 @@ export class VariantRow {
       h("td", { role: "cell", class: `variant-${name}` }, children);
     setChildren(
       this.mainRow,
+      this.thumbnail,
       columns.map((column) => cell("option", variant.optionField(column).element)),
       cell("sku", variant.isNew ? variant.sku.element : this.id),
       cell("price", variant.price.element),

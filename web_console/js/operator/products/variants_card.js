@@ -4,6 +4,7 @@ import { ITEM_IDS_MAX } from "../../../generated/constants.js";
 import { h, icon, KeyedList, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { fieldRow, reportEdit } from "../fields.js";
 import { VariantRow } from "./variant_row.js";
+import { VariantTools } from "./variant_tools.js";
 
 export class VariantsCard {
   #single = null; // The variant whose fields are shown without a table.
@@ -13,7 +14,8 @@ export class VariantsCard {
   /** @param product the form, with its `shared` fields, `options` and `variants` */
   constructor(product) {
     this.product = product;
-    const { shared } = product;
+    const { shared, options } = product;
+    this.tools = new VariantTools();
     this.heading = h("h2", { class: "card-title" });
     this.content = h("div", { class: "stack" });
     this.addButton = h(
@@ -22,13 +24,16 @@ export class VariantsCard {
       icon("plus"),
       "Add variant",
     );
-    this.prompt = h("span", { class: "muted small" }, "For example, another size or colour.");
+    this.list = h("div", { class: "stack" });
+    this.prompt = h("span", { class: "muted small" }, "Sell it in several sizes or colours.");
     this.element = h(
       "section",
       { class: "card card-pad stack variants-card" },
       this.heading,
       this.content,
-      h("div", { class: "row-s" }, this.addButton, this.prompt),
+      options.element,
+      h("div", { class: "row-s" }, options.addButton, this.prompt),
+      this.list,
     );
     this.tracked = shared.place(shared.tracked);
   }
@@ -42,6 +47,7 @@ export class VariantsCard {
     setText(this.heading, title);
     setAttribute(this.element, "aria-label", title);
     this.prompt.hidden = !isSingle;
+    this.list.hidden = isSingle;
     this.addButton.hidden = variants.length >= ITEM_IDS_MAX;
   }
 
@@ -64,22 +70,24 @@ export class VariantsCard {
   }
 
   #drawTable(variants, options) {
-    if (!this.#rows) this.#createTable(options);
-    const headings = [...options.columns.map(({ heading }) => heading), "SKU", "Price"];
+    if (!this.#rows) this.#createTable();
+    const headings = ["Image", ...options.columns.map(({ heading }) => heading), "SKU", "Price"];
     const isTracked = variants.some(({ stock }) => !stock.element.hidden);
     headings.push("In stock", "For sale", "Actions");
     if (`${isTracked}${headings}` !== this.#headings) {
       this.#headings = `${isTracked}${headings}`;
       const cells = headings.map((text) => h("th", { scope: "col", role: "columnheader" }, text));
-      cells.at(-1).replaceChildren(h("span", { class: "visually-hidden" }, headings.at(-1)));
+      for (const cell of [cells[0], cells.at(-1)])
+        cell.replaceChildren(h("span", { class: "visually-hidden" }, cell.textContent));
       setChildren(this.headRow, cells);
       this.table.classList.toggle("untracked", !isTracked);
     }
     this.element.toggleAttribute("data-few-options", options.columns.length <= 3);
+    this.tools.draw(this.product, isTracked);
     this.#rows.show([null, ...variants]);
   }
 
-  #createTable(options) {
+  #createTable() {
     [this.#single, this.#headings] = [null, ""];
     this.headRow = h("tr", { role: "row" });
     this.table = h("table", { class: "variants", role: "table", "aria-label": "Variants" });
@@ -89,7 +97,8 @@ export class VariantsCard {
       (variant) => variant,
       (variant) => (variant ? new VariantRow(variant, () => this.#remove(variant)) : head),
     );
-    setChildren(this.content, this.tracked, options.element, this.table);
+    setChildren(this.content, this.tracked);
+    setChildren(this.list, this.tools.element, this.table, h("div", {}, this.addButton));
   }
 
   #add() {
@@ -106,7 +115,9 @@ export class VariantsCard {
     this.product.toggleRemoval(variant);
     reportEdit(this.element);
     const row = this.#rows?.get(variant);
-    (row?.[variant.isRemoved ? "keepButton" : "removeButton"] ?? this.addButton).focus();
+    (
+      row?.[variant.isRemoved ? "keepButton" : "removeButton"] ?? this.product.options.addButton
+    ).focus();
   }
 
   /** Make the fields that have errors visible. */

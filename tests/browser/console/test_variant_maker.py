@@ -1,0 +1,327 @@
+"""The product form makes variants from option values, and has other shortcuts."""
+
+from __future__ import annotations
+
+import re
+
+from playwright.sync_api import expect
+
+from tests.browser.accessibility import check_accessibility
+from tests.browser.keyboard import keyboard_problems, press, type_text
+from tests.browser.operator_page import (
+    add_chip,
+    add_shirts,
+    open_page,
+    png,
+    save_item,
+    stored,
+)
+
+COUNT_STEPS = """() => {
+  window.steps = 0;
+  let typedIn = null;
+  const count = (event) => {
+    const isTyping = event.key?.length === 1;
+    if (event.key !== "Shift" && !(isTyping && typedIn === event.target)) steps += 1;
+    typedIn = isTyping ? event.target : null;
+  };
+  for (const name of ["pointerdown", "keydown"]) addEventListener(name, count, true);
+}"""
+"""Counts each click, each text that is typed, and each other key, such as Enter."""
+
+
+def field(page, label):
+    return page.get_by_label(label, exact=True)
+
+
+def click(page, name):
+    page.get_by_role("button", name=name, exact=True).click()
+
+
+def rows(page):
+    return page.locator(".variant-main:visible")
+
+
+def variants(shop, group):
+    """Return the stored variants of a product by their options, such as "M / Red"."""
+    found, after = {}, {}
+    while after is not None:
+        listed = shop.operator.call("list_items", after)
+        found |= {e["option"]: e for e in listed["items"] if e.get("group") == group}
+        after = {"after": listed["next"]} if listed["next"] else None
+    return found
+
+
+def add_option(page, name, values):
+    click(page, "Add option")
+    type_text(page, name)
+    page.keyboard.press("Tab")
+    type_text(page, values)
+    page.keyboard.press("Enter")
+
+
+def test_shirt_in_fifteen_variants(browsers, shop):
+    """The steps are those of the owner's guide."""
+
+    def enter(label, text):
+        field(page, label).click()
+        type_text(page, text)
+
+    page = open_page(browsers, shop, "items")
+    page.evaluate(COUNT_STEPS)
+    page.get_by_role("link", name="Add product").first.click()
+    enter("Title", "Shirt")
+    enter("Price", "25")
+    add_option(page, "Size", "XS, S, M, L, XL")
+    add_option(page, "Colour", "Red, Blue, Green")
+    expect(rows(page)).to_have_count(15)
+    enter("New stock", "10")
+    click(page, "Apply")
+    click(page, "Add product")
+    expect(page.get_by_role("heading", level=1)).to_have_text("Shirt")
+    assert 15 < page.evaluate("steps") < 25
+
+    sizes, colours = ("XS", "S", "M", "L", "XL"), ("Red", "Blue", "Green")
+    assert {
+        each["id"]: (each["name"], each["options"], each["price"], each["stock"])
+        for each in variants(shop, "Shirt").values()
+    } == {
+        f"shirt-{size}-{colour}".lower(): (
+            f"Shirt, {size} / {colour}",
+            {"Size": size, "Colour": colour},
+            2500,
+            10,
+        )
+        for size in sizes
+        for colour in colours
+    }
+
+
+def test_later_values_keep_the_variants(browsers, shop):
+    small, medium, large = add_shirts(shop)
+    shop.operator.call("change_item", {"item": large, "price": 300})
+    page = open_page(browsers, shop, f"items/{small}")
+    click(page, "Add option")
+    type_text(page, "Colour")
+    field(page, "Values of option 2").fill("Red, Blue, red,")
+    click(page, "Add option")  # This click must not be lost when the rows appear.
+    click(page, "Remove option 3")
+    expect(rows(page)).to_have_count(6)
+    click(page, "Remove S / Blue")
+    check_accessibility(page)
+    assert keyboard_problems(page) == []
+    save_item(page)
+    before = variants(shop, "Shirt")
+    assert {name: (e["id"], e["price"], e["stock"]) for name, e in before.items()} == {
+        "S / Red": (small, 250, 20),
+        "M / Red": (medium, 250, 20),
+        "L / Red": (large, 300, 20),
+        "M / Blue": ("shirt-m-blue", 250, 0),
+        "L / Blue": ("shirt-l-blue", 300, 0),
+    }
+
+    click(page, "Remove M")
+    expect(page.get_by_text("Saving will remove")).to_have_count(2)
+    add_chip(page, "Values of option 1", "M, XL")
+    save_item(page)
+    after = variants(shop, "Shirt")
+    assert after.keys() - before.keys() == {"XL / Red", "XL / Blue"}
+    assert before.items() <= after.items()
+
+    click(page, "Remove Blue")
+    click(page, "Remove Red")
+    save_item(page)
+    assert {name: each["id"] for name, each in variants(shop, "Shirt").items()} == {
+        "S": small,
+        "M": medium,
+        "L": large,
+        "XL": "shirt-xl-red",
+    }
+
+
+def test_values_that_are_refused_or_taken_back(browsers, shop):
+    page = open_page(browsers, shop, "add-item")
+    field(page, "Title").fill("Oil")
+    field(page, "Price").fill("5")
+    add_option(page, "Size", "0,75 l,<b>big</b>")
+    expect(field(page, "Size of variant 1")).to_have_value("0,75 l")
+    expect(field(page, "In stock of 0,75 l")).to_have_value("0")
+    expect(page.get_by_role("button", name="Remove <b>big</b>")).to_have_count(2)
+    add_option(page, "Year", "x" * 101)
+    years = field(page, "Values of option 2")
+    expect(years).to_have_accessible_description(re.compile("at most 100 characters"))
+    years.fill(", ".join(map(str, range(101))))
+    click(page, "Add product")
+    expect(years).to_be_focused()
+    expect(years).to_have_accessible_description(re.compile("at most 200 variants"))
+    add_chip(page, "Values of option 2", "2025, 2026")
+    expect(rows(page)).to_have_count(4)
+    click(page, "Remove option 2")
+    expect(rows(page)).to_have_count(2)
+
+
+def test_price_and_stock_for_several_variants(browsers, shop):
+    """What is sold meanwhile still counts, and Save also takes what was not applied."""
+    ids = small, *_ = add_shirts(shop)
+    page = open_page(browsers, shop, f"items/{small}")
+    field(page, "New stock").fill("30")
+    field(page, "New price").fill("cheap")
+    click(page, "Save")
+    expect(field(page, "New price")).to_be_focused()
+    expect(field(page, "In stock of S")).to_have_value("20")
+    field(page, "New price").fill("4")
+    press(field(page, "New price"), "Enter")
+    expect(field(page, "In stock of L")).to_have_value("30")
+    shop.operator.call("update_inventory", {"item": small, "quantity_change": -7})
+    field(page, "Change").select_option("Size: L")
+    field(page, "New price").fill("5")
+    save_item(page)
+    assert [(shop.price(each), shop.stock(each)) for each in ids] == [
+        (400, 23),
+        (400, 30),
+        (500, 30),
+    ]
+
+
+def test_duplicate_during_a_sale(browsers, shop):
+    details = {"brand": "Us", "description": "Linen.", "extra_categories": ["Gifts"]}
+    ids = small, medium, _ = add_shirts(shop, handle="shirt", **details)
+    change = {"item": medium, "price": 400, "gtin": "4006381333931", "weight_grams": 90}
+    shop.operator.call("change_item", change)
+    shop.operator.call("put_sale", {"sale": "copy", "percent": "50"})
+    try:
+        before = [stored(shop, each) for each in ids]
+        page = open_page(browsers, shop, f"items/{small}")
+        page.get_by_role("link", name="Duplicate").click()
+        expect(field(page, "Title")).to_have_value("Copy of Shirt")
+        field(page, "Title").fill("Blouse")
+        add_chip(page, "Values of option 1", "XL")
+        click(page, "Add product")
+        expect(page.get_by_role("heading", level=1)).to_have_text("Blouse")
+        assert [stored(shop, each) for each in ids] == before
+    finally:
+        shop.operator.call("remove_sale", {"sale": "copy"})
+    assert variants(shop, "Blouse").keys() == {"S", "M", "L", "XL"}
+    assert stored(shop, "blouse-m") == details | {
+        "id": "blouse-m",
+        "name": "Blouse, M",
+        "price": 400,
+        "stock": 0,
+        "hidden": True,
+        "group": "Blouse",
+        "option": "M",
+        "options": {"Size": "M"},
+        "category": "Clothes",
+        "weight_grams": 90,
+    }
+    assert details.items() <= stored(shop, "blouse-xl").items()
+    assert stored(shop, "blouse-xl")["hidden"]
+
+
+def test_duplicate_without_variants(browsers, shop):
+    shop.put_item("MUG", "Mug", 900, compare_at_price=1200)
+    page = open_page(browsers, shop, "add-item?copy=MUG")
+    field(page, "For sale").check()
+    click(page, "Add product")
+    expect(page.get_by_role("heading", level=1)).to_have_text("Copy of Mug")
+    copy = {"id": "copy-of-mug", "name": "Copy of Mug", "stock": 0}
+    assert stored(shop, "copy-of-mug") == stored(shop, "MUG") | copy
+
+
+def test_categories(browsers, shop):
+    shop.put_item("POT", "Pot", category="Kitchen")
+    shop.put_item("MUG", "Mug", extra_categories=["Gifts"])
+    page = open_page(browsers, shop, "items/MUG")
+    expect(page.locator('datalist option[value="Kitchen"]')).to_be_attached()
+    field(page, "Brand").fill("Us")
+    save_item(page)
+    assert "category" not in stored(shop, "MUG")
+
+    add_chip(page, "Categories", "Cups, mugs >Large")
+    add_chip(page, "Categories", "kitchen")
+    click(page, "Make “Kitchen” the main category")
+    save_item(page)
+    mug = stored(shop, "MUG")
+    assert mug["category"] == "Kitchen"
+    assert mug["extra_categories"] == ["Gifts", "Cups, mugs > Large"]
+    for number in range(7):
+        add_chip(page, "Categories", f"Shelf {number}")
+    field(page, "Categories").fill("One too many")
+    click(page, "Save")
+    expect(page.get_by_text("at most 10 categories")).to_be_visible()
+    assert stored(shop, "MUG") == mug
+
+
+def test_buttons_format_the_description(browsers, shop):
+    def apply(button, words):
+        start = text.input_value().index(words)
+        select = "(input, range) => input.setSelectionRange(...range)"
+        text.evaluate(select, [start, start + len(words)])
+        click(page, button)
+
+    plain = "Fine linen shirt\nLight\nAiry\n\nSee the guide"
+    shop.put_item("TOP", "Top", description=plain)
+    page = open_page(browsers, shop, "items/TOP")
+    text, preview = field(page, "Description"), field(page, "Preview")
+    expect(preview).to_be_hidden()
+    for button, words in (("Bold", "Fine"), ("List", "ght\nAi")):
+        apply(button, words)
+        expect(text).not_to_have_value(plain)
+        apply(button, "Fine" if button == "Bold" else "Light\n- Airy")
+        expect(text).to_have_value(plain)
+    apply("Link", "shirt")
+    press(text, "ControlOrMeta+z")
+    expect(text).to_have_value(plain)
+
+    apply("Bold", "linen ")
+    apply("List", "ght\nAi")
+    expect(preview.get_by_role("listitem")).to_have_text(["Light", "Airy"])
+    check_accessibility(page)
+    apply("Link", "guide")
+    type_text(page, "https://shop.example/care")
+    expect(preview.get_by_role("link", name="guide")).to_have_attribute(
+        "href", "https://shop.example/care"
+    )
+    expect(preview.locator("strong")).to_have_text("linen")
+    save_item(page)
+    assert stored(shop, "TOP")["description_markdown"] == (
+        "Fine **linen** shirt\n- Light\n- Airy\n\n"
+        "See the [guide](https://shop.example/care)"
+    )
+
+
+def test_pictures_of_each_colour(browsers, shop):
+    """The form shows them all, and a new size gets those of its colour."""
+    urls = {each: f"https://cdn.example/{each}.png" for each in ("Red", "Blue")}
+    for colour, url in urls.items():
+        options = {"Size": "S", "Colour": colour}
+        shop.put_item(colour, "Cap", group="Cap", options=options, picture=url)
+    page = open_page(browsers, shop, "orders")
+    page.route("https://cdn.example/*", lambda route: route.fulfill(body=png("red")))
+    page.goto("/operator#items/Red")
+    images = page.get_by_role("region", name="Images").locator("img:visible")
+    expect(images).to_have_count(2)
+    add_chip(page, "Values of option 1", "M")
+    for colour, url in urls.items():
+        thumbnail = page.locator(f'[data-variant="cap-m-{colour.lower()}"] img')
+        expect(thumbnail).to_have_attribute("src", url)
+    save_item(page)
+    assert {name: each["picture"] for name, each in variants(shop, "Cap").items()} == {
+        f"{size} / {colour}": urls[colour] for size in "SM" for colour in urls
+    }
+
+
+def test_two_hundred_variants(browsers, shop):
+    """The table is drawn once for an action, and not once for each variant."""
+    page = open_page(browsers, shop, "add-item")
+    field(page, "Title").fill("Screw")
+    add_option(page, "Length", ", ".join(map(str, range(20))))
+    add_option(page, "Width", ", ".join("ABCDEFGHIJ"))
+    expect(rows(page)).to_have_count(200)
+    field(page, "New price").fill("1")
+    page.evaluate("window.edits = 0; addEventListener('input', () => { edits += 1; })")
+    click(page, "Apply")
+    assert page.evaluate("edits") == 1
+    click(page, "Add product")
+    expect(page).to_have_url(re.compile("#items/screw-0-a$"))
+    assert [each["price"] for each in variants(shop, "Screw").values()] == [100] * 200
