@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
@@ -85,6 +87,11 @@ def test_mouse_and_keyboard(browsers, shop):
     press(button(page, "Move down: Item A"), "Enter")
     page.keyboard.press("Enter")  # The button has kept the focus.
     expect_order(page, shop, ["Shirt", b, a, c], 3)
+    storefront = browsers.page()
+    storefront.goto("/")
+    expect(storefront.locator("#content")).to_contain_text(
+        re.compile("Shirt.*Item B.*Item A.*Item C", re.DOTALL)
+    )
     assert keyboard_problems(page) == []
     check_accessibility(page)
 
