@@ -38,7 +38,7 @@ class Marketer(Owner):
             await self.pause(5 * self._think_seconds)
         await self._change_welcome_code()
         steps = [self._change_settings, self._load_tax_table, self._restrict_code]
-        steps += [self._change_welcome_code, self._raise_order_number]
+        steps += [self._change_welcome_code, self._raise_order_number, self._rename]
         steps += [self._change_sales, self._edit_item, self._write_back] * 2
         while not self.stopping:
             await self.random.choice(steps)()
@@ -81,6 +81,11 @@ class Marketer(Owner):
     async def _edit_item(self) -> None:
         item = self.random.choice(self.scope.items)
         await self._write("change_item", item=item, **offers.draw_details(self.random))
+
+    async def _rename(self) -> None:
+        category, other = self.random.sample(offers.CATEGORIES, 2)
+        to = self.random.choice((other, *[f"{category}{len(self._sales)}"] * 3))
+        await self._write("rename_category", category=category, to=to)
 
     async def _write_back(self) -> None:
         """Write the prices that a read has returned, as a careless program does."""

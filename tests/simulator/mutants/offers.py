@@ -7,7 +7,13 @@ from typing import Any
 from msgspec.structs import replace as changed
 
 from cartnet.shop.books import reports
-from cartnet.shop.catalogue import import_jobs, price_history, sale_prices, view
+from cartnet.shop.catalogue import (
+    import_jobs,
+    price_history,
+    rename_rules,
+    sale_prices,
+    view,
+)
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.checkout import allocation
 from cartnet.shop.pricing import quote, sale
@@ -126,3 +132,17 @@ def _(replace: Replace) -> None:
             tables.put(changed(row, price_history=None))
 
     original = replace(import_jobs, "_merge_rows", merge_rows)
+
+
+@mutant("M420", "a sale keeps the old name of a renamed category")
+def _(replace: Replace) -> None:
+    replace(rename_rules, "_sale", lambda rename, sale, at: sale)
+
+
+@mutant("M421", "the merge of a renaming skips the stored items")
+def _(replace: Replace) -> None:
+    def next_ids(tables: Any, row: Any, after: str, limit: int, *, stored: bool) -> Any:
+        return original(tables, row, after, limit, stored=stored and limit != step_rows)
+
+    original = replace(view, "next_ids", next_ids)
+    step_rows = import_jobs.IMPORT_STEP_ROWS

@@ -87,6 +87,7 @@ PROFILES: dict[str, Profile] = {
         seconds=8, sizes=SINGLE, users=3, stock=1_000, catalogue=CatalogueLimits()
     ),
     "marketer": random_faults(users=3, books=True, **MARKETER),
+    "marketer alone": random_faults(seconds=8, users=0, **MARKETER),
     "marketer in a rush": random_faults(users=8, disk=SLOW_DISK, **MARKETER),
     "marketer and importer": random_faults(
         seconds=15, users=0, catalogue=CatalogueLimits(step_seconds=0.4), **MARKETER
@@ -388,4 +389,6 @@ PLANS = {
     "M406": Plan("welcome code", "C9"),
     "M407": Plan("erased while indexing", "O6"),
     "M408": Plan("accountant", "O6"),
+    "M420": Plan("marketer alone", "C2 C4", 30),
+    "M421": Plan("marketer alone", "C2 C3"),
 }

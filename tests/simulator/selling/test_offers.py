@@ -22,6 +22,7 @@ def test_leaders_crash_and_clocks_jump() -> None:
         "a code left out a line",
         "a sale price was written back",
         "a prior price during a merge",
+        "a renaming was merging",
         faults=("crash leader", "clock jump"),
         pause_seconds=3.0,
         sizes=SIZES,

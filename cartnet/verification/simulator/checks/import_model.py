@@ -19,6 +19,7 @@ class JobModel:
     """One import job.
 
     :ivar changes: the staged change of each item.
+    :ivar renames: the old and new path, if it renames a category.
     """
 
     batch: str
@@ -26,6 +27,7 @@ class JobModel:
     active_at: int
     state: str = "staging"
     changes: dict[str, dict[str, Any]] = field(default_factory=dict)
+    renames: tuple[str, str] | None = None
 
 
 class ImportModel:
@@ -73,12 +75,26 @@ class ImportModel:
             job.state, self.event = "cancelled", "an import lost an item that it needs"
         return None
 
+    def begin_rename(self, batch: str, command: dict[str, Any], now: int) -> None:
+        self._begin(batch, False, now).renames = command["category"], command["to"]
+
+    def follow_rename(self, cursor: Any) -> tuple[str, str] | None:
+        """Read how a renaming's scan has ended. Return its paths if it took effect."""
+        job = self.latest
+        if job is None or job.renames is None or job.state != "staging":
+            return None
+        sql = "SELECT state FROM import_jobs WHERE batch = ?"
+        (job.state,) = cursor.execute(sql, (job.batch,)).fetchone()
+        self.event = f"a renaming was {job.state}"
+        return job.renames if job.state == "merging" else None
+
     def step(self, cursor: Any, now: int) -> None:
         """Apply a background log entry, which may expire a job or end its merge."""
         job = self.latest
         if job is None:
             return
-        if job.state == "staging" and now - job.active_at > self._idle_seconds:
+        is_idle = not job.renames and now - job.active_at > self._idle_seconds
+        if job.state == "staging" and is_idle:
             job.state, self.event = "cancelled", "an abandoned import expired"
         elif job.state == "merging":
             sql = "SELECT merged_until IS NULL FROM catalogue"

@@ -170,6 +170,8 @@ class InventoryModel(LogModel):
                 self.accounts["operator"] = command["password_hash"], None
         elif self._initialised and kind not in ("note_ahead", "record_currency"):
             self._dispatch(index, kind, command)
+            if paths := self.imports.follow_rename(self.outcome.cursor):
+                self.offers.swap_categories(*paths)
         shown = {
             item: (self.offers.on_sale(item)["price"], stock)
             for item, (_, stock) in self.table.items()
@@ -206,6 +208,7 @@ class InventoryModel(LogModel):
                 | "set_next_order_number"
                 | "put_sale"
                 | "remove_sale"
+                | "rename_category"
                 | "switch_tax_table"
                 | "remove_tax_table"
             ):
@@ -273,6 +276,9 @@ class InventoryModel(LogModel):
             self._last_order_number = last
         elif kind in ("put_sale", "remove_sale"):
             self.offers.change_sales(kind, command, self.date)
+        elif kind == "rename_category":
+            if batch := getattr(self.outcome.result, "batch", None):
+                self.imports.begin_rename(batch, command, self.time)
         elif kind in ("switch_tax_table", "remove_tax_table"):
             # The model does not predict when an idle batch is discarded.
             if not isinstance(self.outcome.result, CommandRejected):
@@ -492,6 +498,8 @@ class InventoryModel(LogModel):
             expected = {"code_unknown"}
         elif "uses" in code and [*self.code_uses.values()].count(name) >= code["uses"]:
             expected = {"code_used_up"}
+        elif decision["type"] == "price_changed":
+            pass  # An address is checked only once the total is accepted.
         elif code.get("once_per_customer") and isinstance(expected, Amounts):
             if not choice["email"]:
                 expected = {"code_needs_email"}

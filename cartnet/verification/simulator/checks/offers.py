@@ -72,9 +72,9 @@ class ItemChecker:
             *("after ", index, " ", command, ": ", shown, " != ", expected),
         )
         prior_prices = {item["id"]: item.get("prior_price") for item in shown}
-        if command["do"] == "continue_import":
+        if command["do"] in ("continue_import", "rename_category"):
             require(
-                "C4 merging an import changes no prior price",
+                "C4 merging an import or renaming a category changes no prior price",
                 prior_prices == self._prior_prices,
                 *("after ", index, ": ", prior_prices, " != ", self._prior_prices),
             )

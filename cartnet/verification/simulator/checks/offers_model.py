@@ -107,7 +107,9 @@ class OffersModel:
                     "ends_at": ends_at,
                     "excluded": dict.fromkeys(excluded, 0),
                 }
-            # The workload never changes a sale's percentage or selection.
+            # The workload changes a sale's terms only by naming a renamed category.
+            case "put_sale", _ if command.get("categories") != old.get("categories"):
+                return
             case "put_sale", "running" if command.get("starts_at", 0) <= old[
                 "starts_at"
             ] and {*before} <= {*excluded}:
@@ -119,6 +121,23 @@ class OffersModel:
             case _:
                 return
         self.shown_at = now
+
+    def swap_categories(self, old: str, new: str) -> None:
+        """Exchange two paths in the present and the past, which changes no price."""
+
+        def swap(value: Any) -> Any:
+            if isinstance(value, dict):
+                return {swap(k): swap(v) for k, v in value.items()}
+            if isinstance(value, list | tuple):
+                return type(value)(map(swap, value))
+            for one, other in ((old, new), (new, old)):
+                if f"{value} > ".startswith(f"{one} > "):
+                    return other + value.removeprefix(one)
+            return value
+
+        # No other text in a simulation equals the name of a category.
+        for values in (self.items, self.edits, self.sales, self.codes):
+            values.update(swap(values))
 
     def put_code(self, command: Json) -> None:
         old = self.codes.get(command["code"], {})
