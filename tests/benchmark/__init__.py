@@ -24,6 +24,7 @@ files, so no result depends on an earlier load. Read in this order::
     shards.py      a separate command: the inventory's cost per order, by shard count
     catalogue.py   a separate command: compares catalogues of several sizes
     dated_sale.py  a separate command: how soon a large catalogue shows a sale
+    rename.py      a separate command: renames a large category amid failovers
     index.py       a separate command: the time and the writes of building the index
     index_timer.py times one build for that command, with any release
     search.py      a separate command: the slowest forgiving searches

@@ -55,6 +55,15 @@ def test_targets_measures_every_row():
     assert "| MiB |" in output
 
 
+@pytest.mark.parametrize(
+    "layout", ["replicas", pytest.param("postgresql", marks=needs_postgresql)]
+)
+def test_rename_changes_no_price_amid_failovers(layout):
+    output = run_benchmark("rename", f"--items 3000 --layouts {layout} --seconds 60")
+    assert "longest order, failover in the scan" in output
+    assert "No price changed." in output
+
+
 def test_dated_sale_measures_its_start_and_end():
     output = run_benchmark("dated_sale", "--items 20 --layouts one-server")
     assert output.count("| s until sorting by price is right |") == 2
