@@ -91,7 +91,7 @@ def test_the_shop_gets_a_brand_a_menu_and_an_order(shop):
     for name in ("logo", "home_picture"):
         assert list(shop.folder.rglob(settings[name]))
     assert [link["path"] for link in settings["menu"][-2:]] == [
-        "/categories/Living%20room",
+        "/categories/Tableware",
         "/offers",
     ]
     items = shop.ask("GET", "/items")["items"]

@@ -132,7 +132,7 @@ def sample_items() -> Iterator[DescribedItem]:
 
 def sample_home_page() -> dict[str, Any]:
     """Return the settings for the sample's home page, in the current language."""
-    names = dict.fromkeys(item.category or "" for item in sample_items())
+    names = sorted({item.category or "" for item in sample_items()})
     menu = [{"label": name, "path": category_url([name])} for name in names]
     return {
         "headline": _("Good things for every day"),
