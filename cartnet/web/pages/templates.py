@@ -16,6 +16,7 @@ from cartnet.base.currencies import Currency
 from cartnet.base.limits import STOCK_MAX
 from cartnet.base.translations import catalogue_for
 from cartnet.shop.catalogue.view import LOW_STOCK_MAX
+from cartnet.shop.pages.routes import render_markdown
 from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.placeholders import placeholder
 from cartnet.web.pages.script_constants import CONSTANTS
@@ -101,6 +102,7 @@ class Templates:
             "content_text": content_text,
             "integer": i18n.format_number,
             "item_url": item_url,
+            "markdown": render_markdown,  # For an edited item.html from 0.8.0.
             "picture_url": picture_url,
             "placeholder": placeholder,
             "unit_price": unit_price,
