@@ -330,6 +330,7 @@ MAIN: Final[Mapping[str, Scene]] = {
 """The main views in their usual state."""
 
 STATES: Final[Mapping[str, Scene]] = {
+    "offers": visitor("/offers", ITEM),
     "shop of a visitor": visitor("/", ITEM),
     "shop, unavailable": _unavailable,
     "shop, nothing found": visitor("/search?q=nothing+like+this", "#view .empty"),

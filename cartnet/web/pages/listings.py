@@ -106,7 +106,7 @@ async def category_page(
     has_hero = is_first and bool(visit.shop.headline or visit.shop.home_picture)
     has_tiles = is_first and visit.shop.home_categories
     links, listed = await _category_links(visit, levels, filters, is_home, has_tiles)
-    tiles = listed if has_tiles else ()
+    tiles = listed if has_tiles and len(listed) > 1 else ()
     offers = await _home_offers(visit) if is_first and visit.shop.home_offers else []
     heading = _("Products") if has_hero or tiles or offers else title
     canonical = _canonical(visit, path, filters)

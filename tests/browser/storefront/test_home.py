@@ -176,7 +176,7 @@ def test_offer_is_live_and_also_listed(browsers: Browsers, shop: ShopHelper) -> 
 def test_owner_edits_the_menu(browsers: Browsers, shop: ShopHelper) -> None:
     shop.put_item("TOY", "Toy", category="Toys & games > Bälle")
     change(shop, menu=[])
-    page = open_page(browsers, shop, "settings")
+    page = open_page(browsers, shop, "settings", width=320)
     open_settings(page, "menu")
     rows = page.locator(".menu-links .removable")
 
@@ -189,6 +189,7 @@ def test_owner_edits_the_menu(browsers: Browsers, shop: ShopHelper) -> None:
     expect_error(field(rows.last, "Address"), "Enter an address in this shop")
     field(rows.last, "Address").fill(f"{browsers.url}/search?q=für sie")
     click(rows.last, "Move up")
+    expect_to_fit(page)
     assert violations(page) == []
     save(page)
 

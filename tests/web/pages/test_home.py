@@ -87,11 +87,11 @@ class SectionTests(HomeTestCase):
         self.assertEqual(page.cards, ["lamp"])
 
     def test_empty_sections_are_left_out(self) -> None:
-        for item in ("bowl", "cup", "lamp"):
+        for item in ("bowl", "lamp"):  # One category is left, which offers no choice.
             self.call("remove_item", item=item)
         self.change(home_categories=True, home_offers=True)
 
-        self.assertEqual(self.page("/").texts("main//h2"), ["rug"])
+        self.assertEqual(self.page("/").texts("main//h2"), ["cup", "rug"])
         self.assertEqual(
             self.page("/offers").texts("main//h2"), ["No offers at the moment"]
         )

@@ -16,7 +16,7 @@ export function homeSection({ draft }) {
   );
   const category = new HomeCategoryField();
   const tiles = new CheckboxField("home_categories", "Show categories", {
-    hint: "Up to six, each with the picture of one of its first products.",
+    hint: "Two to six, each with the picture of one of its first products.",
   });
   const offers = new CheckboxField("home_offers", "Show offers", {
     hint: "Up to four reduced products, whenever there are any.",
