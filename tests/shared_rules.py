@@ -250,7 +250,7 @@ RULES: Final = {
     ),
     "items of a sale": Rule(
         is_in_sale,
-        "operator/products/category_moves.js",
+        "operator/arranging/category_moves.js",
         """(m, sale, item) =>
           m.appliesTo(sale, { id: "A", name: "Tea", price: 100, ...item })""",
         [

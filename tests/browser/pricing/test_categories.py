@@ -48,6 +48,7 @@ def test_move_replaces_the_filtered_category_and_warns(browsers, shop):
     filter_by(page, "Gifts")
     modal = start_moving_all(page)
     expect(modal).to_contain_text("replaces “Gifts”")
+    expect(modal.locator("datalist option[value=Home]")).to_be_attached()
     fill(modal, {"New category": "Gifts > Big > Heavy"})
     expect(modal.locator(".notice")).to_have_text(
         "The code GIFT will now apply to 1 item."
@@ -124,6 +125,10 @@ def test_rename_during_a_sale(browsers, shop):
 @pytest.mark.parametrize("shop", ["replicas"], indirect=True)
 def test_rename_that_is_cancelled(browsers, shop):
     """The job is imitated, because a small catalogue is checked too quickly."""
+
+    def is_cancelled(response):
+        return "/imports?" in response.url and response.json()["state"] == "cancelled"
+
     job = {"batch": "b", "state": "staging"}
     shop.put_item("POT", "Pot", category="Home")
     page = open_page(browsers, shop, "items")
@@ -141,4 +146,6 @@ def test_rename_that_is_cancelled(browsers, shop):
     modal.get_by_role("button", name="Rename").click()
     with page.expect_request(lambda request: request.method == "DELETE"):
         click(modal, "Cancel")
+    with page.expect_response(is_cancelled):
+        job["state"] = "cancelled"
     expect(page.get_by_label("Category", exact=True)).to_have_value("Home")

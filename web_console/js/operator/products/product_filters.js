@@ -2,8 +2,8 @@
 
 import { h, setChildren } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
+import { openRenameDialog } from "../arranging/rename_dialog.js";
 import { searchField } from "../sections.js";
-import { openRenameDialog } from "./rename_dialog.js";
 
 const SEARCH_DELAY_MS = 200;
 

@@ -10,15 +10,15 @@
 //   columns       optional: further columns for the list of affected items
 //   includesVariants  optional: true if a product should stay together by default
 
-import { ITEM_IDS_MAX } from "../../../generated/constants.js";
+import { CATEGORY_CHARACTERS_MAX, ITEM_IDS_MAX } from "../../../generated/constants.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
+import { describeEffects, movedCategories } from "../arranging/category_moves.js";
 import { fieldRow, SelectField } from "../fields.js";
 import { TextField } from "../form_dialog.js";
 import { regularPrice } from "../sales/sale_api.js";
-import { describeEffects, movedCategories } from "./category_moves.js";
 import { listCategories } from "./item_api.js";
-import { categoryPath, ItemField } from "./item_fields.js";
+import { categoryPath } from "./item_fields.js";
 import { changesTo, optionsOf, optionText } from "./item_values.js";
 import { METHODS, newPrice } from "./reprice.js";
 
@@ -59,16 +59,21 @@ export function removeDialog(getItems) {
 }
 
 export function moveDialog(getItems, { from, promotions, withCodes }) {
-  const category = new ItemField("category", "New category", {
-    prefix: "move",
-    options: [],
+  const category = new TextField("category", "New category", {
+    list: "move-categories",
+    maxlength: CATEGORY_CHARACTERS_MAX,
     hint: "Garden > Chairs is a subcategory of Garden. Leave it empty for no category.",
   });
+  const suggestions = h("datalist", { id: "move-categories" });
   listCategories().then(
-    (categories) => category.suggest(categories.map(({ path }) => path)),
+    (found) => suggestions.append(...found.map(({ path }) => h("option", { value: path }))),
     () => {}, // The dialog works without suggestions.
   );
-  const moved = (item) => movedCategories(item, from, categoryPath(category.text));
+  const moved = (item) => movedCategories(item, from, categoryPath(category.value ?? ""));
+  const changesOf = (item) => {
+    const { category: main, extra_categories: extra } = moved(item);
+    return changesTo(item, { categories: [main, ...extra] });
+  };
   const warning = h("p", { class: "notice warn move-effects wrap-anywhere", role: "status" });
   return {
     verb: "Move",
@@ -76,13 +81,13 @@ export function moveDialog(getItems, { from, promotions, withCodes }) {
       `The new category replaces ${from ? `“${from}”` : "the main one"}. Other categories stay.` +
       (withCodes ? "" : " You have no access to discount codes, so they are not checked."),
     fields: [category],
-    content: [category.element, warning],
+    content: [category.element, suggestions, warning],
     includesVariants: true,
     update() {
       const moves = getItems().map((item) => [item, { ...item, ...moved(item) }]);
       setText(warning, describeEffects(promotions, moves).join("\n"));
     },
-    edit: () => ({ changes: getItems().map((item) => [item.id, changesTo(item, moved(item))]) }),
+    edit: () => ({ changes: getItems().map((item) => [item.id, changesOf(item)]) }),
     outcome: "moved",
   };
 }

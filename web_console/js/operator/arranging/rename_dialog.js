@@ -4,7 +4,7 @@
 import { ApiError, api } from "../../lib/api.js";
 import { toast } from "../../lib/toast.js";
 import { openFormDialog, TextField } from "../form_dialog.js";
-import { categoryPath } from "./item_fields.js";
+import { categoryPath } from "../products/item_fields.js";
 
 const POLL_INTERVAL_MS = 300;
 

@@ -4,8 +4,8 @@
 import { CATEGORY_SEPARATOR } from "../../../generated/constants.js";
 import { api } from "../../lib/api.js";
 import { plural } from "../../lib/format.js";
+import { categoryPath } from "../products/item_fields.js";
 import { listSales, regularPrice } from "../sales/sale_api.js";
-import { categoryPath } from "./item_fields.js";
 
 /**
  * @typedef {import("../sales/sale_api.js").Item} Item

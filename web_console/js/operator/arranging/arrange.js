@@ -13,9 +13,9 @@ import { errorNotice } from "../error_notice.js";
 import { icon } from "../icons.js";
 import { describeItem } from "../orders/new_order_lines.js";
 import { Poller } from "../poller.js";
+import { findItems, findWhile } from "../products/item_api.js";
+import { titleOf } from "../products/item_values.js";
 import { backLink, section } from "../sections.js";
-import { findItems, findWhile } from "./item_api.js";
-import { titleOf } from "./item_values.js";
 
 /** @typedef {any} Product a result of `findItems` */
 
