@@ -49,7 +49,7 @@ const GROUPS = {
     account: ["Your account", null, "password, second factor, two-factor, 2FA"],
     staff: ["Staff", null, "users, permissions"],
     apps: ["Apps"],
-    programs: ["API tokens"],
+    programs: ["API tokens", null, "webhooks, order notifications"],
   },
 };
 
