@@ -312,8 +312,10 @@ def test_pictures_of_each_colour(browsers, shop):
 
 
 def test_two_hundred_variants(browsers, shop):
-    """The table is drawn once for an action, and not once for each variant."""
+    """Neither the drawing nor the lookup of SKUs is repeated for each variant."""
     page = open_page(browsers, shop, "add-item")
+    requests = []
+    page.on("request", lambda request: requests.append(request.url))
     field(page, "Title").fill("Screw")
     add_option(page, "Length", ", ".join(map(str, range(20))))
     add_option(page, "Width", ", ".join("ABCDEFGHIJ"))
@@ -323,5 +325,7 @@ def test_two_hundred_variants(browsers, shop):
     click(page, "Apply")
     assert page.evaluate("edits") == 1
     click(page, "Add product")
-    expect(page).to_have_url(re.compile("#items/screw-0-a$"))
+    # Not `expect`, whose snapshots of so large a page keep the browser busy.
+    page.wait_for_url(re.compile("#items/screw-0-a$"))
+    assert sum("/lookup?" in url for url in requests) < 100
     assert [each["price"] for each in variants(shop, "Screw").values()] == [100] * 200

@@ -8,6 +8,9 @@ const TITLE_PART_MAX = 36;
 const OPTIONS_PART_MAX = 20;
 const CANDIDATES = 10;
 const CHECK_DELAY_MS = 300;
+const BATCH_DELAY_MS = 50;
+
+let batch = null;
 
 /** The SKU of a new item. Until the user edits it, it follows the title and the options. */
 export class SkuField extends ItemField {
@@ -45,6 +48,7 @@ export class SkuField extends ItemField {
 
   async #makeUnique(stem) {
     if (this.touched || !stem) return;
+    if (!(await isTaken(stem)) && !this.others().includes(stem)) return;
     const candidates = Array.from({ length: CANDIDATES }, (_, index) =>
       index === 0 ? stem : `${stem}-${index + 1}`,
     );
@@ -55,6 +59,17 @@ export class SkuField extends ItemField {
       candidates.find((id) => !taken.has(id) && !this.others().includes(id)) ??
       `${stem}-${Math.floor(Math.random() * 1e6)}`;
   }
+}
+
+/** Resolve to whether an SKU may be in use. The SKUs of many new variants share their requests. */
+async function isTaken(id) {
+  batch ??= { ids: [], wait: new Promise((resolve) => setTimeout(resolve, BATCH_DELAY_MS)) };
+  const own = batch;
+  own.ids.push(id);
+  await own.wait;
+  if (batch === own) batch = null;
+  own.found ??= getItems(own.ids).catch(() => null);
+  return (await own.found)?.has(id) ?? true;
 }
 
 /** Turn a text into part of an id, for example "Café table" into "cafe-table". */
