@@ -13,13 +13,12 @@ Read in this order::
     sale_prices.py      computes the prices of items during dated sales
     price_history.py    records earlier prices, and finds an item's prior price
     sale_periods.py     finds the period of an item's running or next sale
-    renames.py          applies the renaming of a category to paths and items
     view.py             reads items and revisions, also in the middle of an import
     size.py             the size of the catalogue, and its limits
     rules.py            changes items and stock in the state machine
     bulk_changes.py     changes, adds and removes several items in one log entry
     imports.py          stages a small import, and applies it in one log entry
-    rename_rules.py     checks a renaming, and applies it to sales, codes and links
+    renaming/           renames a category in items, sales, codes and links
     import_jobs.py      stages, commits and merges an import of any size
     machine.py          lists the tables, and passes each command to its rule
     merger.py           proposes the background steps of import jobs

@@ -61,7 +61,7 @@ from cartnet.shop.catalogue.details import (
     required_version,
 )
 from cartnet.shop.catalogue.page_revision import PageRevision
-from cartnet.shop.catalogue.renames import is_within
+from cartnet.shop.catalogue.renaming.renames import is_within
 from cartnet.shop.catalogue.results import (
     DescribedItems,
     Imported,

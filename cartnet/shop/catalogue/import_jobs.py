@@ -7,7 +7,7 @@ entry commits the job, which changes the whole catalogue at once for every reade
 of items, in the order of their ids. One job runs at a time.
 
 A job that renames a category scans the stored items instead of staging any, and commits
-itself; see :mod:`cartnet.shop.catalogue.rename_rules`.
+itself; see :mod:`cartnet.shop.catalogue.renaming.rename_rules`.
 """
 
 from __future__ import annotations
@@ -22,15 +22,7 @@ from cartnet.base.categories import category_path
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import minimum_version
-from cartnet.shop.catalogue import (
-    fields,
-    price_history,
-    rename_rules,
-    renames,
-    sale_prices,
-    size,
-    view,
-)
+from cartnet.shop.catalogue import fields, price_history, sale_prices, size, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
@@ -41,6 +33,7 @@ from cartnet.shop.catalogue.commands import (
     StagedItem,
 )
 from cartnet.shop.catalogue.details import DETAILS
+from cartnet.shop.catalogue.renaming import rename_rules, renames
 from cartnet.shop.catalogue.results import ImportStatus, Item
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,

@@ -22,8 +22,9 @@ from cartnet.base.limits import (
     SMALL_CATALOGUE_ITEMS_MAX,
 )
 from cartnet.replication.objects.group import minimum_version, version
-from cartnet.shop.catalogue import fields, renames, sale_prices, view
+from cartnet.shop.catalogue import fields, sale_prices, view
 from cartnet.shop.catalogue.details import SALES_DETAILS
+from cartnet.shop.catalogue.renaming import renames
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
     ImportedItemRow,

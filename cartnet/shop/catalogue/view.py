@@ -15,8 +15,9 @@ import msgspec
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import CacheView
-from cartnet.shop.catalogue import fields, price_history, renames
+from cartnet.shop.catalogue import fields, price_history
 from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.renaming import renames
 from cartnet.shop.catalogue.tables import (
     MERGED_REVISION,
     CatalogueRow,

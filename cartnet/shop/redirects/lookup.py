@@ -13,7 +13,7 @@ from cartnet.base import categories, versions
 from cartnet.base.limits import CATEGORY_CHARACTERS_MAX
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, version
 from cartnet.shop.catalogue import view
-from cartnet.shop.catalogue.renames import Rename
+from cartnet.shop.catalogue.renaming.renames import Rename
 from cartnet.shop.catalogue.tables import RenamedCategoryRow
 from cartnet.shop.redirects.paths import handles_in, is_same_path, matching_digests
 from cartnet.shop.redirects.results import RedirectFingerprints, RedirectTarget

@@ -19,7 +19,7 @@ from cartnet.shop.api.dispatcher import Listener
 from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.catalogue import sale_prices, view
 from cartnet.shop.catalogue.page_revision import AtRevision
-from cartnet.shop.catalogue.renames import former_path
+from cartnet.shop.catalogue.renaming.renames import former_path
 from cartnet.shop.catalogue.rules import to_response
 from cartnet.shop.search import calls, finder, listings
 from cartnet.shop.search.forgiving import search, search_plainly

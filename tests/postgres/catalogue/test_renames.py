@@ -11,7 +11,8 @@ import pytest
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.shop.catalogue import commands, import_jobs, rename_rules, rules, view
+from cartnet.shop.catalogue import commands, import_jobs, rules, view
+from cartnet.shop.catalogue.renaming import rename_rules
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.redirects.lookup import find_target

@@ -14,7 +14,8 @@ from msgspec.structs import replace
 from cartnet.base.categories import path_and_ancestors
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.catalogue import commands, import_jobs, rename_rules, rules, view
+from cartnet.shop.catalogue import commands, import_jobs, rules, view
+from cartnet.shop.catalogue.renaming import rename_rules
 from cartnet.shop.catalogue.sale_periods import SalePeriods
 from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.pricing.results import Choice

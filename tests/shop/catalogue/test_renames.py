@@ -10,8 +10,9 @@ import pytest
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import minimum_version
-from cartnet.shop.catalogue import commands, import_jobs, rename_rules, view
-from cartnet.shop.catalogue.renames import former_path
+from cartnet.shop.catalogue import commands, import_jobs, view
+from cartnet.shop.catalogue.renaming import rename_rules
+from cartnet.shop.catalogue.renaming.renames import former_path
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.redirects.commands import PutRedirects

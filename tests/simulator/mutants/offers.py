@@ -7,14 +7,9 @@ from typing import Any
 from msgspec.structs import replace as changed
 
 from cartnet.shop.books import reports
-from cartnet.shop.catalogue import (
-    import_jobs,
-    price_history,
-    rename_rules,
-    sale_prices,
-    view,
-)
+from cartnet.shop.catalogue import import_jobs, price_history, sale_prices, view
 from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.catalogue.renaming import rename_rules
 from cartnet.shop.checkout import allocation
 from cartnet.shop.pricing import quote, sale
 from cartnet.shop.sales import rules as sales
@@ -134,9 +129,9 @@ def _(replace: Replace) -> None:
     original = replace(import_jobs, "_merge_rows", merge_rows)
 
 
-@mutant("M420", "a sale keeps the old name of a renamed category")
+@mutant("M420", "sales and codes keep the old name of a renamed category")
 def _(replace: Replace) -> None:
-    replace(rename_rules, "_sale", lambda rename, sale, at: sale)
+    replace(rename_rules, "_selection", lambda rename, old, owner, **_: old)
 
 
 @mutant("M421", "the merge of a renaming skips the stored items")

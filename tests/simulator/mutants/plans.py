@@ -88,6 +88,7 @@ PROFILES: dict[str, Profile] = {
     ),
     "marketer": random_faults(users=3, books=True, **MARKETER),
     "marketer alone": random_faults(seconds=8, users=0, **MARKETER),
+    "rename during a sale": scripted(scripts.rename_during_sale, sizes=SINGLE, users=1),
     "marketer in a rush": random_faults(users=8, disk=SLOW_DISK, **MARKETER),
     "marketer and importer": random_faults(
         seconds=15, users=0, catalogue=CatalogueLimits(step_seconds=0.4), **MARKETER
@@ -389,6 +390,6 @@ PLANS = {
     "M406": Plan("welcome code", "C9"),
     "M407": Plan("erased while indexing", "O6"),
     "M408": Plan("accountant", "O6"),
-    "M420": Plan("marketer alone", "C2 C4", 30),
+    "M420": Plan("rename during a sale", "C2"),
     "M421": Plan("marketer alone", "C2 C3"),
 }

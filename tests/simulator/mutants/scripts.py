@@ -630,3 +630,16 @@ def return_with_old_release(run: ScriptedRun) -> None:
     cluster.world.hosts[name].disk.wipe()
     cluster.old_hosts.add(name)
     cluster.start(name)
+
+
+def rename_during_sale(run: ScriptedRun) -> None:
+    """Rename the category that a running sale names."""
+    run.open_idle_shop()
+    operator = run.workload.operator
+    for call, args in {
+        "change_item": {"item": "A", "category": "Men"},
+        "put_sale": {"sale": "s", "percent": "25", "categories": ["Men"]},
+        "rename_category": {"category": "Men", "to": "Gents"},
+    }.items():
+        sent = operator.call("operator", call, args, key=operator.new_key())
+        assert run.cluster.run_until_complete(sent).outcome == "ok"

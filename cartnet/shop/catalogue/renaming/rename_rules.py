@@ -16,8 +16,9 @@ from cartnet.base import categories
 from cartnet.base.limits import CATEGORY_CHARACTERS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.api.field_types import CONTACT_CHARACTERS_MAX
-from cartnet.shop.catalogue import renames, size, view
-from cartnet.shop.catalogue.renames import Rename, is_within
+from cartnet.shop.catalogue import size, view
+from cartnet.shop.catalogue.renaming import renames
+from cartnet.shop.catalogue.renaming.renames import Rename, is_within
 from cartnet.shop.catalogue.sale_prices import SALES_BYTES_MAX, DatedSale
 from cartnet.shop.catalogue.tables import (
     CURRENT_SALES,
