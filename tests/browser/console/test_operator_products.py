@@ -309,7 +309,8 @@ def test_page_works_without_an_inventory_leader(
     for name in ("it0", "it1"):
         response = page.context.request.post(f"/api/v1/cluster/replicas/{name}/kill")
         assert response.json() == {"done": f"killed {name}"}
-    expect(page.get_by_text("The inventory has no leader.")).to_be_visible()
+    warning = page.get_by_text("The inventory has no leader.", exact=True)
+    expect(warning).to_be_visible()
     expect(page.get_by_text(re.compile(r"^Stock as of \d\d:\d\d$"))).to_be_visible()
     expect(page.locator("#connection")).to_have_text("Live")
     stock.fill("+10")
@@ -322,7 +323,7 @@ def test_page_works_without_an_inventory_leader(
     for name in ("it0", "it1"):
         run_command(other, "Start", name)
     expect_leader(other, "it0")
-    expect(page.get_by_text("The inventory has no leader.")).to_be_hidden()
+    expect(warning).to_be_hidden()
     expect(page.get_by_text(re.compile("^Stock as of"))).to_be_hidden()
     note.get_by_role("button").click()
     expect(note).to_be_hidden()
