@@ -11,7 +11,7 @@ from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browsers
 from tests.browser.german_shop import card
 from tests.browser.keyboard import focus, keyboard_problems, press, type_text
-from tests.browser.operator_page import open_page, open_view
+from tests.browser.operator_page import open_page, open_view, stored
 from tests.browser.order_pages import fetch_order, open_order
 from tests.browser.shops import BERLIN, BROOKLYN, GERMANY, set_up
 from tests.browser.storefront.steps import mail_with
@@ -420,7 +420,16 @@ def test_a_replacement_is_free_and_an_exchange_has_another_item(browsers, shop):
     assert (replacement["status"], replacement["delivery"]) == ("placed", "open")
     assert replacement["address"] == BERLIN
     expect(card(page, "Payment")).to_contain_text("Nothing to pay.")
-    expect(card(page, "Payment").get_by_role("button")).to_have_count(0)
+    expect(card(page, "Payment").get_by_role("button")).to_have_text(["Refund …"])
+
+    # A refund is the only way to restock single units.
+    stock = stored(shop, "MUG")["stock"]
+    page.get_by_role("button", name="Refund …").click()
+    refund = page.get_by_role("dialog")
+    expect(refund).to_contain_text("The order cost nothing, so no money is sent.")
+    refund.get_by_role("button", name="Select everything").click()
+    refund.get_by_role("button", name="Refund", exact=True).click()
+    eventually(lambda: stored(shop, "MUG")["stock"] == stock + 1, "the mug is back")
 
     page = open_copy(browsers, shop, original)
     page.get_by_role("button", name="Remove <b>Mug</b>").click()

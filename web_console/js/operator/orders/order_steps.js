@@ -68,7 +68,7 @@ export function paymentSteps(order, account) {
   const { status, payment } = order;
   const isAwaited = status === "unpaid" || awaitsPaymentOnDelivery(order);
   const { amount, lines } = new Refundable(order);
-  const isRefundable = amount > 0 || (order.total > 0 && lines.some(({ left }) => left > 0));
+  const isRefundable = amount > 0 || lines.some(({ left }) => left > 0);
   const steps = [
     !payment && !isAwaited && !order.clearing && order.total > 0 && CONFIRM_PAYMENT,
     status === "unpaid" && EXTEND,

@@ -10,7 +10,8 @@ import { orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 
 /** Return the sentence that says how the money of a new refund gets to the customer. */
-export function refundRoute({ payment, disputes = [] }) {
+export function refundRoute({ total, payment, disputes = [] }) {
+  if (total === 0) return "The order cost nothing, so no money is sent.";
   if (payment?.test) return "It was a test payment, so no money moves.";
   const standing = disputes.filter(({ status }) => status !== "won");
   if (standing.length > 0 && standing.every(({ inquiry }) => inquiry)) {
