@@ -109,6 +109,11 @@ def test_mouse_and_keyboard(browsers, shop):
     confirm(dialog(page, "Sort by name?"), "Sort")
     expect_order(page, shop, [a, b, c, "Shirt"], 0)
 
+    with page.expect_response("**/api/v1/inventory") as unchanged:
+        button(page, "Sort by name …").click()
+        confirm(dialog(page, "Sort by name?"), "Sort")
+    assert unchanged.value.ok
+
 
 def test_touch(browsers, shop):
     """A drag to the window's edge scrolls the page, and a cancelled one is undone."""
@@ -161,3 +166,21 @@ def test_a_refused_move_is_undone(browsers, shop):
     button(page, "Move up: Item C").click()
     expect_order(page, shop, ["Item C", "Item B"], 1)
     expect(page.locator("#view [role=alert]")).to_be_empty()
+
+
+def test_closing_the_tab_warns_until_a_move_is_saved(browsers, shop):
+    is_guarded = "!dispatchEvent(new Event('beforeunload', { cancelable: true }))"
+    page = open_page(browsers, shop, "arrange")
+    held = []
+    page.route("**/api/v1/inventory", lambda route: held.append(route))
+    with page.expect_request("**/api/v1/inventory"):
+        button(page, "Move to the top: Item C").click()
+    assert page.evaluate(is_guarded)
+    page.get_by_role("link", name="Orders", exact=True).click()
+    expect(page.locator(".toast")).to_contain_text("still being saved")
+    assert page.evaluate(is_guarded)
+
+    held[0].continue_()
+
+    eventually(lambda: not page.evaluate(is_guarded), "the move is saved")
+    assert stored(shop, "C")["position"] == 1

@@ -36,6 +36,8 @@ function describeProduct(/** @type {Product} */ product) {
 export class Arrange {
   title = "Arrange products";
   backLink = backLink("Products", "#items");
+  leaveNotice = ["The order of your products is still being saved.", "Show"];
+  unsaved = 0; // The number of changes that are waiting to be saved.
   /** @type {Product[]} */
   #products = [];
   #count = 0; // The number of products, from the top, that have a position.
@@ -176,6 +178,7 @@ export class Arrange {
     let needsLoad = count < this.#count; // Only the server knows the order by name.
     this.stop();
     this.#show(products, count);
+    this.unsaved += 1;
     this.#saves = this.#saves.then(async () => {
       try {
         this.#stored = await savePositions(products.slice(0, count), this.#stored);
@@ -185,8 +188,10 @@ export class Arrange {
         [this.#stored, needsLoad] = [null, true];
         setChildren(this.problem, errorNotice(error));
         this.problem.scrollIntoView({ block: "nearest" });
+        if (!this.list.isConnected) toast(`The order of products was not saved. ${error.message}`);
       }
-      if (needsLoad && products === this.#products) this.opened();
+      this.unsaved -= 1;
+      if (needsLoad && products === this.#products && this.list.isConnected) this.opened();
     });
   }
 }
