@@ -366,6 +366,8 @@ def test_own_address_survives(browsers: Browsers, shop: ShopHelper) -> None:
     text = "c/o Jansen\nDamrak 1\n1012 AB Amsterdam"
     change(shop, address=text)
     page = open_page(browsers, shop, "settings")
+    is_own = page.get_by_label("Write the address differently")
+    expect(is_own).to_be_disabled()  # Nothing could take the text's place yet.
     fill(page, {"Street and number": "Damrak 1", "Postcode": "1012 AB"})
     fill(page, {"City": "Amsterdam"})
     save(page)
@@ -375,7 +377,7 @@ def test_own_address_survives(browsers: Browsers, shop: ShopHelper) -> None:
     click(page, "Save")
     expect_error(field(page, "Postcode"), "exactly as in the business address")
 
-    page.get_by_label("Write the address differently").uncheck()
+    is_own.uncheck()
     save(page)
     assert saved(shop)["address"] == "Damrak 1\n1012 AB Amsterdam"
 
@@ -399,6 +401,36 @@ def test_iban_is_typed_once(browsers: Browsers, shop: ShopHelper) -> None:
     fill(page, {"Bank details": f"Ada Weber, {dutch}"})
     click(page, "Save")
     expect_error(field(page, "IBAN"), "must also be in the bank details")
+
+
+def test_an_outdated_iban_does_not_return(browsers: Browsers, shop: ShopHelper) -> None:
+    """A program has changed the bank details, and left the old account in ``iban``."""
+    browsers.allow_error("400")
+    transfer = {"id": "bank_transfer", "instructions": "Account 31926819", "days": 14}
+    change(shop, iban="NL91ABNA0417164300")
+    change(shop, payment_methods=[transfer])
+    page = open_page(browsers, shop, "settings?show=payment")
+    page.get_by_role("switch", name="Payment on delivery").check()
+
+    click(page, "Save")
+
+    expect_error(field(page, "IBAN"), "must also be in the bank details")
+    fill(page, {"IBAN": ""})
+    save(page)
+    assert saved(shop)["payment_methods"] == [transfer, {"id": "on_delivery"}]
+
+
+def test_a_new_payment_is_not_overwritten(browsers: Browsers, shop: ShopHelper) -> None:
+    """The setting ``payment`` has no field, but the page saves it."""
+    browsers.allow_error("409")
+    page = open_page(browsers, shop, "settings?show=payment")
+    page.get_by_role("switch", name="Payment on delivery").check()
+    change(shop, payment="outside")
+
+    click(page, "Save")
+
+    expect(page.get_by_text("someone else has changed the settings")).to_be_visible()
+    assert saved(shop)["payment"] == "outside"
 
 
 def test_every_setting_is_two_clicks_away(browsers: Browsers, shop: ShopHelper) -> None:

@@ -36,6 +36,8 @@ export class AddressField extends TextField {
 
   update() {
     this.wrapper.hidden = !this.isOwn.value;
+    // Without a street, unticking would delete the address out of sight.
+    this.isOwn.input.disabled = Boolean(this.isOwn.value && this.value && !this.draft.street);
     if (!this.isOwn.value) super.showValue(composeAddress(this.draft));
   }
 }

@@ -21,8 +21,8 @@ const toJson = (value) => JSON.stringify(value ?? (value === null ? "invalid" : 
  * value of each of its fields, and the saved value of every other setting. It returns
  * `description`, `content`, and `fields` that are named after their settings. It may also return
  * `opened()`, which runs whenever the view is opened; `update(saved)`, which runs after every edit;
- * `complete(changes, saved)`, which returns further settings to save; and `afterSave(entered)`,
- * which stores anything that is not a setting.
+ * `complete(changes, saved)`, which returns further settings to save; `alsoSaves`, the names of those
+ * that have no field; and `afterSave(entered)`, which stores anything that is not a setting.
  */
 export class SettingsPage {
   #saved = null; // The settings as the server last returned them.
@@ -133,9 +133,10 @@ export class SettingsPage {
 
   /** Return whether newer settings may change this page's own, or the meaning of its amounts. */
   #isAffectedBy(settings) {
-    if (this.#section.afterSave) return true; // Only the version shows a change of its other data.
-    const money = [{ name: "currency" }, { name: "decimals" }];
-    const watched = this.form.querySelector(".unit.currency") ? money : [];
+    const { afterSave, alsoSaves = [] } = this.#section;
+    if (afterSave) return true; // Only the version shows a change of its other data.
+    const money = this.form.querySelector(".unit.currency") ? ["currency", "decimals"] : [];
+    const watched = [...money, ...alsoSaves].map((name) => ({ name }));
     return [...this.#fields, ...watched].some((field) => differs(field, settings, this.#saved));
   }
 

@@ -48,7 +48,7 @@ export function paymentSection({ draft, shop }) {
   methods.rows.outside.details.prepend(url.element, text.element);
   const iban = new TextField("iban", "IBAN", {
     spellcheck: "false",
-    hint: "For e-invoices. Saving also adds it to the bank details, which customers see.",
+    hint: "For e-invoices. A new one is also added to the bank details, which customers see.",
   });
   methods.rows.bank_transfer.details.prepend(iban.element);
   const keysNote = h(
@@ -100,13 +100,15 @@ export function paymentSection({ draft, shop }) {
       minutes.element.hidden = !stripe.toggle.value && !outside.toggle.value;
       note.hidden = methods.value.length > 0;
     },
+    alsoSaves: ["payment"],
     complete(changes, saved) {
       const account = iban.element.hidden ? undefined : iban.value;
       if (!changes.payment_methods && !changes.iban) return {};
       const completed = methods.value.map(({ shipping_methods = [], ...method }) => {
-        if (account && method.id === "bank_transfer")
-          method.instructions = withIban(method.instructions, account, saved.iban);
         const old = saved.payment_methods.find(({ id }) => id === method.id);
+        // An unedited IBAN that the bank details lack may be that of a closed account.
+        if (account && method.id === "bank_transfer" && (changes.iban || !old))
+          method.instructions = withIban(method.instructions, account, saved.iban);
         return { ...method, ...optionalArguments({ shipping_methods }, old) };
       });
       // With the IBAN, the server checks that the bank details agree with it.
