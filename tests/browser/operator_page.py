@@ -27,6 +27,15 @@ SHOP_VIEWS = (
     "apps",
     "programs",
 )
+SETTINGS_VIEWS = tuple(
+    f"settings?show={name}"
+    for group in (
+        ("details", "brand", "home", "menu", "language", "email"),
+        ("currency", "payment", "checkout", "shipping", "tax", "stock"),
+        ("invoices", "legal", "withdrawal", "reductions"),
+    )
+    for name in group
+)
 CLUSTER_VIEWS = ("overview", "replicas", "charts", "timeline")
 VIEWS = (*SHOP_VIEWS, *CLUSTER_VIEWS)
 

@@ -15,6 +15,7 @@ from playwright.sync_api import Page, expect, sync_playwright
 from tests.browser.browsers import Browsers, ShopHelper, Theme
 from tests.browser.conftest import launch
 from tests.browser.operator_page import (
+    SETTINGS_VIEWS,
     VIEWS,
     add_chip,
     log_in_operator,
@@ -74,6 +75,10 @@ def _variants(page: Page, shop: ShopHelper) -> None:
 
 OPERATOR_SCENES = {
     **{f"operator {view}": _operator_view(view) for view in VIEWS},
+    **{
+        f"operator {view.replace('?show=', ', ')}": _operator_view(view)
+        for view in SETTINGS_VIEWS
+    },
     "operator order": _order,
     "operator new order": _operator_view("new-order"),
     "operator item": _operator_view("items/LAMP-01"),

@@ -6,18 +6,25 @@ import pytest
 from playwright.sync_api import WebSocketRoute, expect
 
 from tests.browser.browsers import Browsers, ShopHelper, expect_to_fit, log_in
-from tests.browser.operator_page import log_in_operator, open_page, wait_until_loaded
+from tests.browser.operator_page import (
+    SETTINGS_VIEWS,
+    log_in_operator,
+    open_page,
+    wait_until_loaded,
+)
 
 ADDRESSES = {
     "sales": ("Overview", {"orders"}),
     "orders": ("Orders", {"orders"}),
     "inventory": ("Products", {"catalogue"}),
+    "arrange": ("Arrange products", {"catalogue"}),
     "people": ("Customers", {"customers"}),
     "books": ("Books", {"payments"}),
     "discounts": ("Discounts", {"catalogue", "settings"}),
     "dated-sales": ("Discounts", {"catalogue", "settings"}),
     "settings": ("Shop details", {"settings"}),
     "redirects": ("Redirects", {"settings"}),
+    "settings?show=tax": ("Tax", {"settings"}),
     "timeline": ("Timeline", {"cluster"}),
     "staff": ("Staff", set()),
     "apps": ("Apps", set()),
@@ -66,6 +73,11 @@ def test_a_right_opens_its_addresses_and_no_others(
         expect(heading).to_have_text(
             "Shop details" if right == "settings" else "Your account"
         )
+        for view in SETTINGS_VIEWS if right == "settings" else ():
+            page.goto(f"/operator#{view}")
+            current = menu.locator("[aria-current=page]")
+            expect(current).to_have_attribute("href", f"#{view}")
+            wait_until_loaded(page)
     finally:
         shop.operator.call("put_staff", {"user": user, "rights": []})
 

@@ -259,7 +259,6 @@ def test_unmatched_payment(browsers: Browsers, shop: ShopHelper) -> None:
     assert shop.operator.call("list_unmatched_payments")["payments"] == []
 
 
-@both_engines
 def test_overview_compares_with_the_period_before(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
@@ -300,6 +299,7 @@ def test_overview_compares_with_the_period_before(
     assert violations(page) == []
 
 
+@both_engines
 def test_overview(browsers: Browsers, shop: ShopHelper) -> None:
     """New orders change each figure, and the figures link to their lists."""
 

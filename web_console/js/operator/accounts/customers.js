@@ -3,6 +3,7 @@
 import { announce } from "../../lib/announce.js";
 import { ApiError, api, BASE } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
+import { plural } from "../../lib/format.js";
 import { normaliseEmail, normaliseText } from "../../lib/input.js";
 import { errorNotice } from "../error_notice.js";
 import { findOrders } from "../orders/order_api.js";
@@ -163,6 +164,6 @@ export class Customers {
         ]),
       ),
     );
-    if (text) announce(`${customers.size} customers found.`);
+    if (text) announce(`${plural(customers.size, "customer")} found.`);
   }
 }
