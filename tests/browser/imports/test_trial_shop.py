@@ -104,7 +104,7 @@ def test_a_new_shop_at_the_same_address_gets_no_currency_warning(browsers, shop)
 
 
 @pytest.mark.parametrize("section", ["[mail]", "[stripe]"])
-def test_refuses_a_shop_with_a_service(tmp_path, section):
+def test_refuses_a_shop_with_stripe_but_not_one_with_mail(tmp_path, section):
     with FakeStripe() as stripe:
         # Nothing sends mail, so any port of the test's own will do.
         port = stripe.url.rpartition(":")[2]
@@ -118,6 +118,9 @@ def test_refuses_a_shop_with_a_service(tmp_path, section):
             cluster.start_all()
             result = cluster.tool("sample", "--shop")
 
+            if section == "[mail]":
+                assert (result.returncode, result.stderr) == (0, "")
+                return
             assert (result.returncode, result.stdout) == (1, "")
             assert f"has a {section} section" in result.stderr
             with cluster.operator() as operator:

@@ -103,6 +103,23 @@ def test_the_shop_gets_a_brand_a_menu_and_an_order(shop):
     ]
 
 
+@pytest.mark.parametrize("is_edited", [False, True])
+def test_removal_clears_the_menu_unless_the_owner_has_edited_it(shop, is_edited):
+    shop.ask("POST", SET_UP)
+    menu = shop.ask("GET", "/settings")["menu"][is_edited:]
+    shop.ask("PATCH", "/settings", expected_version=1, name="Mine", menu=menu)
+
+    shop.ask("DELETE", SAMPLE)
+
+    assert shop.ask("GET", "/settings").get("menu", []) == (menu if is_edited else [])
+
+
+def test_removal_needs_no_right_to_the_settings(shop):
+    shop.ask("POST", SET_UP)
+    token = shop.ask("POST", "/tokens", name="script", rights=["catalogue"])["token"]
+    assert shop.ask("DELETE", SAMPLE, token)["removed"] == 20
+
+
 def test_without_the_flag(shop):
     assert shop.send("POST", f"{SAMPLE}?shop=maybe").status == 400
     assert "shop" not in shop.ask("POST", f"{SAMPLE}?unknown=1")

@@ -3,22 +3,23 @@
 from __future__ import annotations
 
 import re
+from contextlib import suppress
 from itertools import count
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.config.notifications import CUSTOMERS
+from cartnet.base.i18n import use_language
 from cartnet.shop.assembly.shop_info import GET_SHOP
 from cartnet.shop.catalogue.calls import CHANGE_ITEM
-from cartnet.shop.notifications.calls import LIST_RECEIVERS
 from cartnet.shop.orders.calls import FIND_ORDERS
 from cartnet.shop.sales.calls import LIST_SALES, PUT_SALE, REMOVE_SALE
 from cartnet.shop.settings.calls import CHANGE_SETTINGS, GET_SETTINGS
 from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.sample import SAMPLE_BRAND, SAMPLE_CURRENCY, SAMPLE_SETTINGS
 from cartnet.shop.settings.upgrade import NEWER_SETTINGS
+from cartnet.web.files.sample.items import sample_home_page
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -33,9 +34,8 @@ _FIRST_ITEMS: Final = ("mug-clay", "mills", "candlesticks", "snake-plant-40")
 
 
 class _Services(msgspec.Struct, frozen=True):
-    """The part of a ``get_shop`` response that says which services are configured."""
+    """The part of a ``get_shop`` response that says whether Stripe is configured."""
 
-    mail: bool
     stripe: bool
 
 
@@ -59,18 +59,15 @@ async def _find_sign_of_use(shop: ShopClient) -> str | None:
         return "saved settings"
     if (settings.tax, settings.shipping, settings.payment) != (None, None, "none"):
         return "tax, shipping or payment in the [shop] section of cartnet.ini"
-    services = await shop.send(GET_SHOP().decoded_as(_Services))
-    if services.stripe:
+    if (await shop.send(GET_SHOP().decoded_as(_Services))).stripe:
         return "a [stripe] section in cartnet.ini"
-    receivers = (await shop.send(LIST_RECEIVERS())).receivers
-    if services.mail or any(each.name == CUSTOMERS for each in receivers):
-        return "a [mail] section in cartnet.ini"
     return None
 
 
 def _are_samples(settings: Settings) -> bool:
-    """Return whether the only save so far was that of the sample settings."""
-    return settings.version == 1 and all(
+    """Return whether only :func:`save_settings` and :func:`clear_menu` have saved."""
+    is_cleared = settings.home_offers and not settings.menu
+    return settings.version == (2 if is_cleared else 1) and all(
         getattr(settings, name) == value for name, value in SAMPLE_SETTINGS.items()
     )
 
@@ -104,6 +101,17 @@ async def _save(shop: ShopClient, changes: dict[str, Any]) -> None:
         # If an earlier attempt has saved the samples, this save fails harmlessly.
         elif not _are_samples(await shop.send(GET_SETTINGS())):
             raise
+
+
+async def clear_menu(shop: ShopClient) -> None:
+    """Remove the menu if it is still the sample's, and the user may change it."""
+    with suppress(ApiError):
+        settings = await shop.send(GET_SETTINGS(), waits=False)
+        with use_language(settings.language):
+            is_sample = msgspec.to_builtins(settings.menu) == sample_home_page()["menu"]
+        if is_sample:
+            changes: dict[str, Any] = {"expected_version": settings.version, "menu": ()}
+            await shop.send_raw(CHANGE_SETTINGS(**changes))
 
 
 async def arrange(shop: ShopClient, samples: list[str]) -> None:
