@@ -75,8 +75,7 @@ def test_the_index_is_upgraded_in_place(cluster):
     cluster.wait_until_upgraded()
     change(cluster, 0, item="C", position=1)
     expect(cluster, 1, "CAB", sort="featured")
-    for host in range(3):
-        assert "search index" not in new_output(cluster, host), "it was rebuilt"
+    assert "rebuilding the search index" not in cluster.logs()
 
 
 @pytest.mark.parametrize("cluster", ["replicas"], indirect=True)
@@ -99,3 +98,25 @@ def test_the_sample_shop_is_set_up_beside_the_old_release(cluster):
         assert (settings["version"], settings["name"]) == (1, "Alder & Clay")
         assert settings["logo"]
         assert "menu" not in settings
+
+
+@pytest.mark.parametrize("cluster", ["replicas"], indirect=True)
+def test_a_host_that_rolls_back_rebuilds_its_index(cluster):
+    open_old_shop(cluster, LATEST)
+    upgrade(cluster, 0)
+    cluster.stop("host0")
+    for path in (cluster.folder / "db").glob("*.db*"):
+        if path.name.partition(".db")[0] in ("lb0", "s1r0", "it0"):
+            path.unlink()
+    assert (cluster.folder / "db/it0.search.db").exists()
+    start(cluster, 0, is_old=True, release=LATEST)
+    cluster.wait_until_serving()
+
+    change(cluster, 0, item="B", brand="Make")
+
+    expect(cluster, 0, "B", text="Make")
+    log = cluster.folder / "logs/it0.log"
+    eventually(
+        lambda: "index is ready" in log.read_text().partition("has 13 columns")[2],
+        "it has noticed the new columns, and rebuilt the index",
+    )

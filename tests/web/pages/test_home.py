@@ -123,6 +123,34 @@ class MenuTests(HomeTestCase):
                 self.assertEqual(page.values(links, "href"), paths)
         self.assertIn("/offers", sitemap_urls(self.get, ORIGIN))
 
+    def test_path_cannot_leave_the_shop(self) -> None:
+        host, bearer = "other.example", f"Bearer {self._session}"
+        starts = (
+            "",
+            "https://",
+            "//",
+            "/\\",
+            "\\/",
+            "/\t/",
+            "/\n/",
+            " //",
+            "javascript:",
+        )
+        for start in starts:
+            body = {
+                "expected_version": 0,
+                "menu": [{"label": "A", "path": start + host}],
+            }
+            saved = self.console.api("PATCH", "/settings", body, Authorization=bearer)
+            self.assertEqual(saved.status, 400, start)
+            self.assertIn(b"a path of this shop", saved.body)
+
+    def test_path_that_browsers_shorten_is_not_redirected(self) -> None:
+        """Browsers request the path ``/.//other.example`` as ``//other.example``."""
+        for end in ("", "/", "?after=x"):
+            response = self.console.request("GET", f"//other.example{end}")
+            self.assertEqual(response.status, 404, end)
+
 
 class OrderTests(HomeTestCase):
     def test_positions_come_first_in_every_list(self) -> None:
@@ -181,6 +209,27 @@ class OffersTests(HomeTestCase):
         self.patch(listings, "_find", lambda *_, **__: self.fail("searched again"))
 
         self.assertEqual([self.get("/"), self.get("/offers")], first)
+
+    def test_cached_pages_follow_positions_the_menu_and_a_sales_end(self) -> None:
+        self.change(home_categories=True, home_offers=True)
+        self.call("put_sale", sale="half", percent="50", items=["rug"])
+        self.console.clock.pump([0.5] * 4)
+        self.assertEqual(self.page("/").values(OFFERS, "data-item"), ["bowl", "rug"])
+
+        self.call("change_item", item="rug", position=1)
+        self.console.clock.pump([0.5] * 4)
+        self.assertEqual(self.page("/").cards[0], "rug")
+        self.assertEqual(self.page("/offers").cards[0], "rug")
+
+        self.change(menu=[{"label": "Gifts", "path": "/search?q=gift"}])
+        self.console.clock.pump([0.5] * 4)
+        for url in ("/", "/offers"):
+            self.assertIn("Gifts", self.page(url).texts("nav/a"))
+
+        self.call("remove_sale", sale="half")
+        self.console.clock.pump([0.5] * 4)
+        self.assertEqual(self.page("/").values(OFFERS, "data-item"), ["bowl"])
+        self.assertEqual(self.page("/offers").cards, ["bowl", "lamp"])
 
     def test_redirect_wins_over_a_cached_page(self) -> None:
         self.get("/offers")
