@@ -30,7 +30,7 @@ export function openRenameDialog(category, renamed) {
       return to;
     },
     done: (to) => {
-      toast(`“${category}” is now “${to}”.`);
+      toast(`“${category}” is now “${to}”. Lists can take a minute to show all its products.`);
       renamed(to);
     },
   });
