@@ -249,7 +249,14 @@ def changed_since(tables: Tables, after: int, limit: int) -> list[ItemRow] | Non
         changed = tables.select(ItemRow, CHANGED_SINCE, after, limit + 1)
     else:
         changed = [item for item in recent[1].values() if item.revision > after]
-    return None if len(changed) > limit else changed
+    if len(changed) > limit:
+        return None
+    # PostgreSQL may also list items that were sold just before an import's commit.
+    _load_import_rows(tables, [row.item for row in changed])
+    return [
+        (merge_pending(tables, row.item) and get(tables, row.item)) or row
+        for row in changed
+    ]
 
 
 def has_only_stock_changed(tables: Tables, after: int) -> bool:

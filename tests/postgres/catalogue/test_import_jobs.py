@@ -15,6 +15,7 @@ from twisted.trial.unittest import TestCase
 
 from cartnet.base import versions
 from cartnet.config.shop import Terms
+from cartnet.postgres import backlog
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.catalogue import import_jobs, view
 from cartnet.shop.catalogue import rules as catalogue
@@ -120,6 +121,23 @@ class ImportJobTests(TestCase):
         self.assertEqual(
             [each.id for each in (await inventory.read(since)).items], ["x"]
         )
+
+    async def test_feed_has_imported_values_of_items_sold_before_the_commit(
+        self,
+    ) -> None:
+        shop = await self.shop()
+        inventory, customer = shop.groups["it"], await shop.new_customer()
+        self.patch(backlog, "queue_drain", lambda _: int)  # Sales stay in the backlog.
+        await customer.order("A")
+        await customer.order("B")
+        await self.commit(shop, ["A", "x"], 9)
+        reloaded = await inventory.read(view.revision)
+
+        await customer.order("x")
+
+        event = await inventory.read(partial(catalogue.changes, from_revision=reloaded))
+        self.assertEqual({i.id: i.price for i in event.items}, {"A": 5, "x": 5})
+        self.assertEqual(event.removed, ("B",))
 
     @pytest.mark.standard
     async def test_one_process_merges_at_a_time(self) -> None:
