@@ -18,7 +18,8 @@ from cartnet.replication.objects.commands import Command, InitGroup, RecordClock
 from cartnet.shop.books.commands import FinishDocuments
 from cartnet.shop.carts.machine import CartCommand
 from cartnet.shop.carts.tables import CartLineRow, CartRow
-from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue import import_jobs, view
+from cartnet.shop.catalogue.commands import ContinueImport
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
     ImportedItemRow,
@@ -167,7 +168,10 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
             tables.queue_get(DiscountRow, command.code, lock=True)()
         case Lock.ALL_DISCOUNTS:
             # With checkouts held up, only a drain can change a code. This excludes it.
-            backlog.queue_drain(cursor.transaction)
+            # Responses to orders wait for a drain, so skip it if no code can change.
+            is_step = isinstance(command, ContinueImport)
+            if not is_step or import_jobs.next_work(tables, now=0) == "scan":
+                backlog.queue_drain(cursor.transaction)
         case Lock.UNMATCHED_PAYMENT:
             key = command.order, command.reference
             tables.queue_get(UnmatchedPaymentRow, key, lock=True)()

@@ -112,6 +112,19 @@ class RenameTests(TwoProcessTestCase):
         code = await saving
         self.assertEqual((code.percent, code.categories), ("15", ("Gents > Hats",)))
 
+    async def test_merge_does_not_hold_up_a_drain_while_it_reads(self) -> None:
+        """The response to a checkout waits for a drain."""
+        await self.prepare(9)
+        await self.inventory.propose(RENAME)
+        blocker = self.connect()
+        blocker.execute("LOCK TABLE it.descriptions")
+        merging = self.inventory.propose(commands.ContinueImport())
+        await self.wait_for_lock_waits(1, merging)
+        free = blocker.execute("SELECT FROM it.counters FOR UPDATE SKIP LOCKED")
+        blocker.rollback()
+        await merging
+        self.assertEqual(free.rowcount, 1)
+
     async def test_only_the_commit_raises_the_revision(self) -> None:
         await self.prepare(9)
         before = await self.inventory.read(view.revision)
