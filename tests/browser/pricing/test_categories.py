@@ -149,3 +149,24 @@ def test_rename_that_is_cancelled(browsers, shop):
     with page.expect_response(is_cancelled):
         job["state"] = "cancelled"
     expect(page.get_by_label("Category", exact=True)).to_have_value("Home")
+
+
+@pytest.mark.parametrize("shop", ["replicas"], indirect=True)
+@pytest.mark.parametrize("kind", ["sale", "discount"])
+def test_dialog_that_was_open_does_not_bring_the_old_name_back(browsers, shop, kind):
+    call = shop.operator.call
+    shop.put_item("POT", "Pot", category="Home")
+    names, fields = {
+        "sale": ("excluded_categories", {"sale": "S", "starts_at": 4_000_000_000}),
+        "discount": ("categories", {"code": "S"}),
+    }[kind]
+    call(f"put_{kind}", {**fields, "percent": "10", names: ["Home"]})
+    page = open_page(browsers, shop, "discounts")
+    click(page, "Edit S")
+    call("rename_category", {"category": "Home", "to": "House"})
+
+    modal = dialog(page, "Edit S")
+    click(modal, "Save")
+
+    expect(modal).to_contain_text("“Home” has been renamed")
+    assert call(f"list_{kind}s")[f"{kind}s"][0][names] == ["House"]

@@ -9,8 +9,9 @@ import { openFormDialog, TextField } from "../form_dialog.js";
 import { formatList } from "../words.js";
 import { ExclusionFields } from "./exclusion_fields.js";
 import { historyWarning, settingWarning, sizeWarning } from "./prior_prices.js";
+import { listSales } from "./sale_api.js";
 import { SalePreview } from "./sale_preview.js";
-import { SelectionFields } from "./selection_fields.js";
+import { rejectRenamed, SelectionFields } from "./selection_fields.js";
 import { UnreducedItems } from "./unreduced_items.js";
 
 /**
@@ -87,7 +88,12 @@ export function editSale(shop, sale, list, done) {
       sizeWarning(list),
     ),
     confirmLabel: sale ? "Save" : "Create sale",
-    send: (_, { key }) => api("PUT", path(sale?.sale ?? name.value), { body: terms(), key }),
+    send: async (_, { key }) => {
+      const body = terms();
+      const current = sale && (await listSales()).sales.find((each) => each.sale === sale.sale);
+      if (current) rejectRenamed(body, sale, current);
+      return api("PUT", path(sale?.sale ?? name.value), { body, key });
+    },
     done,
   });
 }

@@ -14,7 +14,7 @@ import {
   SelectField,
 } from "../fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../form_dialog.js";
-import { SelectionFields } from "../sales/selection_fields.js";
+import { rejectRenamed, SelectionFields } from "../sales/selection_fields.js";
 
 const USES_MAX = 1_000_000_000;
 const KINDS = [
@@ -100,13 +100,16 @@ export function editDiscount({ shop, account }, discount, existing, done) {
       ),
     ],
     confirmLabel: discount ? "Save" : "Create discount",
-    send: (values, { key }) => {
+    send: async (values, { key }) => {
       const rules = { ...selection.value, shipping_methods: values.shipping_methods ?? [] };
       const body = {
         ...Object.fromEntries(terms.map(({ name }) => [name, values[name]])),
         ...optionalArguments({ ...rules, once_per_customer: once.value }, discount),
         free_shipping: values.kind === "free_shipping",
       };
+      const listed = discount?.categories ? (await api("GET", "/discounts")).discounts : [];
+      const current = listed.find((each) => each.code === discount.code);
+      if (current) rejectRenamed(body, discount, current);
       return api("PUT", path(values.code ?? discount.code), { body, key });
     },
     done,
