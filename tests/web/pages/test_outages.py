@@ -168,3 +168,11 @@ class RateLimitTests(PagesTestCase):
 
         self.assertEqual([each.status for each in responses], [200, 200, 429])
         self.assertIn("retry-after", responses[2].headers)
+
+    def test_missing_category_counts_as_one_call(self) -> None:
+        responses = [
+            self.console.request("GET", f"/categories/{name}", address="192.0.2.1")
+            for name in "XYZ"
+        ]
+
+        self.assertEqual([each.status for each in responses], [404, 404, 429])

@@ -57,6 +57,23 @@ class RedirectTests(PagesTestCase):
         self.assertEqual(self.console.request("HEAD", "/products/hat").status, 301)
         self.assertEqual(self.console.request("POST", "/products/hat").status, 404)
 
+    def test_renamed_category(self) -> None:
+        self.put("hat", category="Men > Hats")
+        body, bearer = {"category": "Men", "to": "Für ihn"}, f"Bearer {self._session}"
+        self.console.api("POST", "/categories/rename", body, Authorization=bearer)
+        new = "/categories/F%C3%BCr%20ihn"
+        self.check(
+            {
+                "/categories/Men": new,
+                "/categories/Men/Hats?sort=price": f"{new}/Hats?sort=price",
+                f"{new}/Hats": 200,
+                "/categories/Mend": 404,
+                "/categories/%00%ff": 404,
+            }
+        )
+        self.put("tie", category="Men")
+        self.check({"/categories/Men": 200, "/categories/Men/Hats": f"{new}/Hats"})
+
     def test_redirect_never_shadows_a_page(self) -> None:
         self.put("hat", handle="hat", category="Hats")
         self.call("put_page", slug="terms", title="Terms", text="")
