@@ -80,7 +80,10 @@ class Marketer(Owner):
 
     async def _edit_item(self) -> None:
         item = self.random.choice(self.scope.items)
-        await self._write("change_item", item=item, **offers.draw_details(self.random))
+        details = offers.draw_details(self.random)
+        if self.random.random() < 0.3:
+            details["position"] = self.random.randrange(3)
+        await self._write("change_item", item=item, **details)
 
     async def _rename(self) -> None:
         category, other = self.random.sample(offers.CATEGORIES, 2)
