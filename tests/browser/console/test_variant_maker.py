@@ -129,7 +129,7 @@ def test_later_values_keep_the_variants(browsers, shop):
     assert before.items() <= after.items()
 
     click(page, "Remove Blue")
-    click(page, "Remove Red")
+    click(page, "Remove option 2")
     save_item(page)
     assert {name: each["id"] for name, each in variants(shop, "Shirt").items()} == {
         "S": small,
@@ -137,6 +137,25 @@ def test_later_values_keep_the_variants(browsers, shop):
         "L": large,
         "XL": "shirt-xl-red",
     }
+
+
+def test_retyped_values_keep_their_variants(browsers, shop):
+    """No size gets the SKU and stock of another, and a typing error removes nothing."""
+    ids = add_shirts(shop)
+    page = open_page(browsers, shop, f"items/{ids[0]}")
+    values = page.locator(".option-names")
+    for size in "SML":
+        click(values, f"Remove {size}")
+    expect(page.get_by_text("This is the last value.")).to_be_visible()
+    add_option(page, "Colour", "Rde, Blue")
+    click(values, "Remove Rde")
+    add_chip(page, "Values of option 2", "Red")
+    add_chip(page, "Values of option 1", "S, m, L")
+    save_item(page)
+    found = variants(shop, "Shirt")
+    assert len(found) == 6
+    assert [found[f"{size} / Red"]["id"] for size in "SmL"] == ids
+    assert [shop.stock(each) for each in ids] == [20, 20, 20]
 
 
 def test_values_that_are_refused_or_taken_back(browsers, shop):
@@ -161,13 +180,13 @@ def test_values_that_are_refused_or_taken_back(browsers, shop):
 
 
 def test_price_and_stock_for_several_variants(browsers, shop):
-    """What is sold meanwhile still counts, and Save also takes what was not applied."""
+    """What is sold meanwhile still counts, and Save applies nothing unseen."""
     ids = small, *_ = add_shirts(shop)
     page = open_page(browsers, shop, f"items/{small}")
     field(page, "New stock").fill("30")
     field(page, "New price").fill("cheap")
-    click(page, "Save")
-    expect(field(page, "New price")).to_be_focused()
+    click(page, "Apply")
+    expect(field(page, "New price")).to_have_attribute("aria-invalid", "true")
     expect(field(page, "In stock of S")).to_have_value("20")
     field(page, "New price").fill("4")
     press(field(page, "New price"), "Enter")
@@ -175,12 +194,29 @@ def test_price_and_stock_for_several_variants(browsers, shop):
     shop.operator.call("update_inventory", {"item": small, "quantity_change": -7})
     field(page, "Change").select_option("Size: L")
     field(page, "New price").fill("5")
+    click(page, "Save")
+    expect(field(page, "New price")).to_be_focused()
+    expect(page.get_by_text("Click Apply, or empty this field.")).to_be_visible()
+    click(page, "Apply")
     save_item(page)
     assert [(shop.price(each), shop.stock(each)) for each in ids] == [
         (400, 23),
         (400, 30),
         (500, 30),
     ]
+
+
+def test_price_for_a_value_that_is_gone(browsers, shop):
+    """The choice must not fall back to all variants."""
+    small, _, large = add_shirts(shop)
+    page = open_page(browsers, shop, f"items/{small}")
+    field(page, "Change").select_option("Size: L")
+    field(page, "New price").fill("9")
+    shop.operator.call("change_item", {"item": large, "options": {"Size": "XL"}})
+    expect(field(page, "Price of XL")).to_be_visible()
+    click(page, "Apply")
+    expect(field(page, "Price of S")).to_have_value("2.50")
+    expect(page.get_by_text("No variant has this value.")).to_be_visible()
 
 
 def test_duplicate_during_a_sale(browsers, shop):
@@ -291,7 +327,7 @@ def test_buttons_format_the_description(browsers, shop):
 
 
 def test_pictures_of_each_colour(browsers, shop):
-    """The form shows them all, and a new size gets those of its colour."""
+    """A new size gets those of its colour, and a new colour only its own."""
     urls = {each: f"https://cdn.example/{each}.png" for each in ("Red", "Blue")}
     for colour, url in urls.items():
         options = {"Size": "S", "Colour": colour}
@@ -309,6 +345,45 @@ def test_pictures_of_each_colour(browsers, shop):
     assert {name: each["picture"] for name, each in variants(shop, "Cap").items()} == {
         f"{size} / {colour}": urls[colour] for size in "SM" for colour in urls
     }
+
+    before = variants(shop, "Cap")
+    add_chip(page, "Values of option 2", "Green, Pink")
+    green = "https://cdn.example/Green.png"
+    field(page, "Change").select_option("Colour: Green")
+    images = page.get_by_role("group", name="New images")
+    images.get_by_text("Or use an image URL").click()
+    field(images, "Image URL").fill(green)
+    click(page, "Save")
+    expect(page.get_by_text("Click Apply, or empty this field.")).to_be_visible()
+    check_accessibility(page)
+    click(page, "Apply")
+    save_item(page)
+    after = variants(shop, "Cap")
+    assert before.items() <= after.items()
+    assert {name: after[name].get("picture") for name in after.keys() - before} == {
+        "S / Green": green,
+        "M / Green": green,
+        "S / Pink": None,
+        "M / Pink": None,
+    }
+
+
+def test_pasted_photo_goes_to_the_chosen_value(browsers, shop):
+    paste = """(bytes) => {
+      const clipboardData = new DataTransfer();
+      const parts = [new Uint8Array(bytes)];
+      clipboardData.items.add(new File(parts, "a.png", { type: "image/png" }));
+      const options = { clipboardData, bubbles: true };
+      document.body.dispatchEvent(new ClipboardEvent("paste", options));
+    }"""
+    ids = add_shirts(shop)
+    page = open_page(browsers, shop, f"items/{ids[0]}")
+    field(page, "Change").select_option("Size: L")
+    page.evaluate(paste, list(png("red")))
+    expect(field(page, "New images").get_by_role("listitem")).to_have_count(1)
+    click(page, "Apply")
+    save_item(page)
+    assert ["picture" in stored(shop, each) for each in ids] == [False, False, True]
 
 
 def test_two_hundred_variants(browsers, shop):

@@ -103,8 +103,18 @@ export class PicturesField {
     return this.#pictures;
   }
 
+  get isEmpty() {
+    return this.#pictures.length + this.#queue.length === 0 && !this.input.value.trim();
+  }
+
   showValue(pictures) {
     if (!this.touched) this.#show(pictures);
+  }
+
+  /** Set the images as if the user had chosen them, but without drawing the form. */
+  enter(pictures) {
+    this.touched = true;
+    this.#show(pictures);
   }
 
   read() {
@@ -153,7 +163,7 @@ export class PicturesField {
         this.#drawUpload();
       }
     }
-    this.#setError("");
+    this.showError("");
     const count = this.#pictures.length - countBefore;
     if (count > 0) announce(`${plural(count, "photo")} uploaded. Save to update the shop.`);
   }
@@ -175,7 +185,7 @@ export class PicturesField {
     const url = this.input.value.trim();
     const isValid = /^https:\/\/[!-~]+$/.test(url);
     const problem = isValid ? this.#isFull && TOO_MANY : "Enter a URL that starts with https://";
-    this.#setError((url && problem) || "");
+    this.showError((url && problem) || "");
     if (!url) return true;
     if (problem) {
       this.urlSection.open = true;
@@ -201,8 +211,7 @@ export class PicturesField {
   }
 
   #set(pictures) {
-    this.touched = true;
-    this.#show(pictures);
+    this.enter(pictures);
     reportEdit(this.element);
   }
 
@@ -237,7 +246,7 @@ export class PicturesField {
     return tile;
   }
 
-  #setError(text) {
+  showError(text) {
     setText(this.error, text);
     setAttribute(this.input, "aria-invalid", text !== "" && "true");
   }

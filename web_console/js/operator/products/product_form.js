@@ -4,7 +4,7 @@ import { LABEL_CHARACTERS_MAX } from "../../../generated/constants.js";
 import { h, setText } from "../../lib/dom.js";
 import { CheckboxField } from "../form_dialog.js";
 import { getRevision } from "./item_api.js";
-import { copyOf } from "./item_values.js";
+import { copyOf, isSame } from "./item_values.js";
 import { OptionNames } from "./option_names.js";
 import { showThumbnails } from "./pictures_field.js";
 import { listVariants } from "./product_api.js";
@@ -106,10 +106,14 @@ export class ProductForm {
     this.shared.title.enter(`Copy of ${this.#copies[0].title}`);
   }
 
-  /** Add a variant with the price, the weight and the images of another one, and return it. */
-  addVariant(model = this.kept.at(-1)) {
+  /** Add and return a variant with the model's price and weight, and its images if `peers` share them. */
+  addVariant(model = this.kept.at(-1), peers = this.kept) {
     if (model?.isNew && !model.item.name) model.item.stock = 0; // It suits a single product only.
-    const own = model && { hidden: !this.forSale.value, pictures: model.shownPictures };
+    const isShared = peers.every((each) => isSame(each.shownPictures, model.shownPictures));
+    const own = model && {
+      hidden: !this.forSale.value,
+      pictures: isShared ? model.shownPictures : [],
+    };
     const variant = new Variant(own ?? { stock: 1 }, this);
     for (const name of model ? ["price", "usualPrice", "weight"] : [])
       variant[name].enter(model[name].text);
@@ -155,7 +159,7 @@ export class ProductForm {
   /** Resolve to the edit for `changeItems`. If a field is invalid, show why and resolve to null. */
   async read() {
     const areNamesValid = this.options.check();
-    const isApplied = this.card.tools.apply();
+    const isApplied = this.card.tools.check();
     const { kept } = this;
     await Promise.all(kept.filter(({ isNew }) => isNew).map(({ sku }) => sku.settle()));
     const shared = this.shared.read();

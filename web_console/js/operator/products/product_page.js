@@ -80,8 +80,8 @@ export class ProductPage {
   }
 
   #onPaste = (event) => {
-    const { pictures } = this.product.shared;
-    if (!pictures.element.hidden) pictures.zone.onPaste(event);
+    const fields = [this.product.card.tools.pictures, this.product.shared.pictures];
+    fields.find(({ element }) => element.offsetParent)?.zone.onPaste(event);
   };
 
   opened() {

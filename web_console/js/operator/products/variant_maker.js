@@ -20,7 +20,7 @@ export class OptionValues extends OpenChipsField {
     const values = (text.match(/(?:\d,\d|[^,])+/g) ?? []).map((each) => each.trim());
     const all = distinct([...this.chosen, ...values.filter(Boolean)], (each) => each.toLowerCase());
     const added = all.filter((each) => !this.chosen.includes(each));
-    const rows = added.length - (this.chosen.length ? 0 : 1);
+    const rows = added.length - (this.#waiting.length ? 1 : 0);
     if (added.some((each) => [...each].length > LABEL_CHARACTERS_MAX))
       return `A value can have at most ${LABEL_CHARACTERS_MAX} characters.`;
     if (this.product.variants.length + rows * this.#models.length > ITEM_IDS_MAX)
@@ -43,6 +43,13 @@ export class OptionValues extends OpenChipsField {
     return distinct(this.product.kept, this.#restOf);
   }
 
+  /** The variants that take the next value, so that existing ones keep their SKU and stock. */
+  get #waiting() {
+    const blank = this.variantsWith("", this.product.variants);
+    if (this.chosen.length === 0) return blank;
+    return blank.filter(({ isNew }) => !isNew && this.column.stored === null);
+  }
+
   /** @param {string} value @param {Variant[]} variants */
   variantsWith(value, variants) {
     return variants.filter((each) => this.#valueOf(each) === value);
@@ -55,15 +62,20 @@ export class OptionValues extends OpenChipsField {
   /** @param {string[]} values */
   add(values) {
     const { product, column } = this;
-    // The existing variants take an option's first value, so that they keep their SKU and stock.
-    const [first] = this.chosen.length ? [] : values.splice(0, 1);
-    if (first) for (const each of product.kept) each.optionField(column).enter(first);
+    const [{ kept }, waiting] = [product, this.#waiting];
+    const first = waiting.length > 0 && values.shift();
+    if (first) for (const each of waiting) each.optionField(column).enter(first);
     const models = this.#models;
     for (const value of values) {
-      const removed = this.variantsWith(value, product.variants);
+      const removed = product.variants.filter(
+        (/** @type {Variant} */ each) => this.#valueOf(each).toLowerCase() === value.toLowerCase(),
+      );
       for (const model of models) {
-        const known = removed.find((each) => this.#restOf(each) === this.#restOf(model));
-        const variant = known ?? product.addVariant(model);
+        const isPeer = (/** @type {Variant} */ each) => this.#restOf(each) === this.#restOf(model);
+        // Variants that differ only in this option show whether the images depend on it.
+        const peers = kept.filter(isPeer);
+        const isTelling = peers.length > 1 || this.chosen.length < 2;
+        const variant = removed.find(isPeer) ?? product.addVariant(model, isTelling ? peers : kept);
         variant.isRemoved = false;
         for (const each of this.#others)
           variant.optionField(each).enter(model.optionField(each).text);
@@ -72,11 +84,17 @@ export class OptionValues extends OpenChipsField {
     }
   }
 
-  /** Remove a value's variants. Those of the last value stay, without it. @param {string[]} values */
+  /**
+   * Remove a value's variants. If the option is new, those that existed before it only lose the value.
+   * @param {string[]} values
+   */
   remove([value]) {
-    for (const variant of this.variantsWith(value, this.product.kept))
-      if (this.chosen.length > 1) this.product.toggleRemoval(variant);
-      else variant.optionField(this.column).enter("");
+    const [isSaved, isLast] = [this.column.stored !== null, this.chosen.length === 1];
+    if (isSaved && isLast)
+      return this.showError("This is the last value. Add another one first, or remove the option.");
+    for (const variant of this.variantsWith(value, this.product.variants))
+      if (!isSaved && (isLast || !variant.isNew)) variant.optionField(this.column).enter("");
+      else if (!variant.isRemoved) this.product.toggleRemoval(variant);
   }
 
   /** Drop the unsaved variants that only this option tells apart from others. */

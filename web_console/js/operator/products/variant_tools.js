@@ -1,55 +1,82 @@
 // @ts-check
-// Sets the price or the stock of several variants at once.
+// Sets the price, the stock or the images of several variants at once.
 
 import { announce } from "../../lib/announce.js";
 import { h } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { areValid, reportEdit, SelectField } from "../fields.js";
 import { ItemField } from "./item_fields.js";
+import { PicturesField } from "./pictures_field.js";
+
+const ALL = "All variants";
 
 /** The row above the table of variants. It fills in their fields, as if they had been typed. */
 export class VariantTools {
   /** @type {Map<string, any[]>} The variants for each choice. */
   #choices = new Map();
-  target = new SelectField("target", "Change", []);
+  target = new SelectField("target", "Change", [[ALL, ALL]]);
   price = new ItemField("price", "New price", { prefix: "all" });
   stock = new ItemField("stock", "New stock", { prefix: "all" });
+  pictures = new PicturesField("all");
 
   constructor() {
     const button = h("button", { type: "button", class: "button" }, "Apply");
     const fields = [this.target, this.price, this.stock].map(({ element }) => element);
-    this.element = h("div", { class: "field-row all-variants" }, fields, button);
-    button.onclick = () => this.apply();
-    this.element.onkeydown = (/** @type {KeyboardEvent} */ event) => {
+    this.images = h(
+      "div",
+      { class: "field", role: "group", "aria-label": "New images" },
+      h("p", { class: "label" }, "New images"),
+      this.pictures.element,
+    );
+    const row = h("div", { class: "field-row" }, fields, button);
+    this.element = h("div", { class: "stack all-variants" }, row, this.images);
+    button.onclick = () => this.#apply();
+    row.onkeydown = (/** @type {KeyboardEvent} */ event) => {
       if (event.key !== "Enter") return;
       event.preventDefault(); // Do not submit the form.
-      this.apply();
+      this.#apply();
     };
   }
 
   /** @param {any} product the form @param {boolean} isTracked */
   draw({ options, kept }, isTracked) {
-    this.#choices = new Map([["All variants", kept]]);
+    const chosen = this.target.value;
+    this.#choices = new Map([[ALL, kept]]);
     for (const { heading, values } of options.columns)
       for (const value of values.chosen)
         this.#choices.set(`${heading}: ${value}`, values.variantsWith(value, kept));
-    this.target.setChoices([...this.#choices.keys()].map((name) => [name, name]));
+    // A choice that no variant has any more stays, or its price would go to all variants.
+    this.target.setChoices(
+      [...new Set([...this.#choices.keys(), chosen])].map((name) => [name, name]),
+    );
     this.stock.element.hidden = !isTracked;
+    this.images.hidden = chosen === ALL && this.pictures.isEmpty;
     this.element.hidden = kept.length < 2;
   }
 
-  /** Apply the typed values, if there are any. Return false if one is invalid. */
-  apply() {
-    const typed = [this.price, this.stock].filter(({ text, input }) => text && input.offsetParent);
-    if (typed.length === 0 || !areValid(typed)) return typed.length === 0;
-    const variants = this.#choices.get(this.target.value) ?? [];
-    for (const field of typed) {
-      for (const variant of variants)
-        variant[field === this.price ? "price" : "stock"].enter(field.text);
-      field.enter("");
+  /** The visible fields that are filled in. @returns {any[]} */
+  get #filled() {
+    const fields = [this.price, this.stock].filter(({ text }) => text);
+    const all = this.pictures.isEmpty ? fields : [...fields, this.pictures];
+    return all.filter(({ element }) => element.offsetParent);
+  }
+
+  /** Return whether everything has been applied. Saving must not overwrite rows unseen. */
+  check() {
+    for (const field of this.#filled) field.showError("Click Apply, or empty this field.");
+    this.pictures.urlSection.open ||= !this.pictures.isEmpty; // Its input takes the focus.
+    return this.#filled.length === 0;
+  }
+
+  #apply() {
+    const [filled, variants] = [this.#filled, this.#choices.get(this.target.value)];
+    this.target.showError(variants ? null : "No variant has this value. Choose another one.");
+    if (!variants || filled.length === 0 || !areValid(filled)) return;
+    for (const field of filled) {
+      for (const variant of variants) variant[field.name].enter(field.text ?? field.value);
+      field.enter(field === this.pictures ? [] : "");
     }
     reportEdit(this.element);
     announce(`Changed ${plural(variants.length, "variant")}.`);
-    return true;
   }
 }
