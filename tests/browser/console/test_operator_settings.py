@@ -20,7 +20,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
-from tests.browser.keyboard import type_text
+from tests.browser.keyboard import press, type_text
 from tests.browser.operator_page import dialog, open_page, open_view, row, save_item
 from tests.browser.settings_page import (
     GROUPS,
@@ -479,6 +479,12 @@ def test_search_on_a_phone(browsers: Browsers, shop: ShopHelper) -> None:
     fill(menu, {"Search settings": "weight"})
     links.last.click()  # This is the current address.
     expect(field(page, "Weight limit")).to_be_focused()
+
+    click(menu, "All settings")
+    fill(menu, {"Search settings": "iban"})
+    press(menu.get_by_label("Search settings"), "Enter")
+    # The field is hidden, so the switch that shows it gets the focus.
+    expect(page.get_by_role("switch", name="Bank transfer")).to_be_focused()
 
 
 def test_old_address_of_the_redirects(browsers: Browsers, shop: ShopHelper) -> None:

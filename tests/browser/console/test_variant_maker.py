@@ -179,6 +179,22 @@ def test_values_that_are_refused_or_taken_back(browsers, shop):
     expect(rows(page)).to_have_count(2)
 
 
+def test_enter_in_an_option_name_saves_nothing(browsers, shop):
+    page = open_page(browsers, shop, "add-item")
+    field(page, "Title").fill("Scarf")
+    field(page, "Price").fill("5")
+    click(page, "Add option")
+    type_text(page, "Size")
+    values = field(page, "Values of option 1")
+
+    page.keyboard.press("Enter")
+
+    expect(values).to_be_focused()
+    click(page, "Add product")
+    expect(values).to_have_accessible_description(re.compile("Enter the values"))
+    assert "Scarf" not in str(shop.operator.call("list_items"))
+
+
 def test_price_and_stock_for_several_variants(browsers, shop):
     """What is sold meanwhile still counts, and Save applies nothing unseen."""
     ids = small, *_ = add_shirts(shop)

@@ -26,6 +26,12 @@ class OptionName extends ItemField {
       icon("trash"),
     );
     this.values = new OptionValues(this, product);
+    // Enter would save, and so publish, a product that is only half entered.
+    this.input.addEventListener("keydown", (event) => {
+      if (event.key !== "Enter" || event.isComposing) return;
+      event.preventDefault();
+      this.values.input.focus();
+    });
     this.row = h(
       "div",
       { class: "field-row" },
@@ -112,7 +118,9 @@ export class OptionNames {
       if (column.read() === null || column.values.read() === null) return false;
       const isRepeated = this.touched && names[index] && names.indexOf(names[index]) < index;
       if (isRepeated) column.showError("Each option needs a different name.");
-      return !isRepeated;
+      const isEmpty = !column.stored && column.text && column.values.chosen.length === 0;
+      if (isEmpty) column.values.showError("Enter the values, or remove this option.");
+      return !isRepeated && !isEmpty;
     });
     return !results.includes(false);
   }

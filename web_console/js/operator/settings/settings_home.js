@@ -25,7 +25,7 @@ export function homeSection({ draft }) {
   return {
     description: "Choose what customers see first.",
     fields: [headline, picture, tiles, offers, category],
-    content: [headline, picture, preview, tiles, offers, category].map((each) => each.element),
+    content: [headline, picture, tiles, offers, category, preview].map((each) => each.element),
     opened: () => category.load(),
     update() {
       category.update();

@@ -23,25 +23,25 @@ import { withdrawalSection } from "./settings_withdrawal.js";
  */
 const GROUPS = {
   Shop: {
-    details: ["Shop details", detailsSection],
-    brand: ["Brand", brandSection, "colors, theme"],
+    details: ["Shop details", detailsSection, "store name, company"],
+    brand: ["Brand", brandSection, "colors, theme, favicon"],
     home: ["Home page", homeSection],
-    menu: ["Menu", menuSection],
+    menu: ["Menu", menuSection, "navigation, header"],
     language: ["Language", languageSection],
-    email: ["Email", mailSection],
+    email: ["Email", mailSection, "notifications"],
     redirects: ["Redirects"],
   },
   Selling: {
     currency: ["Currency", currencySection],
     payment: ["Payment", paymentSection],
     checkout: ["Checkout", checkoutSection],
-    shipping: ["Shipping", shippingSection],
+    shipping: ["Shipping", shippingSection, "delivery"],
     tax: ["Tax", taxSection, "VAT, GST, sales taxes"],
     stock: ["Stock", stockSection],
   },
   Legal: {
     invoices: ["Invoices", invoicesSection],
-    legal: ["Legal pages", legalSection],
+    legal: ["Legal pages", legalSection, "refund policy, policies"],
     withdrawal: ["Withdrawal", withdrawalSection],
     reductions: ["Reductions", reductionsSection],
   },
@@ -132,6 +132,10 @@ export class SettingsMenu {
     "aria-label": "Search settings",
     placeholder: "Search settings",
     oninput: () => this.#draw(),
+    onkeydown: (/** @type {KeyboardEvent} */ { key }) => {
+      const first = this.#list.querySelector("a.hit") ?? this.#list.querySelector("a");
+      if (key === "Enter" && this.#search.value && first instanceof HTMLElement) first.click();
+    },
   });
 
   element = h(

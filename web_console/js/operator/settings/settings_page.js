@@ -122,9 +122,12 @@ export class SettingsPage {
 
   /** Focus the field that has a label, if there is one. */
   #goTo(label) {
-    const found = findLabels(this.form).find(
-      (each) => each.textContent === label && isRendered(each),
-    );
+    const labels = findLabels(this.form);
+    const named = labels.filter((each) => each.textContent === label);
+    // A hidden field follows the switch that shows it.
+    const found =
+      named.find(isRendered) ??
+      (named[0] && labels.slice(0, labels.indexOf(named[0])).findLast(isRendered));
     found?.scrollIntoView({ block: "center" });
     (
       found?.control ?? found?.parentElement.querySelector("input:not([type=file]), button")

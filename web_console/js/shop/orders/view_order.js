@@ -140,7 +140,7 @@ export function orderView(shop) {
     if (order.status === "cancelled")
       return cancellationPanel(order, actionButton(gettext("Order again"), "primary", reorder));
     const isNew = order.status === "placed" && thankedOrderId === order.id;
-    return isNew && thankYouPanel(order, session.isGuest);
+    return isNew && order.delivery !== "shipped" && thankYouPanel(order, session.isGuest);
   }
 
   function historyCard() {
