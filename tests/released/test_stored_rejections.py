@@ -50,9 +50,11 @@ pytestmark = pytest.mark.standard
 VERSION = FORMATS[BEFORE_V7]
 NEWER_CALLS = {
     "books/series.py": 2,
-    "catalogue/bulk_changes.py": 4,
+    "catalogue/bulk_changes.py": 5,
     "catalogue/fields.py": 1,
-    "catalogue/import_jobs.py": 1,
+    "catalogue/import_jobs.py": 2,
+    "catalogue/renaming/rename_rules.py": 2,
+    "catalogue/renaming/renames.py": 2,
     "catalogue/size.py": 1,
     "discounts/rules.py": 3,
     "discounts/selection.py": 1,

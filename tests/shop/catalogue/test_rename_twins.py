@@ -241,7 +241,7 @@ HISTORIES = (
 )
 
 
-@pytest.mark.standard
+@pytest.mark.full
 @given(*HISTORIES)
 @settings(max_examples=100, deadline=None)
 def test_no_price_ever_differs(stock, past, jobs, future):

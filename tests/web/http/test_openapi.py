@@ -48,6 +48,7 @@ BODIES: dict[str, Any] = {
     "put_item": {"name": "Apple", "price": 1, "stock": 2},
     "change_item": {"price": 2},
     "change_items": {"items": [{"ids": ["A"], "price": 3}]},
+    "rename_category": {"category": "Hats", "to": "Caps"},
     "preview_description": {"text": "Fine."},
     "add_to_cart": {"item": "A", "quantity": 1},
     "set_quantity": {"quantity": 2},
