@@ -192,10 +192,9 @@ def test_upgraded_shop_starts_a_series(browsers: Browsers, shop: ShopHelper) -> 
 
 def test_document_keeps_its_terms(browsers: Browsers, shop: ShopHelper) -> None:
     """It has the settings of its day, whatever the shop's are now."""
-    change_settings(shop, {"language": "de"})
+    change_settings(shop, {"language": "de", "vat_id": "DE811907980"})
     page = open_page(browsers, shop, "settings?show=invoices")
     expect(page.get_by_label("Email invoices")).to_be_disabled()
-    page.get_by_label("VAT ID", exact=True).fill("DE811907980")
     page.get_by_label("Note on every invoice").fill("<i>HRB 1</i>")
     page.get_by_role("button", name="Save", exact=True).click()
     expect(card(page, "Notifications")).to_contain_text("Settings saved.")

@@ -45,7 +45,7 @@ export function changesNotice(differences, before, after, accept) {
       ),
       h(
         "table",
-        { class: "table", hidden: rows.length === 0 },
+        { class: "table" },
         h(
           "thead",
           {},
@@ -81,7 +81,8 @@ export function changesNotice(differences, before, after, accept) {
 }
 
 function title(differences) {
-  if (differences.length === 0) return gettext("The total has changed");
+  // The discount, the shipping and the tax have no item.
+  if (differences.every(({ item }) => !item)) return gettext("The total has changed");
   const onlyPrices = differences.every(
     ({ before, now }) => before && now && before.quantity === now.quantity,
   );
