@@ -9,6 +9,7 @@ from pathlib import Path
 from PIL import Image
 from playwright.sync_api import Page, sync_playwright
 
+from cartnet.shop.settings.sample import SAMPLE_SETTINGS
 from tests.browser.browsers import Browsers, ShopHelper
 from tests.browser.conftest import launch
 from tests.browser.operator_page import log_in_operator, run_command, wait_until_loaded
@@ -48,6 +49,9 @@ def main() -> None:
         _save(shopper, "shop")
         shopper.close()
 
+        with cluster.operator() as operator:  # The crowd orders without any details.
+            cleared = {name: [] for name in ("ask", *SAMPLE_SETTINGS)}
+            operator.call("change_settings", {"expected_version": 1, **cleared})
         page.goto("/operator#overview")
         wait_until_loaded(page)
         with cluster.crowd(8) as crowd:
