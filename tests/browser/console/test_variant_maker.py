@@ -196,7 +196,7 @@ def test_enter_in_an_option_name_saves_nothing(browsers, shop):
 
 
 def test_price_and_stock_for_several_variants(browsers, shop):
-    """What is sold meanwhile still counts, and Save applies nothing unseen."""
+    """Sales during the edit still count, and Save refuses an unapplied value."""
     ids = small, *_ = add_shirts(shop)
     page = open_page(browsers, shop, f"items/{small}")
     field(page, "New stock").fill("30")
