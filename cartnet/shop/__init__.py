@@ -1,46 +1,72 @@
 """The shop: its features, what they build on, and the package that assembles them.
 
-A package imports only those above it in this list, except that ``checkout``,
-``orders``, ``payments`` and ``refunds`` use each other. Read in this order::
+The packages are grouped by topic. To learn how a feature is built, read ``carts`` and
+then ``checkout``. The layers in ``pyproject.toml`` say which package may import which.
+
+Building blocks::
 
     machines/       the building blocks of commands and rules
     sessions/       sessions, the kinds of user, and staff rights
     api/            the building blocks of calls and handlers
     shards/         the shard map, and a client for each shard
     routing/        the building blocks of routes
-    addresses/      postal and e-mail addresses
-    carts/          shopping carts
-    discounts/      discount codes
-    pages/          the shop's own pages, such as its terms
-    pictures/       product pictures and their thumbnails
-    settings/       the shop's settings
     jobs/           the building blocks of background jobs
+
+The shop and its users::
+
+    addresses/      postal and e-mail addresses
+    pages/          the shop's own pages, such as its terms
+    settings/       the shop's settings
     accounts/       accounts, logins, passwords and staff
-    tax_table/      tax rates by postcode
+
+Products::
+
+    pictures/       product pictures and their thumbnails
     catalogue/      items, stock and imports
     search/         search and listing, from an index of the catalogue
-    sales/          dated sales
     picture_copies/ uploaded copies of the pictures that items linked to
     redirects/      redirects from the addresses of an earlier shop
+
+Prices::
+
+    discounts/      discount codes
+    tax_table/      tax rates by postcode
+    sales/          dated sales
     pricing/        totals, shipping, tax and currencies
-    documents/      invoices and credit notes
+
+Buying::
+
+    carts/          shopping carts
     checkout/       stock allocation and the checkout saga
-    orders/         orders, fulfilment and the order feed
+    orders/         orders, fulfilment and order events
     payments/       card payments, and payments that match no order
     refunds/        partial refunds
     staff_orders/   orders that staff enter
-    customers/      changes to an account that also concern its orders
+
+Managing orders and customers::
+
     order_index/    the index in which an exact value finds its orders
     order_numbers/  lets staff raise the next order number
-    order_lists/    numbered pages of all shards' orders, for programs that poll
-    buyers/         the email addresses that have ordered, and what they spent
-    overview/       the owner's overview of sales, open orders and low stock
-    notifications/  webhooks and mail
+    overview/       the owner's overview of revenue, open orders and low stock
     restores/       the review of unpaid and unshipped orders after a restore
+    customers/      changes to an account that also concern its orders
+    buyers/         the email addresses that have ordered, and what they spent
+
+Mail and other software::
+
+    notifications/  webhooks and mail
+    order_lists/    numbered pages of all shards' orders, for programs that poll
     product_ids/    integer ids and times of modification, for connected apps
-    books/          document numbering, the journal and the tax report
     webhooks/       webhooks that are managed through the API
+
+Accounting and legal duties::
+
+    documents/      invoices and credit notes
+    books/          document numbering, the journal and the tax report
     withdrawals/    customers' statements that they withdraw from a contract
+
+Putting it together::
+
     assembly/       the list of features, and everything that is built from it
 
 The features use the same file names, where they need them:
