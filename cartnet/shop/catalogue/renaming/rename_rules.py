@@ -53,7 +53,11 @@ class Step(NamedTuple):
 
 
 class _Refused(Exception):
-    """Ends a step. Its argument is the rejection."""
+    """Raised when a sale or a discount code cannot take the category's new name."""
+
+    def __init__(self, rejection: CommandRejected) -> None:
+        super().__init__(rejection)
+        self.rejection = rejection
 
 
 def scan(tables: Tables, job: ImportJobRow) -> Step | CommandRejected:
@@ -73,7 +77,7 @@ def scan(tables: Tables, job: ImportJobRow) -> Step | CommandRejected:
         # The check in the first step only spares the caller a futile wait.
         offers = [*_renamed_offers(tables, rename)] if is_first or is_last else []
     except _Refused as refused:
-        return refused.args[0]  # type: ignore[no-any-return]
+        return refused.rejection
     return Step(replace(job, scanned_until=None if is_last else rows[-1].item), offers)
 
 
