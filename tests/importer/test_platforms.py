@@ -235,7 +235,7 @@ def test_report_names_hidden_items() -> None:
 
     assert "+ pen-f  Pen - F  30.00  stock 0  hidden" in lines
     assert "+ ink-r  Ink - Red  8.00  stock 0" in lines
-    assert "Hidden, so not for sale: pen-f, pad-4, ink-b" in lines
+    assert "Hidden from customers: pen-f, pad-4, ink-b" in lines
 
 
 def test_unknown_visibility_is_an_error_that_names_its_column() -> None:

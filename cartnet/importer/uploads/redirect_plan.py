@@ -183,7 +183,7 @@ def _chain(address: str, targets: Mapping[str, str]) -> list[str]:
 def _explain_missing(address: str) -> str:
     if address.startswith("/items/") or handles_in(address):
         return (
-            f"No product is for sale at {address}. Add or show the product, or choose"
+            f"No product is visible at {address}. Add or show the product, or choose"
             " another new address."
         )
     return f"This shop has no page at {address}. Redirect that address too."

@@ -344,8 +344,8 @@ CHANGE_ITEM: Final = Call(
     "change_item",
     ChangeItemArgs,
     "staff",
-    "Change only the given fields of an item. Omit `stock` to avoid overwriting"
-    " concurrent sales. An empty value or 0 clears an optional field",
+    "Change only the given fields of an item. Omit `stock` to keep the effect of"
+    " concurrent orders. An empty value or 0 clears an optional field",
     Items,
     http="PATCH /inventory/{item}",
     errors=("not_found", "conflict", "too_large"),

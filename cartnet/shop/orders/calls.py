@@ -527,7 +527,7 @@ WATCH_ORDERS: Final = Call(
     "watch_orders",
     WatchOrdersArgs,
     "staff",
-    "Subscribe to the order feed. Each event has `cursor` and `order`",
+    "Subscribe to order events. Each event has `cursor` and `order`",
     errors=("not_found",),
     right="orders",
     group="router",
@@ -537,7 +537,7 @@ LIST_ORDER_EVENTS: Final = Call(
     "list_order_events",
     ListOrderEventsArgs,
     "staff",
-    "Read a page of the order feed. It lists every change to any order exactly"
+    "Read a page of order events. They list every change to any order exactly"
     " once, in a fixed order",
     OrderEvents,
     http="GET /orders/events",

@@ -55,7 +55,7 @@ GET_OVERVIEW: Final = Call(
     "get_overview",
     GetOverviewArgs,
     "staff",
-    "Get the paid sales of the last `days` days, the number of orders that need"
+    "Get the revenue of the last `days` days, the number of orders that need"
     " attention, and the items that are low on stock",
     Overview,
     http="GET /overview",

@@ -177,7 +177,7 @@ LIST_ITEM_IDS: Final = Call(
     "list_item_ids",
     ListItemIdsArgs,
     "anyone",
-    "List the ids of the items for sale, for a sitemap. They are split into parts"
+    "List the ids of the visible items, for a sitemap. They are split into parts"
     " of about 5,000, numbered from 0",
     ItemIdPage,
     is_read=True,

@@ -286,16 +286,16 @@ def test_overview_compares_with_the_period_before(
 
     place_order(shop)
     page = open_page(browsers, shop, "sales?days=90")
-    expect(card(page, "Paid sales")).to_contain_text("The 90 days before: €0.00")
+    expect(card(page, "Revenue")).to_contain_text("The 90 days before: €0.00")
     page.route("**/overview?*", respond)
     page.get_by_role("link", name="7 days").click()
 
-    euros = card(page, "Paid sales in EUR")
+    euros = card(page, "Revenue in EUR")
     expect(euros).to_contain_text("€50.00+25%2 orders -50% in 7 days")
     expect(euros).to_contain_text("The 7 days before: €40.00 from 4 orders")
     expect(euros.locator("tbody tr")).to_have_count(2)
-    expect(card(page, "Paid sales in CHF").locator(".badge")).to_have_count(0)
-    expect(card(page, "Paid sales in USD")).to_contain_text("$0.00-100%")
+    expect(card(page, "Revenue in CHF").locator(".badge")).to_have_count(0)
+    expect(card(page, "Revenue in USD")).to_contain_text("$0.00-100%")
     assert violations(page) == []
 
 
@@ -323,7 +323,7 @@ def test_overview(browsers: Browsers, shop: ShopHelper) -> None:
     ]
 
     page = open_page(browsers, shop, "sales")
-    expect(card(page, "Paid sales")).to_contain_text(f"€{after[3] / 100:.2f}")
+    expect(card(page, "Revenue")).to_contain_text(f"€{after[3] / 100:.2f}")
     expect(card(page, "Low stock").get_by_role("link", name="Last cup")).to_be_visible()
     check_accessibility(page)
     for label, listed, other in (
@@ -335,7 +335,7 @@ def test_overview(browsers: Browsers, shop: ShopHelper) -> None:
         expect(order_row(page, listed)).to_be_visible()
         expect(order_row(page, other)).to_have_count(0)
         page.go_back()
-    card(page, "Paid sales").get_by_role("table").get_by_role("link").first.click()
+    card(page, "Revenue").get_by_role("table").get_by_role("link").first.click()
     expect(order_row(page, refunded)).to_be_visible()
     expect(page.get_by_role("link", name="Show all dates")).to_be_visible()
     page.goto("/operator#orders?show=all&since=0&until=86400")

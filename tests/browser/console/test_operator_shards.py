@@ -49,7 +49,7 @@ def test_add_close_and_lose_a_shard(chromium: Browser, tmp_path: Path) -> None:
             expect(old.locator('[data-label="Users"]')).to_have_text("0")
 
             cluster.admin_command("kill s1r0")
-            notice = page.get_by_text("The order feed is waiting for s1.")
+            notice = page.get_by_text("The order event stream is waiting for s1.")
             expect(notice).to_be_visible()
             assert page.request.get("/readyz").status == 503
             confirm_action(

@@ -52,13 +52,13 @@ def test_for_sale_applies_to_all_variants(browsers, shop):
     """That includes a variant which is added while the form is open."""
     ids = add_shirts(shop)
     page = open_page(browsers, shop, f"items/{ids[0]}")
-    field(page, "For sale").uncheck()
+    field(page, "Visible").uncheck()
     ids.append(shop.put_item("SHIRT-XL", "Shirt, XL", group="Shirt", option="XL"))
     save_item(page)
     assert values(shop, ids, "hidden") == [True] * 4
 
-    field(page, "For sale: M").check()
-    expect(page.get_by_text("Only 1 of 4 variants is for sale.")).to_be_visible()
+    field(page, "Visible: M").check()
+    expect(page.get_by_text("Only 1 of 4 variants is visible.")).to_be_visible()
     save_item(page)
     assert values(shop, ids, "hidden") == [True, None, True, True]
 
@@ -263,13 +263,13 @@ def test_index_that_is_behind(browsers, shop):
     page.goto(f"/operator#items/{ids[0]}")
     warning = page.get_by_text("so some may be missing here")
     expect(warning).to_be_visible()
-    field(page, "For sale").uncheck()
+    field(page, "Visible").uncheck()
     click(page, "Save")
     expect(page.get_by_text("Nothing was changed.")).to_be_visible()
     assert values(shop, ids, "hidden") == [None] * 3
 
     page.unroute_all(behavior="wait")
-    expect(field(page, "For sale: L")).not_to_be_checked()
+    expect(field(page, "Visible: L")).not_to_be_checked()
     save_item(page)
     expect(warning).to_have_count(0)
     assert values(shop, ids, "hidden") == [True] * 3

@@ -273,7 +273,7 @@ def test_duplicate_during_a_sale(browsers, shop):
 def test_duplicate_without_variants(browsers, shop):
     shop.put_item("MUG", "Mug", 900, compare_at_price=1200)
     page = open_page(browsers, shop, "add-item?copy=MUG")
-    field(page, "For sale").check()
+    field(page, "Visible").check()
     click(page, "Add product")
     expect(page.get_by_role("heading", level=1)).to_have_text("Copy of Mug")
     copy = {"id": "copy-of-mug", "name": "Copy of Mug", "stock": 0}

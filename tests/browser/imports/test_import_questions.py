@@ -48,7 +48,7 @@ def test_page_asks_before_using_another_currency(
 
         page.get_by_role("button", name="Use these amounts unconverted").click()
 
-        expect(page.get_by_text("Hidden, so not for sale: page-wax")).to_be_visible()
+        expect(page.get_by_text("Hidden from customers: page-wax")).to_be_visible()
         expect(product_row(page, "Wax")).to_contain_text("Hidden")
         expect(product_row(page, "Ink")).not_to_contain_text("Hidden")
         assert violations(page) == []
@@ -70,7 +70,7 @@ def test_command_line_uses_the_shops_currency(
     )
 
     assert (done.returncode, done.stderr) == (0, "")
-    assert f"Hidden, so not for sale: {route}-wax" in done.stdout
+    assert f"Hidden from customers: {route}-wax" in done.stdout
     items = euro_shop.operator.call("get_inventory")["items"]
     for_sale = {item["id"]: item["price"] for item in items if not item.get("hidden")}
     assert for_sale[f"{route}-ink"] == 800
@@ -113,7 +113,7 @@ def test_page_asks_for_the_name_column(
             {"name": "products.csv", "mimeType": "text/csv", "buffer": content}
         )
         expect(page.get_by_role("alert").last).to_contain_text(
-            "Choose which column holds the name."
+            "Choose which column contains the name."
         )
         expect(page.get_by_role("button", name="Skip these rows")).to_have_count(0)
         assert violations(page) == []

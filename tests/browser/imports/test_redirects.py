@@ -33,7 +33,7 @@ def test_owner_manages_redirects(browsers, shop):
     expect(page.get_by_text("old.csv: 2 redirects added, 1 left out.")).to_be_visible()
     expect(page.get_by_role("table", name="Left out")).to_contain_text("another site")
     dead = page.get_by_role("table", name="Leading nowhere")
-    expect(dead).to_contain_text("No product is for sale at /products/gone")
+    expect(dead).to_contain_text("No product is visible at /products/gone")
     rows = page.get_by_role("table", name="Redirects").get_by_role("rowheader")
     expect(rows).to_have_text(["/über-uns", "/<b>bold</b>"])
     check_accessibility(page)

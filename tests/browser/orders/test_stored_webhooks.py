@@ -33,7 +33,7 @@ def test_held(browsers, shop):
         eventually(lambda: "factor" in repr(call("list_receivers")), "it is held")
         page = open_page(browsers, shop, "programs")
         row = page.get_by_role("row").filter(has_text=f"added by {user}")
-        expect(row).to_contain_text("Held")
+        expect(row).to_contain_text("Waiting")
         expect(row).to_contain_text("must first set up a second factor")
     finally:
         call("require_totp", {"required": False})

@@ -153,7 +153,7 @@ def test_home_category(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page).to_have_url(f"{browsers.url}/products?sort=-price")
     shop.operator.call("reset_inventory")
     settings.reload()
-    expect(section(settings, "Home page")).to_contain_text("has nothing for sale")
+    expect(section(settings, "Home page")).to_contain_text("has no visible products")
 
 
 def test_european_union(browsers: Browsers, shop: ShopHelper) -> None:

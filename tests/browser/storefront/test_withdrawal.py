@@ -234,13 +234,14 @@ def test_staff_discard_the_mails_of_a_guest_behind_a_proxy(
     assert [to[0] for to in smtp.recipients() if "stranger" in to] == ["0", "1", "4"]
 
     staff = open_page(browsers, shop, "orders")
-    warning = staff.get_by_text("Emails to customers were held back")
+    warning = staff.get_by_text("Emails to customers were suppressed")
     expect(warning).to_be_visible()
     staff.get_by_role("button", name="Show the emails").click()
     card = staff.get_by_role("region", name="Undelivered email")
     expect(card.get_by_text("same network address")).to_have_count(2)
+    expect(card.get_by_text("Suppressed to prevent spam")).to_have_count(2)
     assert violations(staff) == []
-    card.get_by_role("button", name="Discard held-back emails").click()
+    card.get_by_role("button", name="Discard suppressed emails").click()
     dialog(staff, "Discard all").get_by_role("button", name="Discard").click()
     expect(card).to_be_hidden()
     expect(warning).to_be_hidden()

@@ -146,7 +146,7 @@ export class SalesOverview {
           sales.length === 0 &&
             section(
               "sales",
-              "Paid sales",
+              "Revenue",
               `The last ${this.#days} days.`,
               h("p", { class: "card-pad muted" }, "No paid orders in this period."),
             ),
@@ -199,7 +199,7 @@ function salesCard(sales, index, namesCurrency, timezone) {
   const refunded = sum("refunded");
   return section(
     `sales-${index}`,
-    namesCurrency ? `Paid sales in ${currency}` : "Paid sales",
+    namesCurrency ? `Revenue in ${currency}` : "Revenue",
     `By order date (${timezone}), with tax and shipping, less refunds.`,
     [
       h(
@@ -234,7 +234,7 @@ function salesCard(sales, index, namesCurrency, timezone) {
       ),
       sum("orders") > 0 &&
         figuresTable(
-          ["Day", "Orders", "Refunds", "Sales"],
+          ["Day", "Orders", "Refunds", "Revenue"],
           days
             .filter(({ orders }) => orders > 0)
             .toReversed()

@@ -30,7 +30,7 @@ _TAX_WORDS: Final = frozenset(("taxable", "reduced-rate", "zero-rate"))
 
 
 class UnknownColumns:
-    """Warns of ignored columns that may affect prices or what is for sale.
+    """Warns of ignored columns that may affect prices or what is visible.
 
     It watches the rows for an example cell to quote from each such column.
 

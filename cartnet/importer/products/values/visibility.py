@@ -34,12 +34,12 @@ def is_hidden(item: ItemRow, header: Header) -> bool | None:
         flags = [_own_flag(parent, header) for parent in item.parents]
         hidden = _any_of([hidden, *flags])
     if hidden:
-        item.row.note("Hidden, so not for sale")
+        item.row.note("Hidden from customers")
     elif hidden is None and header.source is None:
         if title := next(filter(None, map(header.title_of, _FLAG_ROLES[1:])), None):
             text = (
                 f"The column {title} is empty for these items, so any that are new to"
-                " the shop will be for sale"
+                " the shop will be visible"
             )
             item.row.note(text, is_warning=True)
     elif structure != "list" and header.is_platform_export:
@@ -51,7 +51,7 @@ def is_hidden(item: ItemRow, header: Header) -> bool | None:
             item.row.note(text, is_warning=True)
         if item.row.kind == "variant" and not item.parents:
             text = (
-                "Check whether these variants should be for sale, because no parent"
+                "Check whether these variants should be visible, because no parent"
                 " row (the row of their main product) was found"
             )
             item.row.note(text, is_warning=True)

@@ -121,7 +121,7 @@ def _describe_sale_price(shop: SettingsCache, details: _Details) -> Iterator[str
 def _describe_held_mail(shop: SettingsCache, details: _Details) -> Iterator[str]:
     yield (
         f"An email about the order {details['order']} was not sent, because many unpaid"
-        " orders came from one network address. Further emails may be held back too."
+        " orders came from one network address. Further emails may be suppressed too."
     )
 
 
@@ -155,7 +155,7 @@ _KINDS: Final = {
         " password at once. A recovery code lets them log in without waiting.",
     ),
     "mail_held_back": _Kind(
-        "Emails to customers were held back",
+        "Emails to customers were suppressed",
         _describe_held_mail,
         "If the orders are real, send the emails from each order's page, and have"
         " [console] proxies and [mail] unpaid_per_client checked in cartnet.ini."

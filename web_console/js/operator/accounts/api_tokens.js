@@ -303,7 +303,7 @@ export class ApiTokens {
     const badge = (tone, text) => h("span", { class: `badge ${tone}` }, text);
     if (webhook?.paused) return badge("warn", "Paused");
     if (webhook && since === null && reason)
-      return h("div", { class: "wrap-anywhere" }, badge("warn", "Held"), h("p", {}, reason));
+      return h("div", { class: "wrap-anywhere" }, badge("warn", "Waiting"), h("p", {}, reason));
     if (since === null && !failed) return badge("ok", "Working");
     return h(
       "div",

@@ -89,7 +89,7 @@ export class Books {
           (isOpen ? " This period has not ended, so its figures can still change." : ""),
         rows.length > 0
           ? reportTable("Tax report", rows)
-          : h("p", { class: "card-pad muted" }, "No sales were invoiced in this period."),
+          : h("p", { class: "card-pad muted" }, "No orders were invoiced in this period."),
       ),
       lost.length > 0 &&
         section(

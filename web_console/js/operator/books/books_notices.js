@@ -40,7 +40,7 @@ export function lossNotices({ lost, missing_numbers: missing, awaits_older_order
     lost.length > 0 &&
       warningNotice(
         "Documents of this period were lost",
-        "The shop has lost data, for example in a restore. Customers may hold the documents " +
+        "The shop has lost data, for example in a restore. Customers may have the documents " +
           "that the journal marks as lost. The tax report lists their amounts separately: ask " +
           "your accountant whether to declare them.",
       ),
@@ -48,7 +48,7 @@ export function lossNotices({ lost, missing_numbers: missing, awaits_older_order
       warningNotice(
         "Invoice numbers are missing",
         `The shop has lost data, and has no record of these numbers: ${missing.join(", ")}. ` +
-          "Customers may hold their documents, whose amounts are in no report. Tell your " +
+          "Customers may have their documents, whose amounts are in no report. Tell your " +
           "accountant.",
       ),
   ].filter(Boolean);

@@ -36,7 +36,7 @@ const COMMANDS = {
     label: "Declare lost",
     isOffered: ({ state, group }) => state !== "not added" && group && !group.leader,
     effect:
-      "Do this only if its data is gone for good. The order feed will stop waiting for it, and " +
+      "Do this only if its data is gone for good. Order events will stop waiting for it, and " +
       "webhooks and mail will never get its undelivered events. Anyone will be able to register " +
       "its customers' usernames again.",
   },
@@ -125,7 +125,7 @@ export class Shards {
     );
     this.notice.hidden = !awaited.length;
     const names = awaited.map(({ name }) => name).join(" and ");
-    setText(this.waitingFor, `The order feed is waiting for ${names}.`);
+    setText(this.waitingFor, `The order event stream is waiting for ${names}.`);
   }
 }
 

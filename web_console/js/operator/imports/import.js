@@ -51,7 +51,10 @@ const HEADING_OPTIONS = {
   heading_names: ["Put headings before the names", "A sheet's name counts as its first heading."],
 };
 const OFFERED_OPTIONS = {
-  all_cells: ["Import unedited cells too", "This undoes the sales and changes since the export."],
+  all_cells: [
+    "Import unedited cells too",
+    "This undoes all changes since the export, even to stock.",
+  ],
   ignore_tax: ["Ignore the file's tax", null],
 };
 
@@ -250,7 +253,7 @@ export class ImportPage {
     const ofSheet = incomplete && sheets.length > 1 ? ` of sheet ${incomplete.name}` : "";
     const orUntick = layout.chosenSheets.length > 1 ? ", or untick it" : "";
     const request = incomplete
-      ? `Choose which columns${ofSheet} hold the name and the price${orUntick}.`
+      ? `Choose which columns${ofSheet} contain the name and the price${orUntick}.`
       : layout.preview?.sheets.length &&
         !layout.chosenSheets.length &&
         "Tick the sheets to import.";
@@ -391,7 +394,7 @@ export class ImportPage {
       : usesOnlyEdits
         ? "Tick this to ignore even the stock that you have edited."
         : "Unless you tick this, the stock in the file will replace the current stock, and " +
-          "units sold since the file was created will be for sale again.";
+          "units sold since the file was created will be in stock again.";
     return optionField("import-keep-stock", "Keep current stock", kept, onchange, hint);
   }
 

@@ -19,7 +19,7 @@ const FIELD_LABELS = {
   name_suffix: "Add to name",
   sale_price: "Sale price",
   compare_at_price: "Compare-at price",
-  visible: "For sale (yes or no)",
+  visible: "Visible (yes or no)",
   hidden: "Hidden (yes or no)",
   extra_categories: "More categories",
   brand: "Brand",
@@ -39,7 +39,7 @@ const FIELD_LABELS = {
   track_stock: "Track stock",
 };
 
-const HINT = "Choose above each column what it holds.";
+const HINT = "Choose above each column what it contains.";
 const HINTS = {
   name_suffix: "Columns are added to the name in the order in which you choose them.",
   [VARIANT_PRICE]: "Each column of prices gives a variant, which is named after its title.",

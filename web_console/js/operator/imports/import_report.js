@@ -45,8 +45,8 @@ export function columnRequest({ notices }) {
     .find((each) => /^(name|price)=TITLE/.test(each));
   if (!columns) return null;
   return columns.includes(",")
-    ? "Choose which columns hold the name and the price."
-    : `Choose which column holds the ${columns.split("=")[0]}.`;
+    ? "Choose which columns contain the name and the price."
+    : `Choose which column contains the ${columns.split("=")[0]}.`;
 }
 
 /** Create the list of errors that block the import, with a button to skip their rows. */

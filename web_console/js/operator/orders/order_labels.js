@@ -227,7 +227,7 @@ export function changeLabels(order) {
 
 /** The labels that replace the usual ones for a refund that a dispute holds up or has paid. */
 export const DISPUTED_REFUND_LABELS = {
-  refund_pending: "Refund held by the dispute",
+  refund_pending: "Refund waiting for the dispute",
   refund_done: "Settled by the dispute",
 };
 

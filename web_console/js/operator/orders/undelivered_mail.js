@@ -25,7 +25,7 @@ export function heldBackNotice(shop) {
     "div",
     { class: "stack", hidden: true },
     warningNotice(
-      "Emails to customers were held back",
+      "Emails to customers were suppressed",
       "Many unpaid orders had the same email address or network address. If they are real, send " +
         "the emails from each order's page, and ask whoever runs your server to check " +
         "[console] proxies and [mail] unpaid_per_client in cartnet.ini.",
@@ -79,7 +79,7 @@ export class UndeliveredMail {
     this.discard = h(
       "button",
       { type: "button", class: "button small", onclick: () => this.#discard() },
-      "Discard held-back emails …",
+      "Discard suppressed emails …",
     );
     this.card = section(
       "undelivered",
@@ -140,7 +140,9 @@ export class UndeliveredMail {
     );
   }
 
-  #row({ order: id, number, event, receiver, why: reason, retry_at: retryAt }) {
+  #row({ order: id, number, event, receiver, why, retry_at: retryAt }) {
+    // The stored text cannot change, but on these pages only orders are "held".
+    const reason = why.replace(/^held back/, "suppressed");
     const link = h("a", { href: `#orders/${encodeURIComponent(id)}` }, orderName({ number, id }));
     const [badge, next] =
       retryAt === null
@@ -165,13 +167,13 @@ export class UndeliveredMail {
 
   #discard() {
     openFormDialog({
-      title: `Discard ${this.order ? "this order's" : "all"} held-back emails?`,
-      description: "They were held back to prevent spam. You will no longer be able to send them.",
+      title: `Discard ${this.order ? "this order's" : "all"} suppressed emails?`,
+      description: "They were suppressed to prevent spam. You will no longer be able to send them.",
       confirmLabel: "Discard",
       danger: true,
       send: (_values, { key }) => api("POST", "/mail/discard", { body: this.filter, key }),
       done: () => {
-        toast("The held-back emails were discarded.");
+        toast("The suppressed emails were discarded.");
         this.load();
       },
     });

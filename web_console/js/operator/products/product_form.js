@@ -22,7 +22,7 @@ export class ProductForm {
     this.options = new OptionNames(this);
     this.gallery = h("div", { class: "picture-list" });
     this.card = new VariantsCard(this);
-    this.forSale = new CheckboxField("for_sale", "For sale", {
+    this.forSale = new CheckboxField("for_sale", "Visible", {
       hint: "When this is off, only you and your staff can see the product.",
       isSwitch: true,
     });
@@ -152,7 +152,7 @@ export class ProductForm {
     const isMixed = count > 0 && count < kept.length;
     setText(
       this.saleNote,
-      isMixed ? `Only ${count} of ${kept.length} variants ${verb} for sale.` : "",
+      isMixed ? `Only ${count} of ${kept.length} variants ${verb} visible.` : "",
     );
   }
 

@@ -42,7 +42,7 @@ export function hideDialog(getItems) {
 export function showDialog(getItems) {
   return {
     verb: "Show",
-    description: "The items will be for sale in the shop.",
+    description: "The items will be visible in the shop.",
     edit: () => setAll(getItems(), { hidden: false }),
     outcome: "shown in the shop",
   };

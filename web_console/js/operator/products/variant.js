@@ -41,7 +41,7 @@ export class Variant {
     this.stock.input.addEventListener("input", () => {
       this.#stockAtEdit ??= formValues(this.item).stock;
     });
-    this.forSale = new ItemSwitch("hidden", "For sale", { isInverted: true });
+    this.forSale = new ItemSwitch("hidden", "Visible", { isInverted: true });
     this.gtin = new GtinField(prefix);
     this.netContent = new NetContentField(prefix);
     this.weight = text("weight_grams", "Weight (grams)", {

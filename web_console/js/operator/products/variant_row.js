@@ -53,7 +53,7 @@ export class VariantRow {
     }
     for (const field of [variant.sku, variant.price, variant.stock])
       name(field.input, `${field.label.textContent} of ${label}`);
-    name(variant.forSale.input, `For sale: ${label}`);
+    name(variant.forSale.input, `Visible: ${label}`);
     name(this.detailsButton, `Details of ${label}`);
     name(this.details, `Details of ${label}`);
     name(this.removeButton, `Remove ${label}`);

@@ -73,7 +73,7 @@ export class VariantsCard {
     if (!this.#rows) this.#createTable();
     const headings = ["Image", ...options.columns.map(({ heading }) => heading), "SKU", "Price"];
     const isTracked = variants.some(({ stock }) => !stock.element.hidden);
-    headings.push("In stock", "For sale", "Actions");
+    headings.push("In stock", "Visible", "Actions");
     if (`${isTracked}${headings}` !== this.#headings) {
       this.#headings = `${isTracked}${headings}`;
       const cells = headings.map((text) => h("th", { scope: "col", role: "columnheader" }, text));

@@ -39,7 +39,9 @@ export class HomeCategoryField extends SelectField {
     const isEmpty = this.value !== undefined && this.#paths?.includes(this.value) === false;
     setText(
       this.element.querySelector(".hint"),
-      isEmpty ? "This category has nothing for sale, so the home page shows all products." : HINT,
+      isEmpty
+        ? "This category has no visible products, so the home page shows all products."
+        : HINT,
     );
   }
 }
