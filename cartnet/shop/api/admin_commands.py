@@ -134,7 +134,7 @@ _ALL: Final = (
     AdminCommand(
         "lose-shard NAME",
         "gives up a shard whose data is gone for good",
-        "Order events stop waiting for it, and its undelivered events are lost",
+        "The order event stream skips it, and its undelivered events are lost",
     ),
     AdminCommand("stock [ITEM [QUANTITY]]", "shows what is in stock, or sets it"),
     AdminCommand(

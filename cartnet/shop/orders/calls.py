@@ -343,7 +343,7 @@ FIND_ORDERS: Final = Call(
     " whole email address. `buyer` selects the orders with an email address, in any"
     " letter case. `owed_on_delivery` selects the orders that are still"
     " to be paid on delivery, and `on_hold` the unshipped ones that an app, a dispute"
-    " or a pending refund holds."
+    " or a pending refund has put on hold."
     " `any_refund` selects the orders for which a refund is due, and `refund` those"
     " whose whole payment is due to be refunded. With `partial`, shards that do not"
     " respond are left out, and named in `missing_shards`",

@@ -36,7 +36,7 @@ const COMMANDS = {
     label: "Declare lost",
     isOffered: ({ state, group }) => state !== "not added" && group && !group.leader,
     effect:
-      "Do this only if its data is gone for good. Order events will stop waiting for it, and " +
+      "Do this only if its data is gone for good. The order event stream will skip it, and " +
       "webhooks and mail will never get its undelivered events. Anyone will be able to register " +
       "its customers' usernames again.",
   },
