@@ -140,7 +140,7 @@ def test_each_price_gives_a_variant():
     ]
     parsed = parse(PIZZAS, chosen)
     assert [each.row for each in parsed.left_out.first] == [3, 6]
-    assert "holds no amount: Bianca - Large (row 5)" in warnings(PIZZAS, chosen)
+    assert "has no amount: Bianca - Large (row 5)" in warnings(PIZZAS, chosen)
 
 
 def test_ignored_prices_of_variants_get_a_warning():

@@ -196,7 +196,7 @@ def _header_problem(table: Table) -> str | None:
         return None
     missing = " or ".join(header.missing_fields) or "further"
     return (
-        f"no {missing} column was found; {_columns(table)}. Say which column holds"
+        f"no {missing} column was found; {_columns(table)}. Say which column has"
         " which field, as in name=B,price=D"
     )
 

@@ -325,7 +325,7 @@ class ImportPlan:
         missing = self.parsed.header.missing_fields
         columns = ",".join(f"{name}=TITLE" for name in missing)
         return Notice(
-            "New items need a name and a price, so choose the columns that hold them.",
+            "New items need a name and a price, so choose the columns that have them.",
             {"columns": columns},
         )
 

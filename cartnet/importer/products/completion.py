@@ -316,7 +316,7 @@ class RowCompleter:
             text = row.text(role)
             text = text if text.isprintable() else plain_line(text)
             if self._platform.has_sku_lists and "," in text:
-                problem = "the SKU cell holds a list"
+                problem = "the SKU cell contains a list"
             elif len(text) > ITEM_ID_CHARACTERS_MAX:
                 problem = f"the SKU has more than {ITEM_ID_CHARACTERS_MAX} characters"
             elif SCIENTIFIC_ID.fullmatch(text):

@@ -210,7 +210,7 @@ class FileReader:
             names = ", ".join(quoted(each.sheet.name) for each in self.chosen)
             yield Notice(
                 f"Several sheets are imported: {names}. Check that each of them lists"
-                " products for sale.",
+                " products that you sell.",
                 {"sheet": self.chosen[0].sheet.name or ""},
                 warning=True,
             )
@@ -242,9 +242,7 @@ class FileReader:
         if self.parsed.left_out.count and (
             missing := self.parsed.header.missing_fields
         ):
-            return (
-                f"no {missing[0]} column was found, so choose the column that holds it"
-            )
+            return f"no {missing[0]} column was found, so choose the column that has it"
         for first in self.parsed.left_out.first[:1]:
             text += f"; for example, {first.place} was left out because {first.reason}"
         return text

@@ -93,7 +93,7 @@ _HIDDEN: Final = Note(
 )
 _STRUCK: Final = Note(
     "These products were imported, although their name or price is struck out in the"
-    " workbook. If they are not for sale, leave out their rows",
+    " workbook. If you do not sell them, leave out their rows",
     is_warning=True,
     option=("omit_rows", "N"),
 )
@@ -197,7 +197,7 @@ class TableReader:
         yield from self._unknown_columns.notices(explained)
         has_weights = self._header.positions.keys() & {"weight", "weight_grams"}
         if self._table.options.weights and not has_weights:
-            text = "No weights were read. Choose the column that holds them."
+            text = "No weights were read. Choose the column that contains them."
             yield Notice(text, {"columns": "weight_grams=TITLE"}, warning=True)
         if self._hidden_rows is None:
             yield Notice(

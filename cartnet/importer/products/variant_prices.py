@@ -20,13 +20,13 @@ if TYPE_CHECKING:
     from cartnet.importer.rows.sheets import Row
 
 _WITHOUT_PRICES: Final = Note(
-    "These rows were left out, because they have no prices. If one of them holds the"
+    "These rows were left out, because they have no prices. If one of them has the"
     " column titles of a new table, leave out that table's rows for now. Then import"
     " them separately, with that row as the header row",
     is_warning=True,
 )
 _NOT_A_PRICE: Final = Note(
-    "These variants were left out, because their price cell holds no amount",
+    "These variants were left out, because their price cell has no amount",
     is_warning=True,
 )
 _NOT_OFFERED: Final = re.compile(r"[-–—/ ]*|n[./]?a\.?", re.IGNORECASE)

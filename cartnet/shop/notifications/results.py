@@ -20,6 +20,7 @@ class ReceiverState(msgspec.Struct):
     :ivar deferred: The number of its mails that will be retried.
     :ivar failed: The number of its mails that have failed in the last 30 days.
     :ivar backlog_seconds: The age of its oldest waiting mail; absent if none waits.
+        Elections and restarts do not reset it.
     """
 
     name: str

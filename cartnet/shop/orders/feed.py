@@ -280,7 +280,7 @@ class OrderSubscription:
             )
             refused = ApiError(
                 "internal",
-                "the order feed failed on this server: subscribe again",
+                "the order event stream failed on this server: subscribe again",
             )
         self._sink.end(refused)
 

@@ -108,6 +108,6 @@ def _parse_cursor(cursor: str, feed_id: str) -> int:
 def _unknown_cursor() -> ApiError:
     return ApiError(
         "not_found",
-        "the order feed has no such cursor, perhaps because the shop was "
+        "the order event stream has no such cursor, perhaps because the shop was "
         "restored from a backup: omit it to start from the beginning",
     )

@@ -53,7 +53,7 @@ def legend_warning(number: int, cells: Iterable[Cell]) -> Notice | None:
             return Notice(
                 f'Row {number} says "{shown}", but the import cannot see colours or'
                 " highlighting, and read all rows alike. If colours or highlighting"
-                " mark products that are not for sale, leave out those rows.",
+                " mark products that you do not sell, leave out those rows.",
                 warning=True,
             )
     return None

@@ -135,7 +135,7 @@ class ColumnContents:
                 examples[at] = f"{column_letters(at)} ({cell} in row {rows[0]})"
         if examples:
             text = (
-                "These columns have no title and were ignored, although they hold"
+                "These columns have no title and were ignored, although they contain"
                 f" numbers: {abbreviate(examples.values(), len(examples))}. If they are"
                 " the prices of further products, import the file again, and choose"
                 " the columns with those products' names and prices."
@@ -159,7 +159,7 @@ class ColumnContents:
         if "name" not in self._named and len(codes) > max(1, _MOST * len(names)):
             text = (
                 f"The names in {self._label(self._own.name)} look like article numbers,"
-                f" such as {quoted(codes[0])}. If another column holds the names,"
+                f" such as {quoted(codes[0])}. If another column has the names,"
                 " choose that column as the name, and this one as the SKU."
             )
             yield Notice(text, {"columns": "name=TITLE"}, warning=True), set()

@@ -132,7 +132,7 @@ class UnknownColumns:
             )
         if self._tax_example:
             yield Notice(
-                f"The column {self._tax_example} was ignored, but may hold tax"
+                f"The column {self._tax_example} was ignored, but may contain tax"
                 " settings. If it is from WooCommerce, export all columns there.",
                 warning=True,
             )
@@ -143,8 +143,8 @@ class UnknownColumns:
         examples = (found[position] for position in sorted(found))
         text = (
             "These columns were ignored, although they may affect prices or what is"
-            f" for sale: {abbreviate(examples, len(found))}. To import such a"
-            " column, choose the field that it holds."
+            f" visible: {abbreviate(examples, len(found))}. To import such a"
+            " column, choose the field that it contains."
         )
         name = self._fields.get(min(found), "visible")
         yield Notice(text, {"columns": f"{name}=TITLE"}, warning=True)

@@ -53,7 +53,7 @@ const HEADING_OPTIONS = {
 const OFFERED_OPTIONS = {
   all_cells: [
     "Import unedited cells too",
-    "This undoes all changes since the export, even to stock.",
+    "This resets stock and other values to those in the export.",
   ],
   ignore_tax: ["Ignore the file's tax", null],
 };

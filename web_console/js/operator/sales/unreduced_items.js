@@ -62,7 +62,7 @@ export class UnreducedItems {
     const title = `${after ? "At least " : ""}${plural(items.length, "item")} will show no reduction`;
     const text =
       "Customers pay the sale price, but see no badge. Such an item was at least as cheap at " +
-      "some time in the 30 days before, was not in the shop then, or costs too little to reduce.";
+      "some time in the 30 days before, was not visible then, or costs too little to reduce.";
     this.#draw(warningNotice(title, text), this.#list.element);
   }
 
