@@ -113,6 +113,26 @@ def test_keyboard_only_checkout(browsers: Browsers, shop: ShopHelper) -> None:
     assert shop.stock(mug) == 28
 
 
+def test_thanks_disappear_when_the_order_ships(browsers, shop):
+    mug = shop.put_item(shop.unique_name("MUG"), "Shipped mug", price=800, stock=3)
+    page = browsers.page()
+    page.clock.install()
+    log_in(page, shop.create_account())
+    page.goto(f"/?q={mug}")
+    item(page, mug).get_by_role("button", name="Add").click()
+    page.get_by_role("link", name="Check out").click()
+    page.get_by_role("button", name="Place order for 8.00").click()
+    expect(page.locator("#thanks")).to_be_visible()
+    [order] = shop.operator.call("find_orders", {"text": mug})["orders"]
+    sent = {"delivery": "shipped", "tracking": "https://post.example/99"}
+    shop.operator.call("mark_order", {"order": order["id"], **sent})
+
+    page.clock.fast_forward(30_000)
+
+    expect(page.get_by_role("link", name="post.example")).to_be_visible()
+    expect(page.locator("#thanks")).to_have_count(0)
+
+
 def test_keyboard_reaches_the_cart(browsers: Browsers, shop: ShopHelper) -> None:
     """A shortcut and a skip link focus the cart. A visitor's cart is a page."""
     user = shop.create_account()
