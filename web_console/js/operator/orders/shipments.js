@@ -79,7 +79,7 @@ export function downloadAddresses(selected, method, withdrawn) {
         { orders: selected.map(orderName).join() },
       ]
     : [
-        `the unlabelled orders to pack${method && " with this method"}`,
+        `the orders to pack${method && " with this method"} that have no label yet`,
         method && { shipping_method: method },
       ];
   const { separator, decimal } = csvFormatFields("labels");
@@ -96,9 +96,9 @@ export function downloadAddresses(selected, method, withdrawn) {
         ),
     ],
     description:
-      `The file lists ${scope} for your label tool. It leaves out orders that need no ` +
+      `The file lists ${scope}. It leaves out orders that need no ` +
       "parcel, have no address or must not be shipped. It includes any amount to collect " +
-      "on delivery.",
+      "on delivery. Import it into your label tool.",
     fields: [separator, decimal],
     confirmLabel: "Download",
     send(format) {

@@ -214,7 +214,7 @@ function methodRow(id, draft) {
       new TextField("instructions", "Bank details", {
         lines: 3,
         hint: "The account holder and the bank. If you have no IBAN, add the account number.",
-        missing: "Enter the account that customers should pay into.",
+        missing: "Enter the name of the account holder, which customers need for a transfer.",
       }),
       integerField("days", "Time to pay", {
         min: 1,
