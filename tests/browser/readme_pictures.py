@@ -38,7 +38,7 @@ def main() -> None:
         browsers = Browsers(
             launch(playwright), f"http://127.0.0.1:{cluster.console_port}"
         )
-        page = browsers.page(height=1290)
+        page = browsers.page(height=1400)
         with cluster.operator() as operator:
             shop = ShopHelper(cluster, operator)
             log_in_operator(page, shop)
