@@ -1,13 +1,14 @@
 """A released format version never changes.
 
 Today's declarations, without those of later versions, must equal the release's own. If
-a test here fails, give the addition the version ``versions.NEWEST``.
+a test here fails, give the addition a format version that has not been released.
 """
 
 from __future__ import annotations
 
 import sqlite3
 from contextlib import closing
+from pathlib import Path
 from typing import Annotated, Literal, get_args, get_origin, get_type_hints
 
 import msgspec
@@ -18,11 +19,17 @@ from cartnet import __version__
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
 from cartnet.verification.simulator.release import current_module, load
-from tests.released import FORMATS, LATEST, source
+from tests.released import source
 
 pytestmark = pytest.mark.standard
 
-FROZEN = FORMATS[LATEST]
+FROZEN, RELEASE = max(
+    (version, release)
+    for version, release in versions.RELEASES.items()
+    if Path(__file__).with_name(f"{release}.tar.xz").exists()
+)
+"""The newest archived release and its format version. It can be this very release."""
+
 KINDS = ("balancer", "shard", "inventory")
 
 STORED_AS_JSON = (
@@ -37,7 +44,7 @@ STORED_AS_JSON = (
 
 
 def released_module(name):
-    return load(source(LATEST)).module(name)
+    return load(source(RELEASE)).module(name)
 
 
 def declared_version(hint):
@@ -171,8 +178,9 @@ def test_released_versions_are_unchanged(facts):
 
 
 def test_every_earlier_format_is_frozen():
+    assert released_module("base.versions").NEWEST == FROZEN
     assert versions.NEWEST - FROZEN <= 1
-    assert __version__ != LATEST or versions.NEWEST == FROZEN
+    assert __version__ != RELEASE or versions.NEWEST == FROZEN
 
 
 @pytest.mark.parametrize(
