@@ -40,7 +40,7 @@ def test_choices_are_made_remembered_and_forgotten(browsers, shop, width):
     page = open_page(browsers, shop, "import", width)
     price = width + 0.5
     products = page.get_by_role("table", name="Products in the file")
-    request = page.get_by_text("hold the name and the price").first
+    request = page.get_by_text("contain the name and the price").first
 
     choose_file(page, "march.xlsx", supplier_list([["Prices of 1 March"]], price))
     expect(page.get_by_role("cell", name="Blue mug")).to_be_visible()
