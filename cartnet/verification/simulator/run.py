@@ -57,11 +57,12 @@ CONVERGENCE_SECONDS_MAX: Final = 30.0
 pending orders to finish.
 """
 
-IMPORT_SECONDS_MAX: Final = (
+SCHEDULED_WORK_SECONDS_MAX: Final = (
     CLOCK_SKEW_CHECK_SECONDS + CLOCK_SKEW_SECONDS_MIN + CONVERGENCE_SECONDS_MAX
 )
-"""Time allowed for import jobs to end. An abandoned job expires by the replicated
-clock, which stands still for a while after the wall clocks have been set back.
+"""Time allowed for work that is due by the replicated clock, such as discarding an
+abandoned import or retrying a mail. That clock stands still for a while after the wall
+clocks have been set back.
 """
 
 OPENING_SECONDS_MAX: Final = 15.0
@@ -368,7 +369,7 @@ class Simulation:
         )
         self._wait_until(
             "L1 import jobs are merged or discarded",
-            IMPORT_SECONDS_MAX,
+            SCHEDULED_WORK_SECONDS_MAX,
             partial(catalogue.unfinished_import, self.cluster),
         )
         if self.workload.marketer is not None:
@@ -385,9 +386,10 @@ class Simulation:
                 self._last_deadline(),
             )
         if self.withdrawals is not None:
+            may_stall = any(fault.startswith("clock") for fault in self._options.faults)
             self._wait_until(
                 "W1 withdrawals are mailed and matched",
-                CONVERGENCE_SECONDS_MAX,
+                SCHEDULED_WORK_SECONDS_MAX if may_stall else CONVERGENCE_SECONDS_MAX,
                 self.withdrawals.unfinished,
             )
         self._wait_until(
