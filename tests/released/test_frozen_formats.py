@@ -34,13 +34,19 @@ KINDS = ("balancer", "shard", "inventory")
 
 STORED_AS_JSON = (
     "replication.objects.commands.CommandRejected",
+    "shop.catalogue.price_history.History",
+    "shop.catalogue.renaming.renames.Rename",
     "shop.catalogue.results.Imported",
+    "shop.catalogue.sale_prices.DatedSale",
     "shop.documents.results.Document",
     "shop.orders.contacts.StoredContact",
+    "shop.product_ids.prices.DatedPrices",
     "shop.refunds.results.Credit",
     "shop.settings.model.Settings",
+    "shop.tax_table.lookup.StoredRate",
+    "shop.webhooks.succession._Bookmark",
 )
-"""The structs in text columns, apart from those that are also fields of commands."""
+"""The types in text columns, apart from those that are also fields of commands."""
 
 
 def released_module(name):
@@ -95,6 +101,12 @@ def describe(module, path, info, hint=None):
                 omitted = omits and not field.required
                 yield f"{name}: field {place}, {default}, omitted {omitted}"
                 yield from describe(module, name, field.type, hints[field.name])
+        case inspect.NamedTupleType():
+            for place, field in enumerate(info.fields):
+                name = f"{path}[{place}]"
+                default = "required" if field.required else f"{field.default!r}"
+                yield f"{name}: {field.name}, {default}"
+                yield from describe(module, name, field.type)
         case inspect.UnionType():
             for each in info.types:
                 yield from describe(module, path, each, hint)
