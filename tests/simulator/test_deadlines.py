@@ -10,9 +10,11 @@ import pytest
 
 from cartnet.config.shop import Terms
 from cartnet.shop.api.throttle import LOGIN_FAILURES_PER_MINUTE_MAX
+from cartnet.shop.notifications.errors import Undelivered
 from cartnet.verification.simulator import stripe as simulated_stripe
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.checks.catalogue import unfinished_import
+from cartnet.verification.simulator.checks.convergence import stripe_tasks
 from cartnet.verification.simulator.run import (
     CONVERGENCE_SECONDS_MAX,
     SERVING_SECONDS_MAX,
@@ -75,6 +77,35 @@ def test_standing_clock() -> None:
     waits = play(script, catalogue=CatalogueLimits())
 
     assert waits["L1 import jobs are merged or discarded"] > CONVERGENCE_SECONDS_MAX
+
+
+def test_deferred_mail_and_standing_clock(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A withdrawal's mail is deferred just before all clocks are set back."""
+    deferred = []
+
+    def defer(message) -> None:
+        deferred.append(message)
+        raise Undelivered("the server is down")
+
+    def script(run: ScriptedRun) -> None:
+        run.open_shop()
+        run.withdrawals.start()
+        run.wait("a withdrawal is mailed", lambda: run.withdrawals.delivered)
+        run.workload.stop()
+        run.cluster.stripe.heal()
+        run.wait("customers have stopped", lambda: not run.workload.still_running())
+        run.wait("no payment is open", lambda: not stripe_tasks(run.cluster))
+        for name in run.cluster.topology.names:
+            run.cluster.world.hosts[name].wall_offset = 600.0  # Healing sets them back.
+        with monkeypatch.context() as patch:
+            patch.setattr(run.withdrawals, "_receive", defer)
+            run.wait("a mail is deferred", lambda: deferred)
+            run.cluster.run_for(1)  # The shard schedules the retry.
+
+    terms = Terms(payment_seconds=10)
+    waits = play(script, terms=terms, settings=True, faults=("clock jump",))
+
+    assert waits["W1 withdrawals are mailed and matched"] > CONVERGENCE_SECONDS_MAX
 
 
 @pytest.mark.parametrize("ending", ["expired", "complete"])
