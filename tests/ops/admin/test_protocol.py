@@ -16,6 +16,7 @@ from twisted.logger import Logger, capturedLogs, formatEvent
 from twisted.trial.unittest import SynchronousTestCase, TestCase
 from typing_extensions import override
 
+from cartnet import __version__
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     ADMIN_COMMAND_SECONDS_MAX,
@@ -23,6 +24,7 @@ from cartnet.base.limits import (
     IDLE_SECONDS_MAX,
 )
 from cartnet.base.logs.rate_limit import UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX
+from cartnet.base.versions import NEWEST
 from cartnet.ops.admin.protocol import (
     ADMIN_CONNECTIONS_MAX,
     ADMIN_LINE_BYTES_MAX,
@@ -35,7 +37,9 @@ from cartnet.ops.admin.session import ADMIN_FAILURE_SECONDS, ADMIN_FAILURES_BEFO
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
-GREETING = "cartnet 0.9.0, cluster demo: 6 replicas here; help lists the commands\n> "
+GREETING = (
+    f"cartnet {__version__}, cluster demo: 6 replicas here; help lists the commands\n> "
+)
 LOOPBACK = IPv4Address("TCP", "127.0.0.1", 40_000)
 REMOTE = IPv4Address("TCP", "192.0.2.7", 40_000)
 
@@ -104,7 +108,7 @@ class ReplicaCommands(AdminTests):
         """``list`` prints one aligned line per replica, with no role for a dead one."""
         self.type("kill s1r1")
 
-        log = "term=3 commit=120 applied=118  version=10\n"
+        log = f"term=3 commit=120 applied=118  version={NEWEST}\n"
         self.assertEqual(
             self.type("list"),
             f"lb0   127.0.0.1:8005  alive  leader    {log}"
@@ -132,7 +136,7 @@ class ReplicaCommands(AdminTests):
             "  role=leader term=3 leader=s1r0\n"
             "  log first=1 last=121 commit=120 applied=118\n"
             "  digest=5e5e5e5e5e5e5e5e... after 64\n"
-            "  version=10\n"
+            f"  version={NEWEST}\n"
             "  up 90 s, writes=12 p50=2.25 ms p99=8 ms\n"
             "  peer s1r1 match=119 lag=2\n"
             "  peer s1r2 match=119 lag=2\n"
