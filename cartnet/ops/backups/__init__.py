@@ -10,5 +10,6 @@ The commands are in :mod:`cartnet.tools.backup`. Read in this order::
     folder.py        lists and prunes scheduled backups
     upgrade_copy.py  copies the data folder before an upgrade on one server
     go_back.py       writes the script that returns to that copy
+    raise_order_number.py  keeps that script from reusing order numbers
     offsite/         continuous backups in a bucket
 """

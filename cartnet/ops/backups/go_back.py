@@ -7,6 +7,8 @@ the upgrade.
 
 from __future__ import annotations
 
+import shutil
+import sys
 from contextlib import suppress
 from pathlib import Path
 from shlex import quote
@@ -17,6 +19,7 @@ from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.resources import resource
 from cartnet.config.demo_defaults import FILE_NAME
+from cartnet.ops.backups import raise_order_number
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -80,6 +83,11 @@ done
 
 rm -f "$copy/shop.backup"
 "$cartnet" backup{config} --data "$copy" --with-credentials "$copy/shop.backup"
+python={python}
+[ -x "$python" ] || python=python3
+numbers_raised=yes
+"$python" -I "$copy/{helper}" "$copy/shop.backup" "$data"/it*.db ||
+    numbers_raised=no
 
 # Set the upgraded files aside. They are put back if the restore fails.
 aside=$(mktemp -d "$data/after-{newer}-XXXXXX")
@@ -89,14 +97,21 @@ for file in "$data"/*.db "$data"/*.db-wal "$data"/*.db-shm "$data"/*.joined \\
     "$data"/*.has-data "$data/{password}"; do
     [ ! -e "$file" ] || mv "$file" "$aside"
 done
-"$cartnet" restore{config} --data "$data" "$copy/shop.backup"
+report=$("$cartnet" restore{config} --data "$data" "$copy/shop.backup")
 trap - EXIT
 
 rm "$copy/shop.backup"
 if [ -e "$copy/{password}" ]; then
     cp -p "$copy/{password}" "$data"
-    echo "The file {password} has been put back, so you need not do that."
+    # Leave out the advice to put that file back.
+    report=$(printf '%s\\n' "$report" |
+        sed -e '/password is unchanged, but its file/d' -e '/^back into the data/d')
 fi
+printf '%s\\n' "$report"
+[ $numbers_raised = yes ] ||
+    echo "Warning: new orders may get the numbers of orders that were placed since the \
+upgrade. Before customers can order, look up the highest number in your mail, and set \
+a higher one under Settings > Checkout, which needs cartnet 0.9.0 or later." >&2
 echo "The files of cartnet {newer} are in $aside. You can now start $installed."
 """
 
@@ -125,10 +140,15 @@ def prepare(
     source = quote(configuration.source)
     keys = "|".join(key for key, since in _NEW_KEYS.items() if since > version)
     key_check = _KEY_CHECK.format(keys=keys, source=source, older=release)
+    helper = Path(raise_order_number.__file__)
+    shutil.copyfile(helper, draft / helper.name)
     script = _SCRIPT.format(
         older=release,
         newer=__version__,
         cartnet=quote(f"{get_path('scripts')}/cartnet"),
+        # The virtual environment may be gone by then, but not its interpreter.
+        python=quote(str(Path(sys.executable).resolve())),
+        helper=helper.name,
         data=quote(str(copy.parent)),
         copy=quote(str(copy)),
         working_folder=quote(str(Path.cwd())),

@@ -14,6 +14,7 @@ The shared steps, in reading order::
     target_shards.py   adapts a copy to the target's shards
     pending_orders.py  finishes the checkouts and restocks in a copy
     allocations.py     corrects the stock allocations in a copy
+    order_numbers.py   finds the highest order number in the data that is dropped
     reconcile.py       makes the groups agree after data was lost
 
 The commands and their own checks::

@@ -1,4 +1,4 @@
-"""Lists the orders, payments and shipments that ``restore --until`` leaves out."""
+"""Lists the orders, payments and shipments that a restore from a bucket leaves out."""
 
 from __future__ import annotations
 

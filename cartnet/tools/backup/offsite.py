@@ -23,6 +23,7 @@ from cartnet.ops.output import count
 from cartnet.server.command_reactor import run_reactor
 from cartnet.tools.backup.dropped import Loss, describe_losses, find_losses
 from cartnet.tools.backup.file_writer import writing_to
+from cartnet.tools.backup.order_numbers import find_highest_in_backup
 from cartnet.tools.backup.own_shop import find_own_shop
 from cartnet.tools.backup.workspace import workspace
 from cartnet.tools.rehearsal import is_rehearsal
@@ -56,6 +57,7 @@ class Download:
 
     :ivar address: the chain's address.
     :ivar loss_notes: lines about the effect of ``until``, and about newer copies.
+    :ivar highest_number: the highest order number in the shop's later states, or 0.
     """
 
     file: Path
@@ -63,6 +65,7 @@ class Download:
     until: int | None
     outcome: Outcome
     loss_notes: list[str]
+    highest_number: int
 
     def notes(self) -> list[str]:
         """Return lines for the report of a restore."""
@@ -97,7 +100,8 @@ def download(
 
     :param parent: the folder for temporary files, if not the system's.
     :param latest_shop: if the address names no shop, take the one that is running on
-        this server, or else the one that uploaded last.
+        this server, or else the one that uploaded last. This is for a verification, so
+        nothing is compared with later states.
     """
     reader, path = _open(configuration, address)
     notes = []
@@ -120,9 +124,12 @@ def download(
             notes += _warn_of_newer_copies(reader, chain.shop, until)
         file = folder / "shop.backup"
         outcome = chains.save(chain, until, file)
-        if until is not None:
-            notes += chains.describe_dropped(file, chain, until)
-        yield Download(file, f"{reader.bucket.url}/{chain.path}", until, outcome, notes)
+        highest = 0
+        if not latest_shop:
+            dropped, highest = chains.find_dropped(file, chain, until, outcome.time)
+            notes += dropped
+        address = f"{reader.bucket.url}/{chain.path}"
+        yield Download(file, address, until, outcome, notes, highest)
 
 
 def _warn_of_newer_copies(
@@ -204,19 +211,29 @@ class _ChainDownloader:
                 replay.write_to(BackupWriter(archive, credentials=True))
         return replay.outcome
 
-    def describe_dropped(self, kept: Path, chain: StoredChain, until: int) -> list[str]:
-        """Compare a file that was saved from ``chain`` with the shop's later states."""
+    def find_dropped(
+        self, kept: Path, chain: StoredChain, until: int | None, saved_at: int
+    ) -> tuple[list[str], int]:
+        """Compare a file that was saved from ``chain`` with the shop's later states.
+
+        :param saved_at: the time of the state in that file.
+        :return: lines about what the file lacks, and those states' highest order
+            number.
+        """
         file = self.folder / "latest.backup"
         losses: set[Loss] = set()
-        warnings = []
+        warnings, highest = [], 0
         try:
             for shop in self._list_copies(chain):
                 latest = self.reader.choose(shop)
+                if until is None and latest.path == chain.path:
+                    continue
                 is_readable = latest.last_round is not None or not latest.rounds
-                if is_readable and latest.last_time < until:
+                if is_readable and latest.last_time < (until or saved_at):
                     continue
                 outcome = self.save(latest, None, file, pictures=False)
                 losses |= find_losses(kept, file)
+                highest = max(highest, find_highest_in_backup(file))
                 warnings += [
                     f"Warning: The orders of shard {name} after {format_time(since)}"
                     " cannot be listed, because it did not answer."
@@ -230,9 +247,9 @@ class _ChainDownloader:
             )
         finally:
             file.unlink(missing_ok=True)
-        if warnings and not losses:
-            return warnings
-        return describe_losses(losses) + warnings
+        if not losses and (warnings or until is None):
+            return warnings, highest
+        return describe_losses(losses) + warnings, highest
 
     def _list_copies(self, chain: StoredChain) -> list[str]:
         """Return a chain's shop, and then the other copies of that shop.

@@ -69,7 +69,13 @@ REVIEW_NOTE: Final = (
 
 
 def after_restore(
-    shop: ShopCopy, terms: Terms, *, now: int, made_at: int, feed_name: str
+    shop: ShopCopy,
+    terms: Terms,
+    *,
+    now: int,
+    made_at: int,
+    feed_name: str,
+    highest_number: int = 0,
 ) -> list[str]:
     """Reconcile a shop that was read from a backup, and return notes on its orders.
 
@@ -77,12 +83,15 @@ def after_restore(
     :param now: the current time in Unix seconds.
     :param made_at: the time of the backup in Unix seconds.
     :param feed_name: a new name for the order feed, which invalidates its cursors.
+    :param highest_number: the highest order number known to have been used since.
     """
     inventory = shop.inventory
     _reconcile_directory(shop.shards, shop.directory)
     notes, withdrawals = _reconcile_orders(shop.shards, inventory)
     rebuild_counters(shop)
-    review = _skip_order_numbers(inventory, reviews.new_review(now, made_at))
+    review = _skip_order_numbers(
+        inventory, reviews.new_review(now, made_at), highest_number
+    )
     notes += settle_orders(shop, terms, withdrawals)
     review = reviews.begin(inventory.objects, review)
     for shard in shop.shards:
@@ -107,19 +116,24 @@ def after_restore(
     return notes
 
 
-def after_recovery(inventory: GroupCopy, now: int) -> list[str]:
+def after_recovery(
+    inventory: GroupCopy, now: int, highest_number: int = 0
+) -> list[str]:
     """Advance a recovered inventory group's counters past any values that were lost.
 
     This prevents the reuse of order feed offsets, order and invoice numbers, item
     revisions and versions of the settings. It also begins the shop's review.
 
     :param now: the current time in Unix seconds.
+    :param highest_number: the highest order number that other files have.
     :return: notes for the user.
     """
     notes = interrupt_invoice_series(inventory, now)
     _skip_feed_offsets(inventory)
     _skip_settings_versions(inventory)
-    review = _skip_order_numbers(inventory, _review_of_recovery(inventory, now))
+    review = _skip_order_numbers(
+        inventory, _review_of_recovery(inventory, now), highest_number
+    )
     reviews.begin(inventory.objects, review)
     _request_reload(inventory)
     return [REVIEW_NOTE, *notes] if reviews.is_supported(inventory.objects) else notes
@@ -151,13 +165,15 @@ def interrupt_invoice_series(inventory: GroupCopy, now: int) -> list[str]:
 
     Customers may hold invoices that this copy lacks, so their numbers must not be
     reused. Skipping ahead, as is done for order numbers, would leave a gap that looks
-    like missing invoices.
+    like missing invoices. A rehearsal gets no warning, because it invoices nobody.
     """
     objects = inventory.objects
     if group_id(objects) is None or not keeps_books(objects):
         return []
     series.interrupt(objects, now)
     objects.flush()
+    if groups.rehearsal(objects) is not None:
+        return []
     return [
         "Warning: so that no invoice number is used again, the next one is"
         f" {series.list_series(objects).next_number}. {INVOICED_TWICE}"
@@ -186,12 +202,18 @@ def _skip_settings_versions(inventory: GroupCopy) -> None:
             objects.put(replace(row, version=row.version + ENTRIES_LOST_MAX))
 
 
-def _skip_order_numbers(inventory: GroupCopy, review: ReviewRow) -> ReviewRow:
-    """Skip the numbers that lost orders may have used. Add that gap to the review."""
+def _skip_order_numbers(
+    inventory: GroupCopy, review: ReviewRow, highest_known: int
+) -> ReviewRow:
+    """Skip the numbers that lost orders may have used. Add that gap to the review.
+
+    Orders may have followed ``highest_known`` too, so a margin is skipped above it.
+    """
     objects = inventory.objects
     seconds = review.began_at - review.lost_since
     counts = objects.get(InventoryCountersRow, 1) or InventoryCountersRow()
-    gap = max(ORDER_NUMBERS_SKIPPED_MIN, counts.numbers)
+    known_gap = max(0, highest_known - counts.numbers)
+    gap = max(known_gap + ORDER_NUMBERS_SKIPPED_MIN, counts.numbers)
     gap += seconds * ORDERS_PER_DAY_MAX // DAY_SECONDS
     objects.put(replace(counts, numbers=counts.numbers + gap))
     last = counts.numbers

@@ -22,6 +22,10 @@ from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.recovery import force_single_voter
 from cartnet.shop.assembly.machines import machine_for
+from cartnet.tools.backup.order_numbers import (
+    describe_next_number,
+    find_highest_in_shards,
+)
 from cartnet.tools.backup.reconcile import after_recovery, after_shard_recovery
 from cartnet.tools.backup.recover_files import SurvivingFile, lock_surviving_files
 from cartnet.tools.backup.working_copy import GroupCopy
@@ -101,7 +105,10 @@ def run(
             yield from _describe_losses(group, candidates, chosen)
             if not confirm():
                 raise ToolError("nothing was changed")
-            notes = _recover(group, candidates, chosen, now_ms)
+            highest = max(file.order_number for file in files)
+            if group.kind == "inventory":
+                highest = max(highest, find_highest_in_shards(configuration))
+            notes = _recover(group, candidates, chosen, now_ms, highest)
     except (OSError, importlib.import_module(choose_library()[0]).Error) as error:
         name = describe_group(group.name)
         raise ToolError(f"{name} cannot be recovered: {error}") from None
@@ -246,24 +253,34 @@ def _members(
 
 
 def _recover(
-    group: Group, files: Sequence[SurvivingFile], chosen: SurvivingFile, now_ms: int
+    group: Group,
+    files: Sequence[SurvivingFile],
+    chosen: SurvivingFile,
+    now_ms: int,
+    highest_number: int,
 ) -> list[str]:
     """Install the recovered file, keep a copy of the old one, and return notes.
 
     Every step that needs disk space is done before the old file is replaced.
+
+    :param highest_number: the highest order number in any surviving file.
     """
     live_path = chosen.live_path
     with ExitStack() as undo:
         kept = _save_copy(live_path, undo) if live_path.exists() else None
         sync_folder(live_path.parent)
         if chosen.path == live_path:
-            epoch, notes = _recover_file(live_path, group, files, chosen, now_ms)
+            epoch, notes = _recover_file(
+                live_path, group, files, chosen, now_ms, highest_number
+            )
             undo.pop_all()
         else:
             with workspace("recovering-", live_path.parent) as folder:
                 draft = folder / live_path.name
                 copy_database(chosen.path, draft)
-                epoch, notes = _recover_file(draft, group, files, chosen, now_ms)
+                epoch, notes = _recover_file(
+                    draft, group, files, chosen, now_ms, highest_number
+                )
                 undo.pop_all()
                 _remove(live_path)
                 for part in PARTS:
@@ -282,6 +299,7 @@ def _recover_file(
     files: Sequence[SurvivingFile],
     chosen: SurvivingFile,
     now_ms: int,
+    highest_number: int,
 ) -> tuple[int, list[str]]:
     """Rewrite the database file at ``path`` for recovery, in one transaction.
 
@@ -303,18 +321,23 @@ def _recover_file(
             *_members(group, files, chosen),
             max(file.last for file in files),
         )
-        notes = adjust_tables(group, cursor, now_ms // 1000)
+        notes = adjust_tables(group, cursor, now_ms // 1000, highest_number)
         epoch = owner.epoch(owner.read(cursor))
         cursor.execute("COMMIT")
     return epoch, notes
 
 
-def adjust_tables(group: Group, cursor: Any, now: int) -> list[str]:
+def adjust_tables(
+    group: Group, cursor: Any, now: int, highest_number: int = 0
+) -> list[str]:
     """Allow for the changes that a recovered group has lost, and return notes."""
     if group.kind == "balancer":
         return []
     copy = GroupCopy(group, cursor, journal.last(cursor)[0])
-    adjust = after_shard_recovery if group.kind == "shard" else after_recovery
-    notes = adjust(copy, now)
+    if group.kind == "shard":
+        notes = after_shard_recovery(copy, now)
+    else:
+        notes = after_recovery(copy, now, highest_number)
+        notes.append(describe_next_number(copy.objects))
     digest.save(cursor, copy.objects)
     return notes

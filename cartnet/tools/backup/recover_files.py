@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from cartnet.base.escapes import one_line
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.topology import describe_group
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import owner
 from cartnet.replication.storage.lock import FileLock, LockHeldError
 from cartnet.replication.storage.owner import StartError
@@ -18,6 +19,7 @@ from cartnet.replication.storage.recovery import (
     latest_configuration,
 )
 from cartnet.shop.assembly.machines import machine_for
+from cartnet.tools.backup.order_numbers import read_counter
 from cartnet.tools.backup.workspace import workspace
 from cartnet.verification.offline import digests, raft_logs
 from cartnet.verification.offline.files import copy_database, open_copies
@@ -43,6 +45,8 @@ class SurvivingFile:
     :ivar last: the index of the last log entry.
     :ivar admitted_ids: the database ids that this file lists as registered with the
         group.
+    :ivar order_number: in the inventory, the last order number that the file has used,
+        or 0 if that cannot be read.
     """
 
     replica: str
@@ -54,6 +58,7 @@ class SurvivingFile:
     last: int = 0
     applied: int = 0
     admitted_ids: frozenset[str] = frozenset()
+    order_number: int = 0
 
     @property
     def live_path(self) -> Path:
@@ -135,5 +140,7 @@ def _inspect(
                         force_single_voter(file.cursor, machine_for(file.group.kind), 0)
                     except StartError as error:
                         findings.problems.append(str(error))
+                    if file.group.kind == "inventory":
+                        surviving.order_number = read_counter(Tables(file.cursor))
     problems = [line for each in report.sections.values() for line in each.problems]
     surviving.problem = "it is empty" if empty else next(iter(problems), "")

@@ -24,6 +24,7 @@ from cartnet.tools.backup.file_writer import (
     add_empty_group,
     file_destination,
 )
+from cartnet.tools.backup.order_numbers import describe_next_number
 from cartnet.tools.backup.picture_references import describe_missing_from_backup
 from cartnet.tools.backup.pipeline import Destination, transfer_shop
 from cartnet.tools.backup.reconcile import after_restore
@@ -93,6 +94,7 @@ def restore(
     *,
     with_pictures: bool = True,
     as_rehearsal: bool = False,
+    highest_number: int = 0,
 ) -> str:
     """Restore a backup, and return a report for the operator.
 
@@ -100,6 +102,8 @@ def restore(
     :param now: the current time in Unix seconds.
     :param as_rehearsal: whether to make a copy that cannot reach the outside. The
         backup of such a copy always gives another one.
+    :param highest_number: the highest order number known to have been used since the
+        backup.
     :raises ToolError: if a shop already exists, a shard has no addresses, or a
         write fails. No restored data is left behind.
     """
@@ -116,16 +120,18 @@ def restore(
                 remove_shard_map(shop, configuration)
             progress("resolving pending orders")
             groups.record_restore(shop.inventory.objects, now)
+            if as_rehearsal:
+                mark = token_bytes(rehearsal.ID_BYTES).hex()
+                groups.mark_as_rehearsal(shop.inventory.objects, mark)
             notes += after_restore(
                 shop,
                 configuration.shop.terms,
                 now=now,
                 made_at=contents.made_at,
                 feed_name=token_bytes(8).hex(),
+                highest_number=highest_number,
             )
-            if as_rehearsal:
-                mark = token_bytes(rehearsal.ID_BYTES).hex()
-                groups.mark_as_rehearsal(shop.inventory.objects, mark)
+            notes.append(describe_next_number(shop.inventory.objects))
             missing = describe_missing_from_backup(contents, shop.inventory)
             return [*notes, f"Warning: {missing}"] if missing else notes
 

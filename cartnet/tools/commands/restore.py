@@ -72,7 +72,7 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
         audited(
             configuration.logs, "restore", file=parsed.file, rehearsal=parsed.rehearsal
         ),
-        _backup_file(parsed, configuration) as (path, notes),
+        _backup_file(parsed, configuration) as (path, notes, highest_number),
     ):
         # If the folder has replica files, the restore fails with a clearer error.
         databases = configuration.data.glob("*.db")
@@ -85,6 +85,7 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
             os.urandom,  # noqa: TID251 (commands use the real system)
             int(time.time()),
             as_rehearsal=parsed.rehearsal,
+            highest_number=highest_number,
         )
         is_real = NOTICE not in restored.splitlines()
         if is_real and live_shop.is_running(configuration, path):
@@ -96,10 +97,13 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
 @contextmanager
 def _backup_file(
     parsed: argparse.Namespace, configuration: Configuration
-) -> Iterator[tuple[Path, list[str]]]:
-    """Yield the file to restore, and notes about it for the end of the report."""
+) -> Iterator[tuple[Path, list[str], int]]:
+    """Yield the file to restore, notes on it, and the highest later order number."""
+    from cartnet.tools.backup.order_numbers import find_highest_in_later_backups
+
     if not is_bucket(parsed.file):
-        yield Path(parsed.file), []
+        path = Path(parsed.file)
+        yield path, [], find_highest_in_later_backups(path)
         return
     from cartnet.tools.backup.file_writer import require_no_replica_files
     from cartnet.tools.backup.offsite import download
@@ -111,4 +115,4 @@ def _backup_file(
     with download(
         configuration, parsed.file, parsed.until, progress.show, workspace
     ) as found:
-        yield found.file, found.notes()
+        yield found.file, found.notes(), found.highest_number

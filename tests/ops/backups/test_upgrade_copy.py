@@ -29,6 +29,7 @@ FILES = {
     "s1r0.joined",
     "operator-password",
     "go-back.sh",
+    "raise_order_number.py",
 }
 
 

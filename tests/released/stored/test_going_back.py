@@ -238,6 +238,45 @@ def test_script_changes_nothing_unless_it_succeeds(cluster, orders, tmp_path):
     assert_goes_back_to(cluster, orders)
 
 
+@pytest.mark.parametrize("has_orders", [False, True])
+def test_raised_order_number_is_not_reused(cluster, has_orders):
+    cluster.start_all()
+    orders = [buy(cluster)] if has_orders else []
+    cluster.stop()
+    use(cluster)
+    cluster.start_all()
+    cluster.wait_until_upgraded()
+    with cluster.operator() as operator:
+        operator.call("set_next_order_number", {"number": 50_000})
+    buy(cluster)
+    cluster.kill("all")
+    use(cluster, LATEST)
+
+    done = go_back(cluster)
+
+    assert (done.returncode, done.stderr) == (0, "")
+    assert "reset-operator-password" not in done.stdout
+    assert "put that file" not in done.stdout
+    cluster.start_all()
+    new = buy(cluster)
+    with cluster.operator() as operator:
+        numbers = {o["id"]: o["number"] for o in operator.call("find_orders")["orders"]}
+    assert numbers.keys() == {*orders, new}
+    assert numbers[new] > 50_000
+
+
+def test_warning_if_the_order_number_cannot_be_read(cluster, orders):
+    cluster.start_all()
+    cluster.stop()
+    (cluster.folder / "db" / "it0.db").write_bytes(b"damaged" * 1000)
+    use(cluster, LATEST)
+
+    done = go_back(cluster)
+
+    assert done.returncode == 0
+    assert "new orders may get the numbers of" in done.stderr
+
+
 def test_second_upgrade(cluster, orders):
     """After going back, the next upgrade keeps another copy beside the first."""
     cluster.start_all()

@@ -10,6 +10,8 @@ from tests.system.backups.offsite_shop import (
     ONE_SERVER,
     buy,
     folder_settings,
+    operator,
+    restore,
     wait_for_chains,
 )
 from tests.system.clusters import temporary_cluster
@@ -43,3 +45,43 @@ def test_repeated_restores_list_the_orders_of_every_attempt(tmp_path):
         report = new.tool("restore", "--data=again", until, address).stdout
 
     assert [report.count(f"({each})") for each in orders] == [1, 1], report
+
+
+def test_order_numbers_continue_above_the_dropped_ones(tmp_path):
+    address, extra = folder_settings(tmp_path)
+    with temporary_cluster(tmp_path / "old", ONE_SERVER, extra=extra) as old:
+        old.start_all()
+        wait_for_chains(old)
+        second = math.ceil(time.time())
+        eventually(lambda: time.time() > second, "the next second")
+        assert sell_as_number(old, 20_001) == 20_001
+        old.stop()
+    (first_shop,) = {each.parent for each in tmp_path.glob("bucket/*/0*")}
+    until = f"--until={datetime.fromtimestamp(second, UTC).isoformat()}"
+
+    with temporary_cluster(tmp_path / "new", ONE_SERVER, extra=extra) as new:
+        assert "order 20001 " in restore(new, until, address)
+        wait_for_chains(new)
+        assert sell_as_number(new, None) > 20_001
+        raise_next_number(new, 500_000)  # No order follows.
+        new.stop()
+
+    # This drops what the second shop did, without --until.
+    with temporary_cluster(tmp_path / "again", ONE_SERVER, extra=extra) as again:
+        restore(again, f"{address}/{first_shop.name}")
+        assert sell_as_number(again, None, "bob") >= 500_000
+
+
+def raise_next_number(cluster, number):
+    with operator(cluster) as staff:
+        staff.call("set_next_order_number", {"number": number})
+
+
+def sell_as_number(cluster, number, name="ada"):
+    """Sell to a new customer, and return the number that the order got."""
+    if number is not None:
+        raise_next_number(cluster, number)
+    with RetryingClient(name, cluster.balancers) as customer:
+        customer.sign_up()
+        buy(customer)
+        return customer.orders()[0]["number"]

@@ -139,6 +139,14 @@ def test_order_that_is_cancelled_again_gets_a_credit_note() -> None:
         assert f"the next one is {credit_note.number}. Recent sales may" in notes[-1]
 
 
+def test_rehearsal_is_not_warned_of_double_invoices() -> None:
+    with NumberedHistory().copy() as shop:
+        groups.mark_as_rehearsal(shop.inventory.objects, "drill")
+        notes = after_restore(shop, TERMS, now=START, made_at=START, feed_name="new")
+
+    assert "invoiced twice" not in " ".join(notes)
+
+
 def test_copy_finishes_a_numbering_without_a_gap() -> None:
     history = NumberedHistory()
     history.pay(history.buy({"A": 1}))

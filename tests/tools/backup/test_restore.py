@@ -99,7 +99,9 @@ class RestoreTests(SynchronousTestCase):
         output = self.restore()
 
         self.assertRegex(
-            output, "^3 users, 3 items, 7 orders\nUnpaid .*\nEverybody .* Guests cannot"
+            output,
+            "^3 users, 3 items, 7 orders\nUnpaid .*\nOrder numbers continue at .*"
+            "\nEverybody .* Guests cannot",
         )
         self.assertIn("reset-operator-password", output)
         report = check.run(self.target, lambda step: None)

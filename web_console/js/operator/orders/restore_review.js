@@ -147,7 +147,8 @@ export class RestoreReview {
           `Order numbers jump ${last ? `from ${last} ` : ""}to ${next}. This keeps a number from `,
           "being used twice, and does not mean that orders were lost. To find any that were, look ",
           "for the skipped numbers in your emails and bank statements. You get no email about an ",
-          "unpaid order, so you may hear of it only when its customer pays.",
+          "unpaid order, so you may hear of it only when its customer pays. If you had ",
+          `already used the number ${next}, set a higher one under Settings → Checkout now.`,
         ),
       h(
         "p",

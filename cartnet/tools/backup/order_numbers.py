@@ -1,0 +1,89 @@
+"""Finds the highest order number in the data that a restore or recovery leaves behind.
+
+The usual gap is an estimate, which falls short if staff have raised the next number.
+Numbers that they skipped count as used, because an earlier shop may have issued them.
+"""
+
+from __future__ import annotations
+
+import zipfile
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final
+
+from cartnet.ops.backups.archive import open_backup
+from cartnet.ops.backups.completeness import with_shards
+from cartnet.ops.backups.format import UNREADABLE, column, read_group_ids
+from cartnet.ops.errors import ToolError
+from cartnet.shop.orders.tables import InventoryCountersRow, OrderRow
+from cartnet.verification.offline.shard_map import query_files, read_shard_map
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.objects.tables import Tables
+
+_COLUMNS: Final = {"order_counts": "numbers", "takings": "number"}
+"""The inventory's columns with order numbers. On PostgreSQL, the counter lags."""
+
+
+def read_counter(inventory: Tables) -> int:
+    """Return the last order number that an inventory has issued or skipped."""
+    return (inventory.get(InventoryCountersRow, 1) or InventoryCountersRow()).numbers
+
+
+def describe_next_number(inventory: Tables) -> str:
+    """Return a note that names the next order number, for the user to check."""
+    return (
+        f"Order numbers continue at {read_counter(inventory) + 1}. If the shop had"
+        " already reached that number, raise it under Settings > Checkout before"
+        " customers can order."
+    )
+
+
+def find_highest_in_backup(path: Path) -> int:
+    """Return the highest order number that a backup's inventory has used.
+
+    :raises ToolError: if the file cannot be read.
+    """
+    highest = 0
+    with open_backup(path) as backup:
+        for group in backup.contents.groups:
+            for table, rows in backup.rows(group) if group.kind == "inventory" else ():
+                if table in _COLUMNS:
+                    numbers = filter(None, column(table, _COLUMNS[table], rows))
+                    highest = max([highest, *numbers])
+    return highest
+
+
+def find_highest_in_later_backups(path: Path) -> int:
+    """Search the same shop's later backups in a backup's folder. Skip damaged ones."""
+    with open_backup(path) as backup:
+        made_at = backup.contents.made_at
+    highest = 0
+    for other in path.parent.glob("*.backup"):
+        with suppress(ToolError, OSError, *UNREADABLE), open_backup(other) as backup:
+            if backup.contents.made_at > made_at and _ids(other) & _ids(path):
+                highest = max(highest, find_highest_in_backup(other))
+    return highest
+
+
+def _ids(backup: Path) -> set[str]:
+    """Return the ids of a backup's groups. A restore keeps those of the shards."""
+    with zipfile.ZipFile(backup) as archive:
+        return set(filter(None, read_group_ids(archive).values()))
+
+
+def find_highest_in_shards(configuration: Configuration) -> int:
+    """Search the shards' files in the data folder, even if their replicas run."""
+
+    def query(shard: Tables) -> list[OrderRow]:
+        return shard.select(OrderRow, "number > 0 ORDER BY number DESC LIMIT 1")
+
+    configuration = with_shards(configuration, read_shard_map(configuration))
+    numbers = (
+        order.number or 0
+        for shard in configuration.topology.shards
+        for order in query_files(configuration, shard, query)
+    )
+    return max(numbers, default=0)
