@@ -13,6 +13,7 @@ Read in this order::
     candidate.py          the pre-candidate and candidate roles
     leader.py             the leader role: replication, commitment and reads
     progress.py           the leader's replication state and flow control per follower
+    silence.py            measures a peer's silence, allowing for stalls of this process
     digests.py            detects replicas whose tables have diverged
     reads.py              linearizable reads with the read index protocol
     leader_preference.py  the preferred leader: election delays and leadership transfers

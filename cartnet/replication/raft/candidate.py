@@ -56,8 +56,9 @@ class _Campaign:
         """Abandon the campaign after voting for another replica."""
         self.raft.become_follower(leader=None)
 
-    def on_loop_stall(self) -> None:
-        self.elapsed_ticks = 0
+    def on_loop_stall(self, missed_ticks: int) -> None:
+        """Count the stall in full, because unread votes still count after a timeout."""
+        self.elapsed_ticks += missed_ticks
 
     def on_leader_crash(self, leader: str) -> None:
         """Ignore the crash, because this replica is already campaigning."""
@@ -100,6 +101,7 @@ class PreCandidate(_Campaign):
     def __init__(self, raft: Raft, undecided: Candidate | None) -> None:
         super().__init__(raft)
         self._undecided = undecided
+        self._ticks_asking = 0
         self.granted.add(raft.name)
         self._send_pre_votes()
 
@@ -110,11 +112,17 @@ class PreCandidate(_Campaign):
             raft.send(voter, request)
 
     def tick(self) -> None:
-        """Repeat the pre-vote periodically, at a per-replica interval to avoid ties."""
+        """Repeat the pre-vote periodically, at a per-replica interval to avoid ties.
+
+        Grants are collected for an election timeout, because voters that keep stalling
+        may never reply in the same round.
+        """
+        self._ticks_asking += 1
+        if self._ticks_asking % self.raft.ticks.election == 0:
+            self.granted = {self.raft.name}
         self.elapsed_ticks += 1
         if self.elapsed_ticks >= self.raft.preference.pre_vote_ticks():
             self.elapsed_ticks = 0
-            self.granted = {self.raft.name}
             self._send_pre_votes()
 
     def on_vote_reply(
@@ -125,6 +133,8 @@ class PreCandidate(_Campaign):
                 self.granted.add(sender)
                 if self.has_majority:
                     self.raft.become_candidate(handed_over=False)
+            case PreVoteReply(granted=False):
+                self.granted.discard(sender)
             case RequestVoteReply(granted=True) if self._undecided is not None:
                 self._undecided.on_vote_reply(sender, reply)
             case _:

@@ -21,6 +21,7 @@ from cartnet.replication.raft.messages import (
     RequestVoteReply,
     TimeoutNow,
 )
+from cartnet.replication.raft.silence import Silence
 from cartnet.replication.raft.votes import handle_pre_vote
 
 if TYPE_CHECKING:
@@ -39,23 +40,22 @@ class Follower:
     def __init__(self, raft: Raft, leader: str | None, timeout_ticks: int) -> None:
         self.raft = raft
         self.leader = leader
-        self.elapsed_ticks = 0
+        self.silence = Silence()
         self.timeout_ticks = timeout_ticks
         self._deferred_pre_votes: dict[str, PreVote] = {}
 
     @property
     def in_lease(self) -> bool:
-        return self.leader is not None and self.elapsed_ticks < self.raft.ticks.election
+        return self.leader is not None and self.silence.ticks < self.raft.ticks.election
 
     def tick(self) -> None:
-        self.elapsed_ticks += 1
-        if self.elapsed_ticks >= self.timeout_ticks:
+        self.silence.tick()
+        if self.silence.ticks >= self.timeout_ticks:
             self._campaign()
 
     def _campaign(self) -> None:
         self.leader = None
-        self.elapsed_ticks = 0
-        self.timeout_ticks = self.raft.preference.election_ticks()
+        self._reset_election_timer()
         if self.raft.may_campaign:
             self.raft.become_pre_candidate()
 
@@ -70,21 +70,21 @@ class Follower:
         """Reset the election timer, to give the candidate time to win."""
         self._reset_election_timer()
 
-    def on_loop_stall(self) -> None:
-        """Extend the election timeout after this process's event loop has stalled.
+    def on_loop_stall(self, missed_ticks: int) -> None:
+        """Excuse the leader's silence, because its heartbeats may be waiting unread.
 
-        The leader's heartbeats may be waiting unread. Each replica gets a different
-        extension, so that followers do not all campaign at once.
+        Each replica gives it a different grace period, so that followers do not all
+        campaign at once.
         """
         ticks = self.raft.ticks
-        grace = 2 * ticks.heartbeat + self.raft.preference.rank() * ticks.rank
-        self.elapsed_ticks = min(self.elapsed_ticks, self.timeout_ticks - grace)
+        stagger = self.raft.preference.rank() * ticks.rank
+        self.silence.on_loop_stall(missed_ticks, ticks, self.timeout_ticks, stagger)
 
     def on_leader_crash(self, leader: str) -> None:
         """Stop following a crashed leader, and campaign after a staggered delay."""
         if self.leader == leader:
             self.leader = None
-            self.elapsed_ticks = 0
+            self.silence.reset()
             self.timeout_ticks = self.raft.preference.crash_ticks(without=leader)
             # A replica that noticed the crash earlier may already have asked for a
             # pre-vote. Answer it now, because its next request would come only after
@@ -141,13 +141,13 @@ class Follower:
     def _on_leader_message(self, leader: str) -> None:
         """Record a message from the current leader, and reset the election timer."""
         assert self.leader in (None, leader), "a term has one leader"
-        if self.leader is None or self.elapsed_ticks:
+        if self.leader is None or self.silence.ticks:
             self.leader = leader
             self._reset_election_timer()
         self._deferred_pre_votes.clear()
 
     def _reset_election_timer(self) -> None:
-        self.elapsed_ticks = 0
+        self.silence.reset()
         self.timeout_ticks = self.raft.preference.election_ticks()
 
     def _reply_to_heartbeat(self, leader: str, round_: int) -> None:

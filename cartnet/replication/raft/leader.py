@@ -187,7 +187,8 @@ class Leader:
             self._broadcast_heartbeat()
         if self.transferee is not None:
             self._transfer_ticks += 1
-            if self._transfer_ticks >= raft.ticks.election:
+            is_overdue = self._transfer_ticks >= raft.ticks.election
+            if is_overdue or not self.is_active(self.transferee):
                 self.transferee = None
         elif raft.transfer_backoff.has_elapsed or self._ticks_removed:
             if raft.is_disk_stalled or self._ticks_removed:
@@ -203,22 +204,20 @@ class Leader:
     def on_vote_granted(self) -> None:
         raise AssertionError("a leader has already voted for itself")
 
-    def on_loop_stall(self) -> None:
-        """Give followers more time to reply after the local event loop has stalled.
-
-        Their replies may have arrived without being read yet.
-        """
+    def on_loop_stall(self, missed_ticks: int) -> None:
+        """Send an overdue heartbeat soon, and wait for replies that may be unread."""
+        self._ticks_to_heartbeat -= missed_ticks
+        ticks = self.raft.ticks
         for voter in self.raft.others:
-            progress = self.progress[voter]
-            grace = self.raft.ticks.election - 2 * self.raft.ticks.heartbeat
-            progress.ticks_silent = min(progress.ticks_silent, max(0, grace))
+            silence = self.progress[voter].silence
+            silence.on_loop_stall(missed_ticks, ticks, ticks.election)
 
     def on_leader_crash(self, leader: str) -> None:
         """Ignore the crash of a former leader."""
 
     def is_active(self, name: str) -> bool:
         """Return whether a peer was heard from within the election timeout."""
-        return self.progress[name].ticks_silent < self.raft.ticks.election
+        return self.progress[name].silence.ticks < self.raft.ticks.election
 
     def _active_voters(self) -> frozenset[str]:
         """Return the other voters that are active and count towards a quorum."""
@@ -235,7 +234,7 @@ class Leader:
 
     def step(self, sender: str, message: PeerMessage) -> None:
         progress = self.progress[sender]
-        progress.ticks_silent = 0
+        progress.silence.reset()
         match message:
             case AppendEntriesReply(rejected_index=None):
                 if progress.on_acknowledged(message.match_index):

@@ -118,7 +118,7 @@ class TransferPolicy:
         for voter in self._preference.preferred:
             if (
                 progress[voter].match_index >= self._commits[0]
-                and progress[voter].ticks_silent < self._ticks.election
+                and progress[voter].silence.ticks < self._ticks.election
             ):
                 self._ticks_caught_up[voter] += self._ticks.heartbeat
             else:
@@ -153,8 +153,8 @@ class TransferBackoff:
     def has_elapsed(self) -> bool:
         return self._ticks_since >= self._pause
 
-    def tick(self) -> None:
-        self._ticks_since += 1
+    def tick(self, count: int = 1) -> None:
+        self._ticks_since += count
         if self._ticks_since > self._max:
             self._pause = self._min
 

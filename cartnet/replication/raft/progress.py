@@ -9,6 +9,7 @@ from typing import Final, Literal
 from cartnet.base.limits import WINDOW_BYTES_MAX, WINDOW_ENTRIES_MAX
 from cartnet.replication.raft.log import entries_size
 from cartnet.replication.raft.messages import Entry
+from cartnet.replication.raft.silence import Silence
 
 WINDOW_MESSAGES_MAX: Final = 64
 """The most unacknowledged AppendEntries messages to one follower."""
@@ -34,7 +35,7 @@ class Progress:
     :ivar match_index: the highest index known to match and to be synced on the
         follower.
     :ivar next_index: the next index to send.
-    :ivar ticks_silent: the ticks since the follower's last message.
+    :ivar silence: the time since the follower's last message.
     :ivar commit_sent: the highest commit index sent to the follower.
     :ivar acked_round: the highest heartbeat round that the follower has acknowledged.
     :ivar reachable_peers: the peers that the follower reports being connected to.
@@ -47,7 +48,7 @@ class Progress:
         self.match_index = 0
         self.next_index = next_index
         self.mode: Mode = "probing"
-        self.ticks_silent = 0
+        self.silence = Silence()
         self.commit_sent = 0
         self.acked_round = 0
         self.reachable_peers: frozenset[str] = frozenset()
@@ -153,7 +154,7 @@ class Progress:
 
     def tick(self, ticks_unacked_max: int) -> None:
         """Advance the timers, and probe again if an acknowledgement is overdue."""
-        self.ticks_silent += 1
+        self.silence.tick()
         if self.ticks_deferred:
             self.ticks_deferred -= 1
         factor = 1

@@ -93,7 +93,7 @@ class Role(Protocol):
 
     def on_vote_granted(self) -> None: ...
 
-    def on_loop_stall(self) -> None: ...
+    def on_loop_stall(self, missed_ticks: int) -> None: ...
 
     def on_leader_crash(self, leader: str) -> None: ...
 
@@ -235,9 +235,16 @@ class Raft:
         if self.admitted and (self.leader is not None or self.vote_is_synced):
             self.role.tick()
 
-    def on_loop_stall(self) -> None:
-        """Allow for an event loop stall, after which messages may be waiting unread."""
-        self.role.on_loop_stall()
+    def on_loop_stall(self, missed_ticks: int) -> None:
+        """Allow for an event loop stall, after which messages may be waiting unread.
+
+        The missed ticks count towards a peer's silence, an election, the next heartbeat
+        and the pause between leadership transfers. All other timers wait for work that
+        a stall holds up, such as a disk write, so they advance only while the process
+        runs.
+        """
+        self.transfer_backoff.tick(missed_ticks)
+        self.role.on_loop_stall(missed_ticks)
 
     def admit(self, term: int = 0) -> None:
         """Allow this replica to vote, campaign and count towards a quorum.

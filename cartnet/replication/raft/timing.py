@@ -5,6 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
+STALL_TICKS: Final = 2
+"""The ticks for which a process counts as running each time that it wakes from a stall.
+If it is late by no more than this, it has not stalled.
+"""
+
 CAUGHT_UP_SECONDS: Final = 2.0
 """The time a preferred replica must keep up with the log before it is made leader."""
 
@@ -47,12 +52,15 @@ class Ticks:
     :ivar election: the minimum election timeout. It is also the length of a follower's
         lease, and the time after which a leader without a quorum steps down (Raft
         dissertation, 6.2).
+    :ivar grace: the time that a silent peer gets after this process has stalled.
+        It is two heartbeat intervals, after the ticks that the stall itself adds.
     :ivar rank: the time added to a replica's election timeout for each replica that is
         preferred to it as the leader.
     """
 
     heartbeat: int
     election: int
+    grace: int
     rank: int
     crash_rank: int
     pre_vote: int
@@ -72,6 +80,7 @@ class Ticks:
         durations = cls(
             heartbeat=ticks(heartbeat),
             election=ticks(election_timeout),
+            grace=2 * ticks(heartbeat) + STALL_TICKS,
             rank=ticks(RANK_SECONDS),
             crash_rank=ticks(CRASH_RANK_SECONDS),
             pre_vote=ticks(PRE_VOTE_SECONDS),

@@ -21,6 +21,7 @@ from cartnet.base.limits import APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, APPLY_BYTE
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import NotInMemory, Tables
 from cartnet.replication.raft.follower import Follower
+from cartnet.replication.raft.timing import STALL_TICKS
 from cartnet.replication.replica.flush_schedule import FlushSchedule
 from cartnet.replication.replica.log_source import LogHolds, not_in_log
 from cartnet.replication.replica.pending_requests import PendingProposals, PendingReads
@@ -47,9 +48,6 @@ if TYPE_CHECKING:
         AppliedEntry,
         WriteResult,
     )
-
-TICKS_CAUGHT_UP_MAX: Final = 2
-"""The most missed ticks that are replayed after the event loop has stalled."""
 
 LOG_HELD_ENTRIES_MAX: Final = 500_000
 """The most applied entries (about 200 MB) that a leader retains, regardless of
@@ -174,7 +172,7 @@ class Driver:
             self._drain()
 
     def tick(self, count: int) -> None:
-        """Advance time by ``count`` ticks, but by at most ``TICKS_CAUGHT_UP_MAX``.
+        """Advance time by ``count`` ticks, replaying at most ``STALL_TICKS``.
 
         After a stall, a process must not fire all its timeouts at once, or depose a
         leader whose heartbeats it has not read yet.
@@ -183,9 +181,9 @@ class Driver:
             return
         role = self.raft.role
         try:
-            if count > TICKS_CAUGHT_UP_MAX:
-                self.raft.on_loop_stall()
-            for _ in range(min(count, TICKS_CAUGHT_UP_MAX)):
+            if count > STALL_TICKS:
+                self.raft.on_loop_stall(count - STALL_TICKS)
+            for _ in range(min(count, STALL_TICKS)):
                 self.raft.tick()
                 self._snapshots.tick()
             self._proposals.expire()
@@ -193,7 +191,7 @@ class Driver:
         except Exception:
             self._fail(Failure())
             return
-        self._flush_schedule.tick()
+        self._flush_schedule.tick(count)
         if not isinstance(role, Follower) or self.raft.role is not role:
             self._drain()  # A tick alone never gives a follower any work.
         if self.stopped or self.raft.is_writing or self.raft.installing:

@@ -62,8 +62,12 @@ class FlushSchedule:
         """
         return UNFLUSHED_TICKS_MAX - self._turn * UNFLUSHED_TICKS_MAX // 10
 
-    def tick(self) -> None:
-        """Advance by one tick, and update :attr:`due`."""
+    def tick(self, count: int) -> None:
+        """Advance by ``count`` ticks, and update :attr:`due`.
+
+        A stall brings the next flush closer. It ends no member's turn and is no quiet
+        time, or all members would flush together when their process wakes.
+        """
         storage, applied_index = self._storage, self._raft.applied_index
         if storage.flushed or storage.flushed_index != self._flushed_index:
             self._flushed_index = storage.flushed_index
@@ -74,7 +78,7 @@ class FlushSchedule:
             storage.write_captured()
         if applied_index != self._applied_index:
             self._applied_index, self._ticks_quiet = applied_index, 0
-        self._ticks_behind += 1
+        self._ticks_behind += count
         self._ticks_quiet += 1
         self.due = (
             self._ticks_behind >= self._ticks_behind_max

@@ -184,7 +184,7 @@ class FaultRun:
                 # Safety must not depend on pre-votes, leases or timeouts.
                 raft.become_candidate(handed_over=True)
             if chance() < faults.stall:
-                raft.on_loop_stall()
+                raft.on_loop_stall(self.random.randrange(1, 40))
             self._settle(name)
 
     def _propose(self, leader: str) -> None:

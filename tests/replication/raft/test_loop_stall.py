@@ -33,7 +33,7 @@ class LoopStallTests(SynchronousTestCase):
             for raft in rafts:
                 for _ in range(random.randrange(TICKS.heartbeat)):
                     raft.tick()
-                raft.on_loop_stall()
+                raft.on_loop_stall(100)
 
             while not any(isinstance(raft.role, PreCandidate) for raft in rafts):
                 for raft in reversed(rafts):
