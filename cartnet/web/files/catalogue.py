@@ -24,8 +24,8 @@ from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import LIST_ITEMS
 from cartnet.web.files.csv_format import (
     CSV_TYPE,
-    FAILURE_ENDING,
     FORMAT_PARAMETERS,
+    CsvFailureEnding,
     pop_csv_format,
     require_one_of,
 )
@@ -216,7 +216,7 @@ class CatalogueFileHandlers:
             "catalogue.csv",
             CSV_TYPE,
             parts(),
-            failure_ending=b'"\r\n' + FAILURE_ENDING,  # A part ends inside a cell.
+            failure_ending=CsvFailureEnding(),
         )
 
 

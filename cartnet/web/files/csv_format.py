@@ -28,11 +28,7 @@ DECIMALS: Final = (".", ",")
 FORMAT_PARAMETERS: Final = ("separator", "decimal")
 """The query parameters that :func:`pop_csv_format` reads."""
 
-FAILURE_ENDING: Final = b'"ERROR: This file is incomplete. Download it again."\r\n"'
-"""Ends a file whose export has failed. People see the row, and strict readers refuse
-the quotation mark that is left open.
-"""
-
+_ERROR_ROW: Final = b'"ERROR: This file is incomplete. Download it again."\r\n'
 _BYTE_ORDER_MARK: Final = "\ufeff"
 
 
@@ -61,6 +57,30 @@ class CsvFormat:
         for row in rows:  # `writerows` would hold the GIL until the last row.
             writer.writerow(row)
         return text.getvalue().encode()
+
+
+class CsvFailureEnding:
+    """Ends an aborted file with an error row, and a quotation mark that is left open.
+
+    People see the row, and strict readers refuse the quotation mark.
+    """
+
+    def __init__(self) -> None:
+        self._quotes = 0
+        self._last = b"\n"
+
+    def follow(self, data: bytes) -> None:
+        """Take note of the next bytes that are sent, which may end inside a cell."""
+        self._quotes += data.count(b'"')
+        self._last = data[-1:]
+
+    def encode(self) -> bytes:
+        """Return the ending for the bytes that were sent so far."""
+        if self._quotes % 2:
+            rest_of_row = b'"\r\n'
+        else:
+            rest_of_row = {b"\n": b"", b"\r": b"\n"}.get(self._last, b"\r\n")
+        return rest_of_row + _ERROR_ROW + b'"'
 
 
 def pop_csv_format(query: dict[str, str]) -> CsvFormat:

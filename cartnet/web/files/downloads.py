@@ -10,8 +10,8 @@ from twisted.internet.interfaces import IReactorTime
 
 from cartnet.web.files.csv_format import (
     CSV_TYPE,
-    FAILURE_ENDING,
     FORMAT_PARAMETERS,
+    CsvFailureEnding,
     pop_csv_format,
 )
 from cartnet.web.files.download_audit import record_download
@@ -64,7 +64,7 @@ class CsvDownload:
             name,
             CSV_TYPE,
             chunks,
-            failure_ending=FAILURE_ENDING,
+            failure_ending=CsvFailureEnding(),
             on_start=partial(record_download, shop, request, name, self.logger),
         )
 

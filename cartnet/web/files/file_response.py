@@ -14,6 +14,7 @@ from typing import IO, TYPE_CHECKING, Final
 
 from twisted.python.failure import Failure
 
+from cartnet.base.errors import ApiError
 from cartnet.web.files.response_stream import WRITE_BYTES, ResponseStream
 
 if TYPE_CHECKING:
@@ -21,6 +22,7 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
+    from cartnet.web.files.csv_format import CsvFailureEnding
     from cartnet.web.http.channel import HttpRequest
 
 DOWNLOAD_PREPARATION_SECONDS_MAX: Final = 20.0
@@ -36,14 +38,15 @@ async def send_file(
     content_type: str,
     chunks: AsyncGenerator[bytes, None],
     *,
-    failure_ending: bytes = b"",
+    failure_ending: CsvFailureEnding | None = None,
     on_start: Callable[[], None] = lambda: None,
 ) -> bytes:
     """Send a file as an attachment, and return an empty final chunk.
 
     :param name: The file's name. It is not used before ``chunks`` has yielded once, so
         it may contain arguments that ``chunks`` validates.
-    :param failure_ending: Ends a streamed file that has failed, to make it invalid.
+    :param failure_ending: Ends a streamed file that is aborted, to make it invalid. A
+        ZIP file needs none, because it is invalid without its last bytes.
     :param on_start: Called just before the first byte is sent.
     :raises ApiError: only before anything was sent. A later error is logged, and closes
         the connection in the middle of the response.
@@ -53,6 +56,8 @@ async def send_file(
             unstored = await _prepare(request, clock, chunks, start)
             if not request.is_connected:
                 return b""
+            if request.channel.transport.disconnecting:  # Too late for an ending.
+                raise ApiError("unavailable", "The server is stopping. Try again.")
             on_start()
             request.setResponseCode(200)
             request.setHeader("Content-Type", content_type)
@@ -61,12 +66,13 @@ async def send_file(
                 request.setHeader("Content-Length", str(start.tell()))
             if request.method == b"HEAD":
                 return b""
-            with closing(ResponseStream(request)) as stream:
+            ending = None if unstored is None else failure_ending
+            with closing(ResponseStream(request, ending)) as stream:
                 try:
                     await _send(stream, start, unstored or b"", chunks)
                 except Exception:
                     request.internal_error(Failure())
-                    stream.break_off(failure_ending)
+                    stream.break_off()
     return b""
 
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import socket
+from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import Deferred
@@ -13,6 +15,7 @@ if TYPE_CHECKING:
 
     from twisted.python.failure import Failure
 
+    from cartnet.web.files.csv_format import CsvFailureEnding
     from cartnet.web.http.channel import HttpRequest
 
 WRITE_BYTES: Final = 128 * 1024
@@ -22,6 +25,9 @@ file for each slow client.
 
 DOWNLOAD_STALL_SECONDS_MAX: Final = 60.0
 """A download is aborted if the client takes none of its data for this long."""
+
+DOWNLOAD_ENDING_SECONDS_MAX: Final = 3600.0
+"""A client has this long to fetch the error at the end of an aborted download."""
 
 
 async def send_in_pieces(
@@ -42,47 +48,78 @@ async def send_in_pieces(
 class ResponseStream:
     """Writes a long response with backpressure from the client.
 
-    :ivar closed: the request has finished or the client has disconnected.
+    :ivar closed: the request has finished or been broken off, or the client is gone.
+    :param ending: sent last if the response is broken off, which a stop then does too.
     """
 
-    def __init__(self, request: HttpRequest) -> None:
+    def __init__(
+        self, request: HttpRequest, ending: CsvFailureEnding | None = None
+    ) -> None:
         self.closed = False
         self._request = request
+        self._channel = request.channel  # A finished request forgets its channel.
+        self._ending = ending
         self._finished = False
         self._writable: Deferred[None] | None = None
         request.notifyFinish().addBoth(self._on_finished)
         request.registerProducer(self, True)
+        if ending is not None:
+            self._channel.before_stop = self._before_stop
+            self._limit_unsent_bytes(WRITE_BYTES)
 
     async def write(self, data: bytes) -> None:
         """Write ``data``, then wait until the transport can accept more."""
         for start in range(0, len(data), WRITE_BYTES):
             if not self.closed:
-                self._request.write(data[start : start + WRITE_BYTES])
+                piece = data[start : start + WRITE_BYTES]
+                if self._ending is not None:
+                    self._ending.follow(piece)
+                self._request.write(piece)
             if (writable := self._writable) is not None:
-                channel = self._request.channel
-                timer = channel.callLater(
-                    DOWNLOAD_STALL_SECONDS_MAX, channel.forceAbortClient
+                timer = self._channel.callLater(
+                    DOWNLOAD_STALL_SECONDS_MAX, self.break_off
                 )
                 await writable
                 if timer.active():
                     timer.cancel()
 
-    def break_off(self, ending: bytes) -> None:
-        """Send ``ending``, and close the connection without completing the response."""
+    def break_off(self) -> None:
+        """Send the ending, and close the connection without completing the response."""
         if self.closed:
             return
         request = self._request
-        if request.chunked and ending:
-            request.write(ending)
+        if request.chunked and self._ending is not None:
+            request.write(self._ending.encode())
             request.chunked = False  # Otherwise `finish` would send the final chunk.
-            request.channel.timeoutConnection()  # An abort would discard the ending.
+            # An abort would discard the ending.
+            self._channel.close_within(DOWNLOAD_ENDING_SECONDS_MAX)
         else:
-            request.channel.forceAbortClient()
+            # Without chunks, an orderly close could mean that the file is complete.
+            self._channel.forceAbortClient()
+        self.stopProducing()
 
     def close(self) -> None:
         """Unregister from the request. The caller must still finish it."""
+        if self._ending is not None and not self.closed:
+            self._channel.before_stop = None
+            self._limit_unsent_bytes(0)
         if not self._finished:
             self._request.unregisterProducer()
+
+    def _before_stop(self) -> None:
+        self.break_off()
+        self._limit_unsent_bytes(0)
+
+    def _limit_unsent_bytes(self, size: int) -> None:
+        """Limit the data that waits in the kernel's buffer. 0 lifts the limit.
+
+        A stopping process cannot wait for a slow client. The limit keeps room for the
+        ending in that buffer, which the kernel still sends after the process has gone.
+        """
+        # The connection may be closed, use TLS, or not be a TCP connection.
+        with suppress(AttributeError, OSError):
+            handle = self._channel.transport.getHandle()
+            handle.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, size)
 
     def _on_finished(self, _: Failure | None) -> None:
         self._finished = True

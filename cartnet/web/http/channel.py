@@ -29,6 +29,8 @@ from cartnet.web.http.responses import (
 from cartnet.web.monitoring.metrics import OTHER
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from twisted.internet.interfaces import IAddress, IDelayedCall
     from twisted.web.http_headers import Headers
     from twisted.web.resource import IResource
@@ -315,7 +317,10 @@ def _cannot_store(error: OSError) -> ApiError:
 
 
 class HttpChannel(http.HTTPChannel):
-    """One HTTP connection, with limits on the size and duration of requests."""
+    """One HTTP connection, with limits on the size and duration of requests.
+
+    :ivar before_stop: called just before a stopping server closes the connection.
+    """
 
     site: Any
     transport: Any
@@ -325,6 +330,7 @@ class HttpChannel(http.HTTPChannel):
 
     def __init__(self) -> None:
         super().__init__()
+        self.before_stop: Callable[[], None] | None = None
         self._rejected = False
         self._body_paused = False
         self._line = b""
@@ -527,12 +533,15 @@ class HttpChannel(http.HTTPChannel):
             self.persistent = False
             self.requests[-1].setHeader("Connection", "close")
 
+    def close_within(self, seconds: float) -> None:
+        """Close the connection once its data is sent, or abort it after ``seconds``."""
+        self.persistent = False
+        self._abortingCall = self.callLater(seconds, self.forceAbortClient)
+        self.loseConnection()
+
     @override
     def timeoutConnection(self) -> None:
-        self._abortingCall = self.callLater(
-            HTTP_STUCK_SECONDS_MAX, self.forceAbortClient
-        )
-        self.loseConnection()
+        self.close_within(HTTP_STUCK_SECONDS_MAX)
 
     @override
     def forceAbortClient(self) -> None:

@@ -314,6 +314,8 @@ class ConsoleSite(WrappingFactory):
             connection.wrappedProtocol.close_when_idle()
         await self._wait(DRAIN_SECONDS_MAX, self._api.when_idle())
         for connection in self._http_connections():
+            if (before_stop := connection.wrappedProtocol.before_stop) is not None:
+                before_stop()
             connection.loseConnection()
         if self._http_connections():
             self._all_closed = Deferred()

@@ -10,7 +10,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Route, expect
 
-from cartnet.web.files.csv_format import CSV_TYPE, FAILURE_ENDING
+from cartnet.web.files.csv_format import CSV_TYPE, CsvFailureEnding
+from cartnet.web.files.document_zip import ZIP_TYPE
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import (
     UNREPLICATED,
@@ -371,12 +372,17 @@ def test_order_export(browsers: Browsers, shop: ShopHelper) -> None:
     assert row["Address"] == CONTACT["address"]
 
 
-def test_an_export_whose_failure_a_proxy_hid_is_not_saved(browsers, shop):
+@pytest.mark.parametrize(
+    ("kind", "body"),
+    [(CSV_TYPE, CsvFailureEnding().encode()), (ZIP_TYPE, b"PK\3\4" * 9)],
+    ids=["csv", "zip"],
+)
+def test_an_export_whose_failure_a_proxy_hid_is_not_saved(browsers, shop, kind, body):
     page = open_page(browsers, shop, "orders")
-    headers = {"Content-Type": CSV_TYPE, "Content-Disposition": 'filename="orders.csv"'}
+    headers = {"Content-Type": kind, "Content-Disposition": 'filename="orders.csv"'}
     page.route(
         re.compile(r"/orders\.csv"),
-        lambda route: route.fulfill(headers=headers, body=FAILURE_ENDING),
+        lambda route: route.fulfill(headers=headers, body=body),
     )
     page.get_by_role("button", name="Export").click()
     modal = dialog(page, "Export orders")

@@ -11,6 +11,8 @@ import pytest
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
+from cartnet.base.limits import DRAIN_SECONDS_MAX
+from cartnet.web.files.csv_format import CsvFailureEnding, CsvFormat
 from cartnet.web.files.file_response import DOWNLOAD_PREPARATION_SECONDS_MAX
 from cartnet.web.files.response_stream import DOWNLOAD_STALL_SECONDS_MAX
 from cartnet.web.http import app
@@ -68,6 +70,15 @@ class Export:
     def has_final_chunk(self):
         return self.transport.value().endswith(b"\r\n0\r\n\r\n")
 
+    def assert_aborted_after(self, *cells):
+        assert not self.client.is_open
+        assert not self.has_final_chunk
+        rows = csv.reader(io.StringIO(self.received()[1].decode()), strict=True)
+        assert [next(rows)[0] for _ in cells] == list(cells)
+        assert next(rows)[0].startswith("ERROR:")
+        with pytest.raises(csv.Error):
+            next(rows)
+
 
 @pytest.fixture
 def export(tmp_path, monkeypatch):
@@ -116,12 +127,31 @@ def test_a_late_failure_spoils_the_file(export):
     export.start_streaming()
     export.waiting.errback(LOST)
 
-    assert not export.client.is_open
-    assert not export.has_final_chunk
-    rows = csv.reader(io.StringIO(export.received()[1].decode()), strict=True)
-    assert [next(rows)[0][:6] for _ in range(3)] == ["Number", "1", "ERROR:"]
-    with pytest.raises(csv.Error):
-        next(rows)
+    export.assert_aborted_after("Number", "1")
+
+
+@pytest.mark.parametrize("is_client_slow", [False, True])
+def test_a_stop_spoils_the_file(export, is_client_slow):
+    export.start_streaming()
+    if is_client_slow:
+        export.transport.producer.pauseProducing()
+    export.supply(b'"2"\r\n')
+
+    Deferred.fromCoroutine(export.console.site.stop())
+    export.clock.advance(DRAIN_SECONDS_MAX)
+
+    export.assert_aborted_after("Number", "1", "2")
+
+
+def test_the_error_has_a_row_of_its_own_wherever_the_file_is_cut():
+    file = CsvFormat(";", ".").encode([["a", 'b "c"\nd', ""], ["e", "f", "g"]])
+    for size in range(1, len(file)):
+        ending = CsvFailureEnding()
+        ending.follow(file[:size])
+        text = (file[:size] + ending.encode()).decode()
+
+        *_, last = csv.reader(io.StringIO(text[:-1]), delimiter=";", strict=True)
+        assert last == ["ERROR: This file is incomplete. Download it again."]
 
 
 def test_a_client_that_reads_nothing_is_dropped(export):
@@ -137,8 +167,7 @@ def test_a_client_that_reads_nothing_is_dropped(export):
     export.supply(b'"3"\r\n')
     export.clock.advance(DOWNLOAD_STALL_SECONDS_MAX)
 
-    assert not export.client.is_open
-    assert not export.has_final_chunk
+    export.assert_aborted_after("Number", "1", "2", "2", "2", "3")
 
 
 def test_a_client_that_leaves_ends_the_work(export):

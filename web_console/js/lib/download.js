@@ -3,6 +3,14 @@
 import { ApiError, BASE } from "./api.js";
 import { h } from "./dom.js";
 
+/** Check a file's last bytes, because some proxies hide that a download was aborted. */
+async function isIncomplete(file) {
+  if (file.type.startsWith("text/csv")) return (await file.slice(-1).text()) !== "\n";
+  if (file.type !== "application/zip") return false;
+  // A ZIP file without a comment ends with a record of 22 bytes that begins like this.
+  return (await file.slice(-22, -18).text()) !== "PK\x05\x06";
+}
+
 /**
  * Download a file. It is fetched by script first, so that an error can be shown on the page.
  *
@@ -16,10 +24,7 @@ export async function downloadFile(path, accessKey) {
   try {
     response = await fetch(BASE + path, { headers: accessKey ? { "Access-Key": accessKey } : {} });
     file = await response.blob();
-    // Some proxies hide a failure, but a whole CSV file ends with a line break.
-    if (file.type.startsWith("text/csv") && (await file.slice(-1).text()) !== "\n") {
-      throw new Error("The file is incomplete.");
-    }
+    if (await isIncomplete(file)) throw new Error("The file is incomplete.");
   } catch {
     throw new ApiError("unavailable", "The download was interrupted. Try again");
   }
