@@ -28,7 +28,13 @@ if TYPE_CHECKING:
 
 SCRIPT_NAME: Final = "go-back.sh"
 
-_NEW_KEYS: Final = {"expect_data": versions.V9, "unpaid_per_client": versions.V9}
+_NEW_KEYS: Final = {
+    "expect_data": versions.V9,
+    "origins": versions.V9,
+    "private_webhooks": versions.V9,
+    "theme": versions.V9,
+    "unpaid_per_client": versions.V9,
+}
 """Configuration keys, each with the first format version whose release accepts it."""
 
 _KEY_CHECK: Final = """\
