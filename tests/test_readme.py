@@ -11,6 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 import cartnet
 from cartnet.replication.rpc.requests import decode_request
 from cartnet.shop.assembly.definitions import CALL_TABLE, decode_arguments
+from tests.released import LATEST
 from tests.repository import TOP
 
 TOP_PAGES = ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md")
@@ -91,6 +92,13 @@ class ReadmeTests(SynchronousTestCase):
         for path in self.documents():
             link = f"]({index.relative_to(path.parent)})"
             self.assertTrue(path == index or link in path.read_text("utf-8"), path)
+
+    def test_versions_in_operators_guide(self) -> None:
+        """The guide installs this release, and goes back to the previous one."""
+        text = (TOP / "docs" / "guide-operator.md").read_text("utf-8")
+        named = re.findall(r"(?:cartnet|before)-(\d+\.\d+\.\d+)", text)
+        self.assertEqual(named.pop(-2), LATEST)
+        self.assertEqual(set(named), {cartnet.__version__})
 
     def test_changelog(self) -> None:
         """The changelog begins with the package's version."""

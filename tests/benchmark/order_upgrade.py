@@ -24,7 +24,7 @@ from tests.benchmark.order_search import (
     wait_for_index,
 )
 from tests.postgres import server as postgresql
-from tests.released import LATEST
+from tests.released import BEFORE_V10
 from tests.released.rolling_shop import start
 from tests.system.bookkeeping import OPERATOR, Bookkeeper, bookkeeper
 from tests.system.clusters import ProcessCluster, temporary_cluster
@@ -35,7 +35,7 @@ SETTLE_SECONDS = 3
 
 def start_old_hosts(cluster: ProcessCluster) -> None:
     for host in range(3):
-        start(cluster, host, is_old=True, release=LATEST)
+        start(cluster, host, is_old=True, release=BEFORE_V10)
         if "it" not in cluster.groups:  # The first host creates the tables.
             cluster.wait_for_output(f"host{host}", "serving after")
     cluster.wait_until_serving()

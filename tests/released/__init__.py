@@ -21,6 +21,9 @@ from pathlib import Path
 from tempfile import mkdtemp
 from typing import Final
 
+from cartnet import __version__
+from cartnet.base import versions
+
 FIRST: Final = "0.1.0"
 BEFORE_V7: Final = "0.5.0"
 """The last release without the features of format version 7, such as saved settings."""
@@ -31,10 +34,33 @@ BEFORE_V8: Final = "0.6.0"
 BEFORE_V9: Final = "0.7.0"
 """The last release without the features of format version 9, such as dated sales."""
 
-LATEST: Final = "0.8.0"
-RELEASES: Final = (FIRST, BEFORE_V7, BEFORE_V8, BEFORE_V9, LATEST)
-FORMATS: Final = {FIRST: 2, BEFORE_V7: 6, BEFORE_V8: 7, BEFORE_V9: 8, LATEST: 9}
-"""The newest format version (:mod:`cartnet.base.versions`) of each release."""
+BEFORE_V10: Final = "0.8.0"
+"""The last release without the features of format version 10, such as staff orders."""
+
+BEFORE_V11: Final = "0.9.0"
+"""The last release without the features of format version 11."""
+
+FORMATS: Final = {FIRST: versions.FIRST, BEFORE_V7: versions.V6} | {
+    release: version
+    for version, release in versions.RELEASES.items()
+    if release != __version__ and Path(__file__).with_name(f"{release}.tar.xz").exists()
+}
+"""The newest format version of each archived release before this one."""
+
+RELEASES: Final = tuple(FORMATS)
+"""Those releases, oldest first. As text, "0.10.0" would sort before "0.9.0"."""
+
+LATEST: Final = RELEASES[-1]
+"""The previous release, which changes whenever ``cartnet.__version__`` is raised.
+
+Use it only where any previous release will do. A test that needs a release without some
+feature uses one of the ``BEFORE_`` names, even while that name is the same release.
+"""
+
+
+def releases_from(oldest: str) -> tuple[str, ...]:
+    """Return a release and all later ones."""
+    return RELEASES[RELEASES.index(oldest) :]
 
 
 def extract(name: str, folder: Path) -> None:

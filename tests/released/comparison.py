@@ -26,7 +26,7 @@ VARY: Final = frozenset(
         *("started_at", "ordered_at", "written_at", "paid_at", "supplied_at", "date"),
         *("acknowledged_at", "resolved_at", "due_by", "free_bytes", "folder"),
         *("starts_at", "recorded_since", "began_at", "lost_since", "modified_at"),
-        *("expires_at", "qr_code"),
+        *("expires_at", "qr_code", "last_order_at"),
     }
 )
 """Fields that differ from run to run. Only their types are compared."""
@@ -84,6 +84,7 @@ PATTERNS: Final = {
     r"\b(s\d|it)\.[\w-]{43}(?![\w-])": r"\1.TOKEN",
     r"\bcs_test_\w+": "STRIPE_SESSION",
     r"\bdu_\w+": "STRIPE_DISPUTE",
+    r"\brename-[0-9a-f]{32}\b": "RENAME_JOB",
     r"(?:\b|(?<=wc_order_))[0-9a-f]{16}-\d+\b": "ORDER",
     r"\b[a-z2-7]{4}(-[a-z2-7]{4}){3,5}$": "ONE_TIME_CODE",
     r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d$": "WOOCOMMERCE_TIME",

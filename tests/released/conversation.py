@@ -15,7 +15,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Final
 
-from tests.released import BEFORE_V8, BEFORE_V9, FIRST, LATEST, RELEASES, source
+from tests.released import BEFORE_V8, FIRST, LATEST, RELEASES, releases_from, source
 
 FOLDER: Final = Path(__file__).with_name("conversations")
 CONVERSATIONS: Final = sorted(FOLDER.glob("*.txt"))
@@ -27,7 +27,7 @@ ADDED_BY: Final = {
 """The conversations that cover what each release added."""
 
 _NOTHING_NEW: Final = dict.fromkeys(
-    (BEFORE_V8, BEFORE_V9, LATEST), ("documented.txt", "starts.txt")
+    releases_from(BEFORE_V8), ("documented.txt", "starts.txt")
 )
 """Earlier conversations that would show nothing more if a release played them too."""
 

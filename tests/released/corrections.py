@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any, Final
 
-from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, FIRST, LATEST
+from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, BEFORE_V10
 from tests.released.comparison import Difference
 
 _PAYMENT_WITHOUT_ORDERS_RIGHT: Final = (
@@ -94,11 +94,10 @@ def _empty_instance_ids() -> dict[Difference, str]:
 
 
 CORRECTED: Final[Mapping[str, Mapping[Difference, str]]] = {
-    FIRST: {},
     BEFORE_V7: _BUGS_OF_0_5_0,
     BEFORE_V8: _ignored_weights(),
     BEFORE_V9: _ignored_weights(),
-    LATEST: _empty_instance_ids(),
+    BEFORE_V10: _empty_instance_ids(),
 }
 """Each release's allowed differences, as the failing test prints them, and why it was
 wrong. The test also fails if a listed difference no longer occurs.

@@ -6,14 +6,25 @@ import json
 import re
 import subprocess
 import sys
-from typing import Final
+from pathlib import Path
+from typing import Any, Final
 
 import pytest
 
-from tests.released import BEFORE_V7, BEFORE_V9, RELEASES, source
+from cartnet.ops.backups.go_back import _NEW_KEYS
+from tests.released import (
+    BEFORE_V7,
+    BEFORE_V9,
+    BEFORE_V10,
+    FORMATS,
+    RELEASES,
+    releases_from,
+    source,
+)
 from tests.released.conversation import conversations_of, read
+from tests.repository import TOP
 
-each_release = pytest.mark.parametrize("release", RELEASES[1:])
+each_release = pytest.mark.parametrize("release", releases_from(BEFORE_V7))
 
 IMPORTS_BEFORE_V7: Final = """
 from cartnet.tools.main import _parser
@@ -68,6 +79,12 @@ def is_requested(method: str, path_pattern: str, texts: str) -> bool:
     return bool(re.search(rf"(?m)curl {option}'?{path_pattern}([ ?']|$)", texts))
 
 
+def list_names(code: Path, imports: str) -> Any:
+    """Return the tools, configuration keys and admin commands of a source folder."""
+    command = [sys.executable, "-c", imports + LIST_NAMES]
+    return json.loads(subprocess.check_output(command, cwd=code))
+
+
 def page(release: str, name: str) -> str:
     return (source(release) / "docs" / name).read_text("utf-8")
 
@@ -105,8 +122,7 @@ def test_routes(release: str) -> None:
 @each_release
 def test_tools_admin_commands_and_keys(release: str) -> None:
     imports = IMPORTS_BEFORE_V7 if release == BEFORE_V7 else IMPORTS
-    command = [sys.executable, "-c", imports + LIST_NAMES]
-    names = json.loads(subprocess.check_output(command, cwd=source(release)))
+    names = list_names(source(release), imports)
     texts = requests(release)
     admin = " ".join(text for text in texts if "@admin>" in text).split()
     folders = {path.parent for path in conversations_of(release)}
@@ -122,7 +138,15 @@ def test_tools_admin_commands_and_keys(release: str) -> None:
     assert missing == set()
 
 
-@pytest.mark.parametrize("release", RELEASES[RELEASES.index(BEFORE_V9) + 1 :])
+@pytest.mark.parametrize("release", releases_from(BEFORE_V9))
+def test_go_back_knows_the_keys_that_a_release_rejects(release: str) -> None:
+    known = set(list_names(source(release), IMPORTS)["keys"])
+    added = set(list_names(TOP, IMPORTS)["keys"]) - known
+
+    assert added == {k for k, since in _NEW_KEYS.items() if since > FORMATS[release]}
+
+
+@pytest.mark.parametrize("release", releases_from(BEFORE_V10))
 def test_woocommerce_routes(release: str) -> None:
     command = [sys.executable, "-c", LIST_WOOCOMMERCE_ROUTES]
     routes = json.loads(subprocess.check_output(command, cwd=source(release)))
@@ -138,3 +162,8 @@ def test_woocommerce_routes(release: str) -> None:
             missing.add((method, path))
     assert len(routes) > 40
     assert missing == set()
+
+
+def test_full_tier_simulates_an_upgrade_from_each_release() -> None:
+    script = (TOP / ".ci" / "seeds").read_text("utf-8")
+    assert re.findall(r"(?m)^simulate (\S+) ", script) == list(RELEASES)

@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from tests.released import RELEASES, source
+from tests.released import LATEST, RELEASES, source
 from tests.released.conversation import (
     ADDED_BY,
     Request,
@@ -26,7 +26,7 @@ from tests.released.corrections import hide_staff
 from tests.released.player import Player, play
 from tests.released.verdict import compare
 
-STANDARD = {"0.8.0/selling"}
+STANDARD = {f"{LATEST}/selling"}
 """The conversations of the standard tier."""
 
 

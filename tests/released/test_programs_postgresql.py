@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.postgres.server import Server
-from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, LATEST
-from tests.released.conversation import FOLDER, read
+from tests.released import BEFORE_V7, releases_from
+from tests.released.conversation import ADDED_BY, FOLDER, read
 from tests.released.player import Player
 from tests.released.verdict import compare
 
@@ -17,10 +17,10 @@ from tests.released.verdict import compare
 @pytest.mark.parametrize(
     ("version", "name"),
     [
-        *[(BEFORE_V7, name) for name in ("accounts", "catalogue", "http", "orders")],
-        *[(BEFORE_V8, name) for name in ("catalogue", "http", "selling")],
-        *[(BEFORE_V9, name) for name in ("catalogue", "disputes", "http", "selling")],
-        *[(LATEST, name) for name in ("http", "selling")],
+        (release, path.stem)
+        for release in releases_from(BEFORE_V7)
+        for path in ADDED_BY[release]
+        if path.stem != "operations"  # Those work on the files of replicas.
     ],
 )
 def test_conversation(version: str, name: str, tmp_path: Path, server: Server) -> None:

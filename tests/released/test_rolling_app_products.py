@@ -9,6 +9,7 @@ from http.client import HTTPConnection
 
 import pytest
 
+from tests.released import BEFORE_V10
 from tests.released.rolling_shop import (
     OPERATOR,
     PASSWORD,
@@ -30,7 +31,7 @@ def cluster(request, tmp_path):
         groups, engine = {"lb": 3}, request.getfixturevalue("server").database("apps")
     with temporary_cluster(tmp_path / "cluster", groups, engine=engine) as cluster:
         cluster.configure(extra=f"{OPERATOR}[console]\nproxies = 127.0.0.1\n")
-        open_old_shop(cluster, "0.8.0")
+        open_old_shop(cluster, BEFORE_V10)
         as_operator(
             cluster, change_items={"items": [{"ids": ["B", "C"], "group": "G"}]}
         )

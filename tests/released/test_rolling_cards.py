@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from tests.fake_stripe.server import FakeStripe
-from tests.released import BEFORE_V8, BEFORE_V9, LATEST
+from tests.released import BEFORE_V8, releases_from
 from tests.released.operator_calls import failure, operator_at
 from tests.released.rollout import SETTINGS, Rollout
 from tests.system.clusters import temporary_cluster
@@ -109,7 +109,7 @@ class CardShop:
 
 
 @pytest.mark.parametrize("engine", ["replicas", "postgresql"])
-@pytest.mark.parametrize("release", [BEFORE_V8, BEFORE_V9, LATEST])
+@pytest.mark.parametrize("release", releases_from(BEFORE_V8))
 def test_card_payments(
     release: str, engine: str, tmp_path: Path, request: pytest.FixtureRequest
 ) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.released import LATEST
+from tests.released import BEFORE_V10
 from tests.released.rolling_shop import (
     CHECKOUT,
     OPERATOR,
@@ -43,7 +43,7 @@ def assert_both_apply(cluster):
 def test_replicas_refuse_both_until_the_last_host_is_new(tmp_path):
     groups = {"lb": 3, "s1": 3, "it": 3}
     with temporary_cluster(tmp_path / "cluster", groups, extra=OPERATOR) as cluster:
-        open_old_shop(cluster, LATEST)
+        open_old_shop(cluster, BEFORE_V10)
         for host in range(2):
             replace(cluster, host)
             session = as_operator(cluster, put_discount=CODE)
@@ -65,7 +65,7 @@ def test_each_shuts_out_an_old_process_on_postgresql(tmp_path, server, first):
     with temporary_cluster(
         tmp_path / "cluster", {"lb": 2}, engine=engine, extra=OPERATOR
     ) as cluster:
-        open_old_shop(cluster, LATEST)
+        open_old_shop(cluster, BEFORE_V10)
         replace(cluster, 0)
         as_operator(cluster, put_discount=CODE)
         sell(cluster, TOTAL, discount_code="HI")

@@ -7,7 +7,7 @@ from contextlib import closing
 import psycopg
 import pytest
 
-from tests.released import LATEST
+from tests.released import BEFORE_V10
 from tests.released.rolling_shop import (
     CHECKOUT,
     OPERATOR,
@@ -35,7 +35,7 @@ def cluster(engine, tmp_path):
     groups = {"lb": 3} if engine else {"lb": 3, "s1": 3, "it": 3}
     with temporary_cluster(tmp_path / "cluster", groups, engine=engine) as cluster:
         cluster.configure(extra=OPERATOR)
-        open_old_shop(cluster, LATEST)
+        open_old_shop(cluster, BEFORE_V10)
         replace(cluster, 0)
         yield cluster
 

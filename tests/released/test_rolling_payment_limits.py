@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.released import LATEST
+from tests.released import BEFORE_V10
 from tests.released.rolling_shop import (
     CHECKOUT,
     GROUND,
@@ -24,7 +24,7 @@ LIMIT = {"expected_version": 2, "payment_methods": [CASH]}
 
 def open_half_upgraded_shop(cluster):
     """Open a shop with 0.8.0, replace its first host, and return a staff session."""
-    open_old_shop(cluster, LATEST)
+    open_old_shop(cluster, BEFORE_V10)
     methods = {"expected_version": 1, "shipping_methods": [GROUND, PICKUP]}
     as_operator(cluster, change_settings=methods)
     replace(cluster, 0)

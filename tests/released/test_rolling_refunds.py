@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.released import LATEST
+from tests.released import BEFORE_V10
 from tests.released.rolling_shop import (
     CHECKOUT,
     OPERATOR,
@@ -19,7 +19,7 @@ def test_either_release_may_handle_the_retry_on_postgresql(tmp_path, server):
     with temporary_cluster(
         tmp_path / "cluster", {"lb": 2}, engine=engine, extra=OPERATOR
     ) as cluster:
-        open_old_shop(cluster, LATEST)
+        open_old_shop(cluster, BEFORE_V10)
         replace(cluster, 0)
         operator, (first, second) = as_operator(cluster), cluster.balancers
         with LineClient(first) as new, LineClient(second) as old:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.released import LATEST
+from tests.released import BEFORE_V10
 from tests.released.rolling_shop import (
     CHECKOUT,
     OLD_TOTAL,
@@ -22,7 +22,7 @@ RENAME = {"category": "Men", "to": "Gents"}
 
 def begin_upgrade(cluster):
     """Replace the first host, add a code for a category, and return staff's session."""
-    open_old_shop(cluster, LATEST)
+    open_old_shop(cluster, BEFORE_V10)
     replace(cluster, 0)
     return as_operator(
         cluster,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.released import LATEST
+from tests.released import BEFORE_V10
 from tests.released.rolling_shop import (
     CHECKOUT,
     GROUND,
@@ -87,7 +87,7 @@ REPAIRED_SALE = {**SALE, "excluded_items": ["A"]}
 
 def begin_sale(cluster):
     """Halve a price of 20.00, and hide the item for a moment on the first new host."""
-    open_old_shop(cluster, LATEST)
+    open_old_shop(cluster, BEFORE_V10)
     as_operator(cluster, change_item={"item": "A", "price": 2000}, put_sale=SALE)
     replace(cluster, 0)
     for hidden in (True, False):

@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 
 from cartnet import __version__
-from tests.released import LATEST
+from tests.released import BEFORE_V10
 from tests.released.rolling_shop import (
     OPERATOR,
     PASSWORD,
@@ -57,7 +57,7 @@ def upgrade(cluster, host):
 
 
 def test_the_index_is_upgraded_in_place(cluster):
-    open_old_shop(cluster, LATEST)
+    open_old_shop(cluster, BEFORE_V10)
     change(cluster, 2, item="B", compare_at_price=300, category="Garden")
     expect(cluster, 2, "B", category="Garden")
 
@@ -81,7 +81,7 @@ def test_the_index_is_upgraded_in_place(cluster):
 @pytest.mark.parametrize("cluster", ["replicas"], indirect=True)
 def test_the_sample_shop_is_set_up_beside_the_old_release(cluster):
     for host in range(3):
-        start(cluster, host, is_old=True, release=LATEST)
+        start(cluster, host, is_old=True, release=BEFORE_V10)
     cluster.wait_until_serving()
     cluster.environment = {}
     listen = f"tcp:{cluster.console_port}:interface=127.0.0.1"
@@ -102,14 +102,14 @@ def test_the_sample_shop_is_set_up_beside_the_old_release(cluster):
 
 @pytest.mark.parametrize("cluster", ["replicas"], indirect=True)
 def test_a_host_that_rolls_back_rebuilds_its_index(cluster):
-    open_old_shop(cluster, LATEST)
+    open_old_shop(cluster, BEFORE_V10)
     upgrade(cluster, 0)
     cluster.stop("host0")
     for path in (cluster.folder / "db").glob("*.db*"):
         if path.name.partition(".db")[0] in ("lb0", "s1r0", "it0"):
             path.unlink()
     assert (cluster.folder / "db/it0.search.db").exists()
-    start(cluster, 0, is_old=True, release=LATEST)
+    start(cluster, 0, is_old=True, release=BEFORE_V10)
     cluster.wait_until_serving()
 
     change(cluster, 0, item="B", brand="Make")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.released import LATEST
+from tests.released import BEFORE_V10
 from tests.released.rolling_shop import (
     CHECKOUT,
     OLD_TOTAL,
@@ -28,7 +28,7 @@ SALE = {
 
 def begin_upgrade(cluster):
     """Replace the first host, and return the operator's session."""
-    open_old_shop(cluster, LATEST)
+    open_old_shop(cluster, BEFORE_V10)
     replace(cluster, 0)
     return as_operator(cluster, change_item={"item": "A", "price": 1000})
 

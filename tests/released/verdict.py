@@ -29,5 +29,6 @@ def compare(release: Player, today: Player, requests: list[Request]) -> None:
             corrected = lift_mail_limit(corrected)
         found += differences(request.text, corrected, current[1])
     texts = {request.text for request in requests}
-    expected = {each for each in CORRECTED[release.version] if each.request in texts}
+    known = CORRECTED.get(release.version, {})
+    expected = {each for each in known if each.request in texts}
     assert not set(found) ^ expected, "\n".join(map(str, set(found) ^ expected))

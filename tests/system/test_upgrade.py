@@ -12,7 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 import cartnet
 from cartnet import __version__
 from cartnet.base import versions
-from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, FIRST, LATEST, source
+from tests.released import RELEASES, source
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
@@ -22,36 +22,20 @@ LOG_KEPT = 20
 """A log this short, in entries, forces a snapshot for a replica without a file."""
 
 
+@pytest.mark.parametrize("release", RELEASES)
+def test_any_order(release: str, tmp_path: Path) -> None:
+    """Twelve processes can be upgraded one by one in any order.
+
+    No call waits longer than a second, no write is lost or repeated, and all digests
+    stay equal.
+    """
+    outcome = upgrade(tmp_path / "cluster", random.randrange(10**6), release=release)
+    if outcome.machine.was_fast_enough:
+        assert outcome.longest <= WAITED_SECONDS_MAX, "\n".join(outcome.lines)
+
+
 class RollingTests(SynchronousTestCase):
     """Customers keep their sessions and carts during an upgrade (S1 to S9, L1)."""
-
-    def test_any_order(self) -> None:
-        """Twelve processes can be upgraded one by one in any order.
-
-        No call waits longer than a second, no write is lost or repeated, and all
-        digests stay equal.
-        """
-        self._upgrade_from(FIRST)
-
-    def test_any_order_from_before_version_7(self) -> None:
-        """The upgrade of twelve processes also works from release 0.5.0."""
-        self._upgrade_from(BEFORE_V7)
-
-    def test_any_order_from_before_version_8(self) -> None:
-        self._upgrade_from(BEFORE_V8)
-
-    def test_any_order_from_before_version_9(self) -> None:
-        self._upgrade_from(BEFORE_V9)
-
-    def test_any_order_from_the_latest_release(self) -> None:
-        self._upgrade_from(LATEST)
-
-    def _upgrade_from(self, release: str) -> None:
-        seed = random.randrange(1_000_000)
-        outcome = upgrade(Path(self.mktemp()), seed, release=release)
-        if outcome.machine.was_fast_enough:
-            lines = "\n".join(outcome.lines)
-            self.assertLessEqual(outcome.longest, WAITED_SECONDS_MAX, lines)
 
     @pytest.mark.usefixtures("cold_starts")
     def test_under_a_supervisor(self) -> None:

@@ -73,7 +73,7 @@ def add_parser(commands: Subparsers) -> None:
         type=Path,
         metavar="FOLDER",
         help="test an upgrade: a third of the simulated clusters start on the "
-        "release in FOLDER (the source of 0.1.0 to 0.8.0) and are upgraded "
+        "release in FOLDER (the source of any earlier one) and are upgraded "
         "while they run",
     )
     parser.add_argument(

@@ -50,7 +50,7 @@ class Release:
         if not (is_early or (folder / PACKAGE / "base" / "versions.py").exists()):
             raise UnsupportedRelease(
                 f"cannot simulate an upgrade from {folder}: only the source of"
-                " releases 0.1.0 to 0.8.0 is supported"
+                " an earlier release of cartnet is supported"
             )
         self._package = f"{PACKAGE}_release_{next(_NUMBERS)}"
         sys.meta_path.insert(0, _Finder(self._package, folder / PACKAGE))

@@ -1,4 +1,4 @@
-"""Adapts releases 0.6.0 to 0.8.0 to the simulator.
+"""Adapts release 0.6.0 and later ones to the simulator.
 
 The simulator handles an old replica exactly like a current one, and the type checker
 cannot see the difference. If you rename something that the simulator uses on a replica,

@@ -239,7 +239,7 @@ def test_script_refuses_another_release_and_other_data(server):
 
 @pytest.mark.parametrize("skips_copy", [False, True])
 def test_upgrade_disables_the_scripts_of_earlier_ones(server, skips_copy):
-    earlier = server.data / "before-0.7.0"
+    earlier = server.data / "before-0.9.0"  # As text, this sorts after later releases.
     earlier.mkdir()
     (earlier / "go-back.sh").write_text("#!/bin/sh\necho going back\n")
     if skips_copy:

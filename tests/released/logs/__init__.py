@@ -10,4 +10,5 @@ here fails, make the change depend on ``group.version(tables)``. The modules are
     customers.py    random accounts, checkouts, payments and refunds
     version_8.py    the commands that release 0.7.0 added
     version_9.py    the commands that release 0.8.0 added
+    version_10.py   the commands that release 0.9.0 added
 """

@@ -26,6 +26,8 @@ _COMMAND_MODULES: Final = (
     "machines/registry.py",
     "machines/owner_notices.py",
     "accounts/apps/machine.py",
+    "order_numbers/machine.py",
+    "staff_orders/machine.py",
 )
 
 

@@ -16,21 +16,31 @@ import pytest
 
 from cartnet.verification.simulator.release import load
 from tests import TIMES
-from tests.released import BEFORE_V8, BEFORE_V9, LATEST, source
+from tests.released import (
+    BEFORE_V8,
+    BEFORE_V9,
+    BEFORE_V10,
+    BEFORE_V11,
+    LATEST,
+    releases_from,
+    source,
+)
 from tests.released.logs.customers import Customers
 from tests.released.logs.groups import Groups, released_commands
 from tests.released.logs.mixed_group import MixedGroup, machine_for
 from tests.released.logs.staff import Staff
 from tests.released.logs.version_8 import Version8Customers, Version8Staff
 from tests.released.logs.version_9 import Version9Customers, Version9Staff
+from tests.released.logs.version_10 import Version10Customers, Version10Staff
 
 ACTORS: Final = {
     BEFORE_V8: (Staff, Customers),
     BEFORE_V9: (Version8Staff, Version8Customers),
-    LATEST: (Version9Staff, Version9Customers),
+    BEFORE_V10: (Version9Staff, Version9Customers),
+    BEFORE_V11: (Version10Staff, Version10Customers),
 }
 
-each_release = pytest.mark.parametrize("release", ACTORS)
+each_release = pytest.mark.parametrize("release", releases_from(BEFORE_V8))
 
 SEEDS: Final = range(10 * (TIMES or 1))
 STANDARD: Final = {(LATEST, 0)}
@@ -45,6 +55,7 @@ LIMITS: Final = {
     "DISCOUNT_RULES_BYTES_MAX": 150,
     "IMPORT_STEP_ROWS": 3,
     "INVOICES_MAX": 2,
+    "ITEM_IDS_MAX": 4,
     "KEYS_PER_USER_MAX": 10,
     "ORDERS_ANONYMISED_AT_ONCE_MAX": 3,
     "ORDER_CHANGES_MAX": 8,
@@ -52,6 +63,7 @@ LIMITS: Final = {
     "REDIRECTS_MAX": 3,
     "REFUNDS_MAX": 3,
     "SALES_MAX": 4,
+    "SCAN_STEP_ROWS": 5,
     "SMALL_CATALOGUE_ITEMS_MAX": 9,
     "STAFF_NOTES_MAX": 2,
     "TAX_TABLE_ROWS_MAX": 4,
@@ -112,7 +124,7 @@ def run(release: str, seed: int) -> list[MixedGroup]:
     ("release", "seed"),
     [
         pytest.param(*case, marks=[pytest.mark.standard] if case in STANDARD else [])
-        for case in product(ACTORS, SEEDS)
+        for case in product(releases_from(BEFORE_V8), SEEDS)
     ],
 )
 def test_both_releases_agree_after_every_entry(release: str, seed: int) -> None:

@@ -11,11 +11,12 @@ and the responses that the release gave after reopening the same data::
 ``python -m tests.released.stored`` wrote the latest release's archive. Do not write it
 again to make a test pass: a later release adds an archive of its own. The modules are::
 
-    shop.py       the shop's configuration, its processes and its clock
-    history.py    the actions of staff and customers that fill it
-    features.py   further actions, which use the features of format version 7
-    books.py      further actions, which use those of format version 8
-    version_9.py  further actions, which use those of format version 9
-    record.py     the recorded requests and responses
-    __main__.py   writes the archive
+    shop.py        the shop's configuration, its processes and its clock
+    history.py     the actions of staff and customers that fill it
+    features.py    further actions, which use the features of format version 7
+    books.py       further actions, which use those of format version 8
+    version_9.py   further actions, which use those of format version 9
+    version_10.py  further actions, which use those of format version 10
+    record.py      the recorded requests and responses
+    __main__.py    writes the archive
 """

@@ -16,7 +16,7 @@ from tests.postgres import server as postgresql
 from tests.released import LATEST
 from tests.released.stored.record import Record
 from tests.released.stored.shop import Shop, shop_in
-from tests.released.stored.version_9 import Version9
+from tests.released.stored.version_10 import Version10 as LatestHistory
 from tests.released.write_files import lose_file, without_owner
 from tests.system.backups.offsite_shop import wait_until_uploaded
 from tests.system.conditions import eventually
@@ -82,7 +82,7 @@ def patched(*patches: str) -> tuple[str, ...]:
     return sys.executable, "-c", "".join([*patches, _RUN_THE_REST])
 
 
-def open_shop(shop: Shop) -> Version9:
+def open_shop(shop: Shop) -> LatestHistory:
     """Start the release on an earlier day, and stop it after the first order."""
     shop.use_release()
     assert shop.mail is not None
@@ -90,7 +90,7 @@ def open_shop(shop: Shop) -> Version9:
     shop.set_clock(shop.now() - DAYS_AGO * 86_400)
     shop.start()
     assert f"cartnet {LATEST}," in shop.cluster.out("all")
-    history = Version9(shop)
+    history = LatestHistory(shop)
     history.open_shop()
     history.leave_unpaid()
     shop.cluster.stop()
@@ -173,7 +173,7 @@ def write_postgresql(shop: Shop, kept: Path) -> None:
     (kept / "postgresql" / "dump.sql").write_text(dump, "utf-8")
 
 
-def keep(shop: Shop, history: Version9, folder: Path) -> None:
+def keep(shop: Shop, history: LatestHistory, folder: Path) -> None:
     """Copy a stopped shop's data folder, then start it to record its responses."""
     # With the cache, a lost picture would still be served.
     ignore = shutil.ignore_patterns("picture-cache")

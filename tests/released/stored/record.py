@@ -34,7 +34,8 @@ CONTACT: Final = {
 _STAFF: Final = ("operator", "clerk", "provider")
 _NEXT_NUMBER: Final = r'("next_number": "R-)[\d-]+'
 _SET_WHEN_DECIDED: Final = frozenset({"placed_at", "pay_by"})
-_SET_WHEN_RETRIED: Final = frozenset({"retry_at"})
+_SET_WHEN_OPENED: Final = frozenset({"retry_at", "last_order_at"})
+"""The times of a retry, and of a buyer's latest order, which may have been pending."""
 
 
 class Record(msgspec.Struct):
@@ -157,7 +158,7 @@ class Record(msgspec.Struct):
 
         :param restored: ignore the random prefix that each restore gives to cursors.
         """
-        both = [self.current_answers(shop), self.answers]
+        both = [self.current_answers(shop), self._stable(self.answers)]
         if restored:
             both = json.loads(re.sub(r'("cursor": ")\w+', r"\1", json.dumps(both)))
         if restored or shop.server is not None:
@@ -183,7 +184,7 @@ class Record(msgspec.Struct):
         if not isinstance(value, dict):
             return value
         is_pending = value.get("id") in self.pending
-        late = _SET_WHEN_DECIDED if is_pending else _SET_WHEN_RETRIED
+        late = _SET_WHEN_DECIDED if is_pending else _SET_WHEN_OPENED
         return {k: self._stable(v) for k, v in value.items() if k not in late}
 
 

@@ -19,15 +19,7 @@ from typing_extensions import override
 
 from cartnet.base import versions
 from tests.postgres.server import Server
-from tests.released import (
-    BEFORE_V7,
-    BEFORE_V8,
-    BEFORE_V9,
-    FORMATS,
-    LATEST,
-    clock,
-    source,
-)
+from tests.released import BEFORE_V7, FORMATS, clock, releases_from, source
 from tests.released.files import reserved_ports, send_with_retry
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import (
@@ -38,7 +30,7 @@ from tests.system.clusters import (
 from tests.system.conditions import eventually
 from tests.system.webhooks import ScriptedWebhook
 
-STORED_RELEASES: Final = (BEFORE_V7, BEFORE_V8, BEFORE_V9, LATEST)
+STORED_RELEASES: Final = releases_from(BEFORE_V7)
 OPERATOR_PASSWORD: Final = "of the operator"
 GROUPS: Final = {"lb": 1, "s1": 4, "s2": 1, "it": 3}
 """Shard s1 has three members at a time: s1r3 replaces s1r0."""
@@ -269,17 +261,20 @@ class Shop:
         headers["Content-Type"] = "application/json"
         return json.loads(self._fetch(path, json.dumps(body).encode(), headers))
 
-    def get_as_app(self, path: str, key: str) -> Any:
+    def get_as_app(self, path: str, key: str, change: object = None) -> Any:
         """Get a resource of WooCommerce's API, once the products are indexed.
 
         :param key: the app's key and secret, joined by a colon.
+        :param change: the fields to change first, if any.
         """
         basic = base64.b64encode(key.encode()).decode()
         headers = {"Authorization": f"Basic {basic}", **PROXY_HEADERS}
+        headers["Content-Type"] = "application/json"
+        body = None if change is None else json.dumps(change).encode()
 
         def get() -> bytes | None:
             try:
-                return self._fetch(f"/wp-json/wc/v3/{path}", None, headers)
+                return self._fetch(f"/wp-json/wc/v3/{path}", body, headers)
             except HTTPError as error:
                 error.close()
                 if error.status != 503:

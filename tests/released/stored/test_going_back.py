@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from cartnet import __version__
+from cartnet.base.versions import NEWEST
 from cartnet.ops.backups.upgrade_copy import COPY_NAME, SKIP_NAME
 from tests.released import BEFORE_V7, FIRST, LATEST, clock, extract, files, source
 from tests.released.stored.record import CONTACT, install
@@ -275,6 +276,20 @@ def test_warning_if_the_order_number_cannot_be_read(cluster, orders):
 
     assert done.returncode == 0
     assert "new orders may get the numbers of" in done.stderr
+
+
+def test_release_refuses_newer_data(cluster, orders):
+    """It decides by the format version, however the releases' names compare as text."""
+    cluster.start_all()
+    cluster.wait_until_upgraded()
+    cluster.stop()
+    assert cluster.tool("backup", "--data", "db", "new.backup").returncode == 0
+    use(cluster, LATEST)
+
+    restore = cluster.tool("restore", "--data", "elsewhere", "new.backup")
+
+    assert f"was made by cartnet {__version__}: restore it with" in restore.stderr
+    assert f"has format {NEWEST}, but this release ({LATEST})" in cluster.failed_start()
 
 
 def test_second_upgrade(cluster, orders):

@@ -11,6 +11,7 @@ from contextlib import closing
 from functools import partial
 from pathlib import Path
 from typing import Any
+from uuid import uuid4
 
 import pytest
 
@@ -20,14 +21,17 @@ from tests.released import (
     BEFORE_V7,
     BEFORE_V8,
     BEFORE_V9,
+    BEFORE_V10,
     FORMATS,
     LATEST,
     extract,
+    releases_from,
     source,
 )
 from tests.released.stored.record import Record, install
 from tests.released.stored.shop import STORED_RELEASES, Shop, shop_in
 from tests.released.stored.version_9 import APP, MUG_PRICE, STAGED_BATCH, WEBHOOK_SECRET
+from tests.released.stored.version_10 import PHONE_ORDER, RAISED_NUMBER, WELCOME_CODE
 from tests.system.clusters import free_ports
 from tests.system.conditions import eventually
 from tests.system.webhooks import ScriptedWebhook
@@ -35,16 +39,11 @@ from tests.system.webhooks import ScriptedWebhook
 Rows = dict[tuple[str, str], list[dict[str, Any]]]
 """The rows of each table, by group and table name."""
 
-TABLES_MODULE = {
-    BEFORE_V7: "shop.state",
-    BEFORE_V8: "shop.machines.tables",
-    BEFORE_V9: "shop.assembly.machines",
-    LATEST: "shop.assembly.machines",
-}
+EARLY_TABLES_MODULES = {BEFORE_V7: "shop.state", BEFORE_V8: "shop.machines.tables"}
 
 LATEST_IS_STANDARD = pytest.mark.parametrize(
     "release",
-    [BEFORE_V7, BEFORE_V8, BEFORE_V9, pytest.param(LATEST, marks=pytest.mark.standard)],
+    [*STORED_RELEASES[:-1], pytest.param(LATEST, marks=pytest.mark.standard)],
 )
 
 CHANGED_BY_OPENING = {"machine", "sessions", "receivers", "finished_orders"}
@@ -78,8 +77,9 @@ def empty_shop(
 
 def released_tables(release: str) -> list[str]:
     """Return the names of the release's state machine tables."""
+    module = EARLY_TABLES_MODULES.get(release, "shop.assembly.machines")
     code = (
-        f"import json; from cartnet.{TABLES_MODULE[release]} import TABLES;"
+        f"import json; from cartnet.{module} import TABLES;"
         " print(json.dumps(list(TABLES)))"
     )
     output = subprocess.check_output([sys.executable, "-c", code], cwd=source(release))
@@ -159,7 +159,7 @@ def test_replica_files_keep_their_rows(
                     del row[column]
                 if place[1] == "recent_mails":
                     del row["sent_at"]  # A slow run lasts until a mail's next attempt.
-                if place[1] == "catalogue_reload" and release == LATEST:
+                if place[1] == "catalogue_reload" and release == BEFORE_V10:
                     del row["revision"]  # New rules for prior prices cause a reload.
                 assert any(row.items() <= each for each in today), (place, row)
 
@@ -181,7 +181,7 @@ def test_postgresql_database(
     ("release", "kind"),
     [
         *[(release, "backup") for release in STORED_RELEASES],
-        *[(release, "offsite") for release in (BEFORE_V9, LATEST)],
+        *[(release, "offsite") for release in releases_from(BEFORE_V9)],
     ],
 )
 def test_backup(kind: str, stored: Path, empty_shop: Shop) -> None:
@@ -252,6 +252,8 @@ def finish_orders(shop: Shop, record: Record) -> None:
     if FORMATS[shop.release] >= versions.V9:
         continue_selling(shop, record)
         continue_with_apps(shop, record)
+    if FORMATS[shop.release] >= versions.V10:
+        continue_staff_orders(shop, record)
 
 
 def finish_refunds(shop: Shop, record: Record) -> None:
@@ -318,8 +320,10 @@ def continue_selling(shop: Shop, record: Record) -> None:
     clerk = {"username": "clerk", "password": record.passwords["clerk"]}
     refused = shop.send({"call": "login", "args": clerk})
     assert refused["error"]["details"]["reason"] == "code_required"
-    # The current code may be the one that turned the factor on.
-    record.call(shop, "", "login", **clerk, code=record.totp("clerk", shop.now() + 30))
+    # The current code may be the one that turned the factor on. The next one is not
+    # always accepted, because a process's clock lags by the time that it took to start.
+    at = max(shop.now(), record.stopped_at + 30)
+    record.call(shop, "", "login", **clerk, code=record.totp("clerk", at))
 
     mail = shop.mail
     assert mail is not None
@@ -343,6 +347,25 @@ def continue_with_apps(shop: Shop, record: Record) -> None:
     line = receiver.taken[0]["line_items"][0]
     product = line["variation_id"] or line["product_id"]
     assert shop.get_as_app(f"products/{product}", record.app_key)["sku"] == line["sku"]
+
+
+def continue_staff_orders(shop: Shop, record: Record) -> None:
+    """Release a held order, and enter one whose code its buyer has already used."""
+
+    def send(name: str, **args: Any) -> dict[str, Any]:
+        request = {"as": "operator", "call": name, "args": args, "key": uuid4().hex}
+        return record.send(shop, request)
+
+    held = record.orders["held"]
+    assert send("mark_order", order=held, delivery="packed")["error"]["details"] == {
+        "reason": "held"
+    }
+    send("release_order", order=held, holder="provider")
+    assert "ok" in send("mark_order", order=held, delivery="packed")
+
+    refused = send("create_order", **PHONE_ORDER, discount_code=WELCOME_CODE)
+    assert refused["error"]["details"]["reason"] == "code_already_used"
+    assert send("create_order", **PHONE_ORDER)["ok"]["number"] > RAISED_NUMBER
 
 
 def resume_webhook(shop: Shop, record: Record) -> None:

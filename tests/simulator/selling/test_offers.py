@@ -6,7 +6,7 @@ import pytest
 
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.world import EPOCH
-from tests.released import BEFORE_V9, LATEST, source
+from tests.released import BEFORE_V9, releases_from, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.profiles import BUSY_SHOP, ScriptedRun, scripted
 
@@ -33,7 +33,7 @@ def test_leaders_crash_and_clocks_jump() -> None:
     )
 
 
-@pytest.mark.parametrize("release", [BEFORE_V9, LATEST])
+@pytest.mark.parametrize("release", releases_from(BEFORE_V9))
 def test_features_arrive_by_a_rolling_upgrade(release: str) -> None:
     assert_reached(
         *ORDERS,

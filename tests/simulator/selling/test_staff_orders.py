@@ -6,7 +6,7 @@ import pytest
 from twisted.internet.defer import Deferred
 
 from cartnet.config.shop import Terms
-from tests.released import LATEST, source
+from tests.released import BEFORE_V10, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.mutants.staff_scripts import MARKET_SALE, ask, open_market
 from tests.simulator.profiles import BUSY_SHOP, ScriptedRun, scripted
@@ -67,7 +67,7 @@ def test_staff_orders_arrive_by_a_rolling_upgrade() -> None:
     assert_reached(
         *CLERK,
         minutes=0.25,
-        former=source(LATEST),
+        former=source(BEFORE_V10),
         sizes={"lb": 1, "s1": 3, "it": 1},
         faults=("reset",),
         books=True,
