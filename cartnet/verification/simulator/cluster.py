@@ -435,7 +435,7 @@ class SimulatedCluster:
                 and replica.raft is not None
                 and replica.raft.is_leader
                 and not replica.gate.is_closed
-                and not self.world.hosts[name].process.paused
+                and not self.world.hosts[name].process.is_hung
             ):
                 return name
         return None

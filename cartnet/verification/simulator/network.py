@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Container, Iterable
 from dataclasses import dataclass, field
 from random import Random
 from typing import TYPE_CHECKING, Literal
@@ -105,10 +105,15 @@ class LinkLayer:
                 if one is not other:
                     self.cut(one, other, mode)
 
-    def heal(self) -> None:
-        """Restore every link. Held data arrives after a newly drawn delay."""
+    def heal(self, but: Container[tuple[str, str]] = ()) -> None:
+        """Restore the links. Held data arrives after a newly drawn delay.
+
+        :param but: the source and target of each link that is to stay as it is.
+        """
         self.heal_count += 1
-        for link in self._links.values():
+        for ends, link in self._links.items():
+            if ends in but:
+                continue
             link.cut = None
             while link.held:
                 link.held.popleft()()

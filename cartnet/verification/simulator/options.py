@@ -87,6 +87,14 @@ upgrade.
 SHARD_CHANGE_PROBABILITY: Final = 0.35
 """The probability that a simulation adds, closes and reopens shards."""
 
+STARVATION_PROBABILITY: Final = 0.3
+"""The probability that processes are starved of CPU time."""
+
+FAULTY_MINORITY_PROBABILITY: Final = 0.6
+"""The probability that a minority of each group is healed only after the others have
+accepted writes and finished the pending orders.
+"""
+
 UPGRADE_PROBABILITY: Final = 1 / 3
 """The probability that a simulation starts on an older release, if one is available."""
 
@@ -158,6 +166,9 @@ class SimulationOptions:
     :ivar pause_seconds: the mean time between two faults.
     :ivar users: see :class:`LoadProfile`, also for ``think_seconds`` and ``stock``.
     :ivar drift: the maximum rate error of a replica's clock, as a fraction.
+    :ivar starved: whether processes begin to stall repeatedly, until the run ends.
+    :ivar faulty_minority: whether the cluster must work again before the wall clocks
+        and a minority of each group are healed.
     :ivar faults_while_forming: whether faults are also injected during bootstrap.
     :ivar user_timeout: whether the connecting side closes a connection whose writes
         stay unacknowledged, as on Linux.
@@ -191,6 +202,8 @@ class SimulationOptions:
     stock: int
     objects_kept: int = OBJECTS_CACHED_MAX
     drift: float = 0.0
+    starved: bool = False
+    faulty_minority: bool = False
     faults_while_forming: bool = False
     user_timeout: bool = True
     former: Path | None = None
@@ -310,6 +323,8 @@ def draw(seed: int, former: Path | None = None) -> SimulationOptions:
         stock=random.choice((20, 100, 1_000)),
         objects_kept=Random(f"{seed} memory").choice(WORKING_SETS),
         drift=random.choice((0.0, 0.0, 0.01)),
+        starved=Random(f"{seed} starved").random() < STARVATION_PROBABILITY,
+        faulty_minority=Random(f"{seed} core").random() < FAULTY_MINORITY_PROBABILITY,
         faults_while_forming=Random(f"{seed} birth").random() < 0.3,
         user_timeout=Random(f"{seed} user timeout").random() < 0.7,
         former=former

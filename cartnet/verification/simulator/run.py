@@ -27,6 +27,10 @@ from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.faults.nemesis import Nemesis
 from cartnet.verification.simulator.faults.rollout import Rollout
 from cartnet.verification.simulator.faults.shards import ShardChanges
+from cartnet.verification.simulator.faults.starvation import (
+    SLOWDOWN_MAX,
+    starve_at_random,
+)
 from cartnet.verification.simulator.offsite.backup import SimulatedBackup
 from cartnet.verification.simulator.rare_paths import count_rare_paths
 from cartnet.verification.simulator.release import current_module, load
@@ -269,6 +273,8 @@ class Simulation:
         cluster = self.cluster
         if self.rollout is not None:
             self.rollout.begin(seconds)
+        if self._options.starved:
+            self._schedule_starvation(seconds)
         cluster.start()
         if self._options.faults_while_forming:
             self._inject_faults(BOOTSTRAP_FAULTS_SECONDS, BOOTSTRAP_PAUSE_SECONDS)
@@ -290,6 +296,23 @@ class Simulation:
             self.backup.start(self.workload.operator if has_pictures else None)
         self._inject_faults(seconds, self._options.pause_seconds)
 
+    def _schedule_starvation(self, seconds: float) -> None:
+        """Starve processes from the start, or from a random time within ``seconds``."""
+        cluster = self.cluster
+        random = cluster.world.random("onset of starvation")
+
+        def begin() -> None:
+            # The older releases cannot elect a leader while they are starved.
+            if self.rollout is not None and not self.workload.is_started:
+                cluster.world.clock.callLater(0.1, begin)
+                return
+            self._record("fault: starvation")
+            self.tally.faults["starvation (until a run ends)"] += 1
+            starve_at_random(cluster)
+
+        delay = random.choice((0, random.uniform(0, seconds)))
+        cluster.world.clock.callLater(delay, begin)
+
     def _inject_faults(self, seconds: float, pause_seconds: float) -> None:
         clock = self.cluster.world.clock
         end = clock.seconds() + seconds
@@ -304,10 +327,16 @@ class Simulation:
                 self.rollout.run_due_actions()
 
     def run_liveness_phase(self) -> None:
-        """Heal all faults, then check that each liveness property holds in time."""
+        """Heal the faults, then check that each liveness property holds in time.
+
+        Starvation and clock drift are never healed.
+        """
         if self.rollout is not None:
             self.rollout.end()
-        self.nemesis.heal()
+        if self._options.faulty_minority:
+            self.nemesis.heal_majorities()
+        else:
+            self.nemesis.heal()
         if self.cluster.stripe is not None:
             self.cluster.stripe.heal()
         if self.withdrawals is not None:
@@ -353,6 +382,9 @@ class Simulation:
             self.workload.still_running,
             healed,
         )
+        if self._options.faulty_minority:
+            self.nemesis.heal()
+            healed = self.cluster.world.clock.seconds()
         self._wait_until(
             "S1 L1 all members rejoin",
             CONVERGENCE_SECONDS_MAX,
@@ -490,6 +522,8 @@ class Simulation:
         :param since: the time from which ``seconds_max`` counts; by default, now.
         :raises LivenessTimeout: the deadline passed.
         """
+        if self._options.starved:
+            seconds_max *= SLOWDOWN_MAX
         clock = self.cluster.world.clock
         began = clock.seconds() if since is None else since
         end = max(began + seconds_max, clock.seconds() + LAST_WRITE_SECONDS_MAX)

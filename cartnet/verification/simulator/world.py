@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Callable
+from functools import partial
 from random import Random
 from typing import Any, Final
 
@@ -123,6 +124,25 @@ class Host:
         self._world.record("resume", self.name)
         self.process.resume()
         self._world.network.deliver_pending(self.name)
+
+    def stall(self, seconds: float) -> None:
+        """Pause the process briefly, whether or not it also hangs.
+
+        Afterwards it runs its overdue timers either before or after it reads its
+        sockets, as a reactor does.
+        """
+        process, clock = self.process, self._world.clock
+        read = partial(self._world.network.deliver_pending, self.name)
+
+        def resume() -> None:
+            process.resume("stall")
+            if self._random.random() < 0.5:
+                read()
+            else:
+                clock.callLater(0, read)
+
+        process.pause("stall")
+        clock.callLater(seconds, resume)
 
     def _create_process(self) -> None:
         process = f"{self.name} {self.incarnation}"

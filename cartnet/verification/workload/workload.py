@@ -65,6 +65,7 @@ class Workload:
     :ivar hosts: the names of the clients' hosts.
     :ivar scope: the accounts and items that the clients may use.
     :ivar watchers: all subscribers to the catalogue.
+    :ivar is_started: whether the clients have begun their work.
     :ivar busy: the number of client tasks still running.
     :ivar failures: the failures of finished client tasks.
     :ivar sale_item: the item in the flash sale, if there is one.
@@ -87,7 +88,7 @@ class Workload:
         self._host_provider = hosts
         self._tally = tally
         self._profile = profile
-        self._is_started = self._is_stopped = False
+        self.is_started = self._is_stopped = False
         self.devices = self._shoppers(profile)
         context = self._context(self._register_host("operator"))
         self.operator = InventoryOperator(context, profile, self.sale_item)
@@ -183,7 +184,7 @@ class Workload:
         return name
 
     def start(self) -> None:
-        self._is_started = True
+        self.is_started = True
         for watcher in self._inventory_watchers:
             watcher.subscribe(self._host_provider.clients(watcher.name)["lb"])
         if self._roaming:
@@ -206,7 +207,7 @@ class Workload:
             if home == shard:
                 self._tally.reached["an added shard got a shopper"] += 1
                 self.devices.append(self._device(user, 0, 1))
-                if self._is_started:  # Otherwise `start` will run the device.
+                if self.is_started:  # Otherwise `start` will run the device.
                     await self.devices[-1].run()
                 return
 

@@ -217,3 +217,23 @@ def _(replace: Replace) -> None:
         voter.admitted = admitted
 
     original = replace(raft, "handle_vote", handle)
+
+
+@mutant("M430", "every stall winds the election timer back, as in release 0.9.0")
+def _(replace: Replace) -> None:
+    def excuse_leader(self: Any, missed_ticks: int) -> None:
+        ticks = self.raft.ticks
+        grace = 2 * ticks.heartbeat + self.raft.preference.rank() * ticks.rank
+        self.silence.ticks = min(self.silence.ticks, self.timeout_ticks - grace)
+
+    replace(Follower, "on_loop_stall", excuse_leader)
+
+
+@mutant("M431", "every stall excuses a leader's silent followers, as in release 0.9.0")
+def _(replace: Replace) -> None:
+    def excuse_followers(self: Any, missed_ticks: int) -> None:
+        longest = self.raft.ticks.election - 2 * self.raft.ticks.heartbeat
+        for progress in self.progress.values():
+            progress.silence.ticks = min(progress.silence.ticks, longest)
+
+    replace(Leader, "on_loop_stall", excuse_followers)

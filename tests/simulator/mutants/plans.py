@@ -107,6 +107,9 @@ PROFILES: dict[str, Profile] = {
     "balancer crashes": random_faults("crash", sizes={**SINGLE, "lb": 3}, target="lb"),
     "transfers": random_faults("transfer", lexical=True, disk=SLOW_DISK),
     "hangs": random_faults("pause", "product pause"),
+    "starved partitions": random_faults(
+        "partition", "one-way cut", seconds=3, starved=True, faulty_minority=True
+    ),
     "replays": random_faults("replay"),
     "clock jumps": random_faults("clock jump", sizes=SINGLE),
     "sync errors": random_faults("sync error"),
@@ -120,6 +123,9 @@ PROFILES: dict[str, Profile] = {
     "deposed leader": scripted(scripts.depose_leader_with_replicated_entry),
     "preferred is behind": scripted(
         scripts.elect_while_preferred_is_behind, lexical=True
+    ),
+    "starved leader hears nobody": scripted(
+        scripts.deafen_starved_leader, seconds=0, faulty_minority=True
     ),
     "split vote": scripted(scripts.split_vote, lexical=True),
     "two campaigns": scripted(scripts.separate_all_twice, seconds=0),
@@ -392,4 +398,6 @@ PLANS = {
     "M408": Plan("accountant", "O6"),
     "M420": Plan("rename during a sale", "C2"),
     "M421": Plan("marketer alone", "C2 C3"),
+    "M430": Plan("starved partitions", "L1 bootstrap,"),
+    "M431": Plan("starved leader hears nobody", "L1"),
 }

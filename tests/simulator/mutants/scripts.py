@@ -18,6 +18,7 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.raft.raft import Raft
 from cartnet.verification.simulator.faults.disks import WRITES
 from cartnet.verification.simulator.faults.replays import ReplayFaults
+from cartnet.verification.simulator.faults.starvation import SLICES, starve
 from cartnet.verification.simulator.faults.victims import Victims
 from tests.simulator.profiles import NotReached, ScriptedRun
 
@@ -286,6 +287,14 @@ def resume_deposed_leader(run: ScriptedRun) -> None:
     run.cluster.world.network.partition([former], _others(run, former))
     _commit_beyond(run, _leader(run, former), _raft(run, former).log.last_index + 1)
     replica.gate.inject("resume")
+
+
+def deafen_starved_leader(run: ScriptedRun) -> None:
+    """A leader that keeps stalling hears nobody, although its heartbeats arrive."""
+    run.open_shop()
+    leader = _leader(run)
+    starve(run.cluster, [leader], SLICES[1])
+    run.cluster.world.network.cut(_others(run, leader), [leader])
 
 
 def transfer_from_preferred(run: ScriptedRun) -> None:

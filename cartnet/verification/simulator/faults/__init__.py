@@ -6,6 +6,7 @@ Read in this order::
     victims.py     picks target replicas without losing a majority of disks
     hooks.py       tracks hooks on disks and hosts, so that they can be removed
     processes.py   crashes and pauses
+    starvation.py  short, repeated stalls, which never end
     failpoints.py  named points at which a process is killed
     links.py       partitions, resets, delays and half-open connections
     frames.py      corrupt, truncated and oversized lines

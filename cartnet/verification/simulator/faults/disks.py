@@ -12,6 +12,7 @@ from cartnet.verification.simulator.disk import DiskSpeed
 from cartnet.verification.simulator.faults.hooks import Hooks
 
 if TYPE_CHECKING:
+    from collections.abc import Container
     from pathlib import Path
 
     from cartnet.replication.cluster.topology import Group
@@ -258,11 +259,15 @@ class DiskFaults:
         disk.restore({path: image[:offset] + flipped + image[offset + 1 :]})
         return True
 
-    def repair(self) -> None:
-        """End all ongoing disk faults. Damage to files is not undone."""
+    def repair(self, still_slow: Container[str] = ()) -> None:
+        """End the ongoing disk faults. Damage to files is not undone.
+
+        :param still_slow: the hosts whose disks keep their present speed.
+        """
         for name in self._cluster.topology.names:
             disk = self._cluster.world.hosts[name].disk
-            disk.speed = self._normal_speed
+            if name not in still_slow:
+                disk.speed = self._normal_speed
             disk.end_stall()
             disk.tearing = False
         self._hooks.clear()

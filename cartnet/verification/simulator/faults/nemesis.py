@@ -146,17 +146,40 @@ class Nemesis:
     def heal(self) -> None:
         """End all faults and start every replica that is not running."""
         self._record("all faults are healed")
+        self._heal(but=[])
+        self._clocks.heal()
+
+    def heal_majorities(self) -> None:
+        """End only the faults that guarantee L1 does not allow.
+
+        The wall clocks stay wrong. A minority of each group stays as it is: stopped,
+        hung, on a slow disk, or cut off from other members in one direction or both.
+        """
+        groups, victims = self._cluster.topology.groups, self._victims
+        minority = [name for group in groups for name in victims.faulty_minority(group)]
+        self._record(f"faults are healed, except on {', '.join(minority) or 'no host'}")
+        self._tally.reached["a minority was left unhealed"] += bool(minority)
+        self._heal(but=minority)
+
+    def _heal(self, but: Sequence[str]) -> None:
+        cluster = self._cluster
         self._processes.disarm()
         self._failpoints.disarm()
         self._frames.disarm()
         if self._replays is not None:
             self._replays.disarm()
-        self._processes.resume()
-        self._processes.clear_admin_faults()
-        self._disks.repair()
-        self._cluster.world.network.heal()
-        self._cluster.world.network.reset_links()
-        self._clocks.heal()
-        for name in self._cluster.topology.names:
-            if name not in self._cluster.replicas:
-                self._cluster.start(name)
+        healed = [name for name in cluster.topology.names if name not in but]
+        self._processes.resume(healed)
+        self._disks.repair(still_slow=but)
+        cluster.world.network.heal(
+            but={
+                ends
+                for name in but
+                for other in cluster.topology.group_of(name).names
+                for ends in ((name, other), (other, name))
+            }
+        )
+        cluster.world.network.reset_links()
+        for name in healed:
+            if name not in cluster.replicas:
+                cluster.start(name)

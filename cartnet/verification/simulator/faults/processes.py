@@ -9,7 +9,7 @@ from cartnet.verification.simulator.disk import Killed
 from cartnet.verification.simulator.faults.hooks import Hooks
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
 
     from cartnet.replication.replica.fault_gate import Fault
     from cartnet.verification.simulator.faults.victims import Victims
@@ -191,11 +191,18 @@ class ProcessFaults:
 
         self._cluster.world.clock.callLater(seconds, resume)
 
-    def resume(self) -> None:
-        """Resume every paused process."""
-        for name in self._cluster.topology.names:
-            if self._cluster.world.hosts[name].process.paused:
-                self._cluster.world.hosts[name].resume()
+    def resume(self, names: Iterable[str]) -> None:
+        """End the hangs of the named processes, and faults from admin commands."""
+        for name in names:
+            host = self._cluster.world.hosts[name]
+            if host.process.is_hung:
+                host.resume()
+            if (replica := self._cluster.replicas.get(name)) is None:
+                continue
+            if replica.gate.frozen:
+                replica.gate.inject("resume")
+            if replica.gate.isolated:
+                replica.gate.inject("heal")
 
     def _pick_favouring_leader(self) -> str | None:
         """Pick a replica, preferably a leader.
@@ -234,13 +241,6 @@ class ProcessFaults:
         seconds = self._random.uniform(0, 4)
         self._cluster.world.clock.callLater(seconds, inject(end))
         return inject(begin)()
-
-    def clear_admin_faults(self) -> None:
-        for replica in self._cluster.replicas.values():
-            if replica.gate.frozen:
-                replica.gate.inject("resume")
-            if replica.gate.isolated:
-                replica.gate.inject("heal")
 
     def transfer(self) -> bool:
         """Make a leader transfer leadership to a random member."""

@@ -129,7 +129,7 @@ class Rollout:
     def _stop(self, name: str) -> None:
         """Stop the replica gracefully, as twistd does. Kill it if it hangs."""
         replica = self._cluster.replicas.get(name)
-        if replica is None or self._cluster.world.hosts[name].process.paused:
+        if replica is None or self._cluster.world.hosts[name].process.is_hung:
             self._crash(name)
             return
 

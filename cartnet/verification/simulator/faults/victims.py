@@ -58,18 +58,46 @@ class Victims:
         return self.random.choice(self.names)
 
     def running(self) -> str | None:
-        """Pick a replica that is running and not paused, if there is one."""
+        """Pick a replica that is running and not hung, if there is one."""
         running = [
             name
             for name in self.names
             if name in self.cluster.replicas
-            and not self.cluster.world.hosts[name].process.paused
+            and not self.cluster.world.hosts[name].process.is_hung
         ]
         return self.random.choice(running) if running else None
 
     def leader(self) -> str | None:
         """Pick a group at random and return its leader, if it has one."""
         return self.cluster.leader(self.random.choice(self.groups).name)
+
+    def faulty_minority(self, group: Group) -> list[str]:
+        """Pick as many members as a group can do without, preferring faulty ones.
+
+        Return none if the other members may not be a majority: because the group may be
+        forming, changing its members or waiting for one that has lost its file.
+        """
+        cluster = self.cluster
+        if (
+            cluster.has_member_changes
+            or cluster.old_release is not None
+            or group.name in cluster.added_shards
+            or not self.has_all_files(group.name)
+        ):
+            return []
+
+        def count_faults(name: str) -> int:
+            replica, link = cluster.replicas.get(name), cluster.world.network.link
+            host = cluster.world.hosts[name]
+            if replica is None or replica.gate.is_closed or host.process.is_hung:
+                return len(group.names)
+            return sum(
+                bool(link(name, other).cut or link(other, name).cut)
+                for other in group.names
+            )
+
+        names = self.random.sample(group.names, len(group.names))
+        return sorted(names, key=count_faults, reverse=True)[: (len(names) - 1) // 2]
 
     def expendable(self, name: str | None = None) -> str | None:
         """Pick a replica whose disk can be lost without breaking a guarantee.
