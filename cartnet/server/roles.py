@@ -17,11 +17,12 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
+from twisted.application.internet import TimerService
 from twisted.internet.defer import succeed
 from twisted.logger import Logger
 
 from cartnet.base.environment import OutsideAccess
-from cartnet.base.logs.loggers import LoggedService, Logs
+from cartnet.base.logs.loggers import LOG_RETRY_SECONDS, LoggedService, Logs
 from cartnet.base.logs.terminal import warn
 from cartnet.base.translations import install_translations
 from cartnet.ops import rehearsal
@@ -91,7 +92,7 @@ def make_service(
         configuration, plain_environment, (*plan.replicas, "console")[0], membership
     )
     read_log = partial(environment.in_thread, logs.tail)
-    health = _make_process_health(plan, reactor, environment, membership, logger)
+    health = _make_process_health(plan, reactor, environment, membership, logs, logger)
     groups: DatabaseGroups | None = None
     if configuration.engine is not None:
         groups = _make_database_groups(
@@ -215,6 +216,10 @@ def make_service(
     )
     service = LoggedService(logs.process, process)
     expiry_warnings(plan, environment, logger).setServiceParent(service)
+    log_retries = TimerService(LOG_RETRY_SECONDS, logs.flush)
+    log_retries.clock = environment.clock
+    log_retries.setServiceParent(service)
+    reactor.addSystemEventTrigger("after", "shutdown", logs.flush_or_print)
     return service
 
 
@@ -250,12 +255,13 @@ def _make_process_health(
     reactor: Any,
     environment: Environment,
     membership: MembershipView,
+    logs: Logs,
     logger: Logger,
 ) -> ProcessHealth:
     """Assemble this process's health checks, without starting the backup schedule."""
     configuration, topology = plan.configuration, plan.configuration.topology
     shard_map = schedule = uploads = None
-    folders = [configuration.data]
+    folders = [configuration.data, configuration.logs]
     if configuration.engine is None:
         clients = group_clients(
             configuration, environment, "admin", membership=membership
@@ -290,6 +296,7 @@ def _make_process_health(
         uploads,
         partial(certificate_expiries, plan),
         DiskMonitor(folders, environment),
+        logs,
     )
 
 

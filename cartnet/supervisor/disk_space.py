@@ -1,8 +1,8 @@
-"""Measures the free space on the disks that hold a shop's data and backups."""
+"""Measures the free space on the disks that hold a shop's data, logs and backups."""
 
 from __future__ import annotations
 
-import shutil
+import os
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.replication.replica.status import DiskStatus
@@ -14,34 +14,49 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
 
 DISK_FREE_PERCENT_MIN: Final = 10
-"""A disk is low on space if less than this share of it is free."""
+"""A disk is low on space if less than this share of its bytes or inodes is free."""
 
 DISK_FREE_BYTES_ENOUGH: Final = 20 * 1024**3
 """A disk with this much free space is never low, however large it is."""
+
+DISK_FREE_INODES_ENOUGH: Final = 100_000
+"""The same for inodes, of which each file needs one."""
 
 DISK_CACHED_SECONDS: Final = 5.0
 """The seconds for which a measurement is reused before the disk is measured again."""
 
 
 class DiskSpace(NamedTuple):
-    """The space on a file system that an ordinary user may write to."""
+    """The space on a file system that an ordinary user may write to.
+
+    :ivar total_inodes: 0 if the file system has no limit, as with Btrfs.
+    """
 
     free_bytes: int
     total_bytes: int
+    free_inodes: int = 0
+    total_inodes: int = 0
 
-    @property
-    def free_bytes_min(self) -> int:
-        """The free space below which the disk is low."""
-        share = self.total_bytes * DISK_FREE_PERCENT_MIN // 100
-        return min(share, DISK_FREE_BYTES_ENOUGH)
-
-    @property
-    def is_low(self) -> bool:
-        return self.free_bytes < self.free_bytes_min
+    def is_low(self, factor: float = 1) -> bool:
+        """Return whether less than ``factor`` times the minimum is free."""
+        return self._lacks_bytes(factor) or self._lacks_inodes(factor)
 
     def describe(self) -> str:
         """Return a phrase such as ``1.5 GB of 40.0 GB free``."""
+        if self._lacks_inodes(1) and not self._lacks_bytes(1):
+            return (
+                f"{self.free_inodes:,} of {self.total_inodes:,} inodes free, and each"
+                " file needs one"
+            )
         return f"{_format(self.free_bytes)} of {_format(self.total_bytes)} free"
+
+    def _lacks_bytes(self, factor: float) -> bool:
+        share = self.total_bytes * DISK_FREE_PERCENT_MIN // 100
+        return self.free_bytes < factor * min(share, DISK_FREE_BYTES_ENOUGH)
+
+    def _lacks_inodes(self, factor: float) -> bool:
+        share = self.total_inodes * DISK_FREE_PERCENT_MIN // 100
+        return self.free_inodes < factor * min(share, DISK_FREE_INODES_ENOUGH)
 
 
 def measure_disk(folder: Path) -> DiskSpace:
@@ -54,9 +69,12 @@ def measure_disk(folder: Path) -> DiskSpace:
     folder = folder.absolute()
     while not folder.exists():
         folder = folder.parent
-    usage = shutil.disk_usage(folder)
+    disk = os.statvfs(folder)
     # The total leaves out the blocks that are reserved for root, as df's Use% does.
-    return DiskSpace(usage.free, usage.used + usage.free)
+    blocks = disk.f_blocks - disk.f_bfree + disk.f_bavail
+    # Some network and FUSE file systems report -1 for an unknown number.
+    inodes = (disk.f_favail, disk.f_files) if 0 <= disk.f_favail <= disk.f_files else ()
+    return DiskSpace(disk.f_bavail * disk.f_frsize, blocks * disk.f_frsize, *inodes)
 
 
 class DiskMonitor:

@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
     from cartnet.base.environment import Environment
+    from cartnet.base.logs.loggers import Logs
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.replica.status import (
         BackupStatus,
@@ -66,7 +67,7 @@ class OffsiteBackup(Protocol):
 
 @dataclass
 class ProcessHealth:
-    """This process's checks of its shards, backups, certificates and disks.
+    """This process's checks of its shards, backups, certificates, disks and logs.
 
     :ivar shard_map: this process's copy of the shard map, which also detects missing
         shards. None on PostgreSQL, which has its own check.
@@ -87,6 +88,7 @@ class ProcessHealth:
     uploads: OffsiteBackup | None
     read_expiries: Callable[[], Sequence[Expiry]]
     disks: DiskMonitor
+    logs: Logs | None = None
     shop_section: ShopSectionCheck | None = None
     cluster: Cluster | None = None
     deliveries: tuple[DeliveryFailure, ...] = ()
@@ -164,6 +166,7 @@ class ProcessHealth:
                 if each.kind != "replica" or each.name in (status.name, "console")
             ),
             disks=self.disks.statuses(),
+            logs=(self.logs and self.logs.status()) or msgspec.UNSET,
             deliveries=self.deliveries,
             url_failure=self.url_failure,
             mail_waiting_since=self.mail_waiting_since,
@@ -177,8 +180,8 @@ class ProcessHealth:
         replica.
         """
         assert self.cluster is not None
-        status = self.add_to_status(Status("console", "", "", "alive"))
-        # If this process has replicas, leave out the disks. The replicas report the
-        # same disks, and also name the host.
-        disks = () if self.cluster.local_names else status.disks
-        return replace(status, certificates=self.certificates(), disks=disks)
+        # Name the same host as the replicas do, so that no problem is listed twice.
+        topology, names = self.cluster.topology, self.cluster.local_names
+        addresses = (topology.member(n).address for n in names if n in topology.names)
+        status = self.add_to_status(Status("console", next(addresses, ""), "", "alive"))
+        return replace(status, certificates=self.certificates())

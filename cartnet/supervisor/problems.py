@@ -67,6 +67,16 @@ KINDS: Final = {
         "a disk is filling up",
         "Delete files or enlarge the disk. A replica stops when its disk is full.",
     ),
+    "log": Kind(
+        "the logs cannot be written",
+        "Check the free space and the permissions of the log folder. New entries, "
+        "including audit events, wait in memory, and are lost if too many are waiting.",
+    ),
+    "log_warning": Kind(
+        "log entries were lost",
+        "The log marks each gap. This problem ends when you restart cartnet.",
+        is_notice=True,
+    ),
     "stripe": Kind("Stripe refuses the key", ""),
     "stripe_warning": Kind("Stripe's key lacks a permission", "", is_notice=True),
     "mail": Kind(
@@ -177,6 +187,7 @@ def find_problems(
         if status.url_failure:
             findings.add("address", "", status.url_failure)
         check_disks(findings, status.disks, status.address, status.name)
+        _check_logs(findings, status)
         _check_certificates(findings, status, now)
         _check_deliveries(findings, status)
     _check_stripe(findings, statuses)
@@ -290,15 +301,37 @@ def check_disks(
     reporter: str | None = None,
 ) -> None:
     """Add the problems of the disks on the host of ``address``."""
+    host = _describe_host(address)
     for disk in disks:
-        host = split(address)[0] if address else "the web server"
         subject = f"{host}:{disk.folder}"
-        space = DiskSpace(disk.free_bytes, disk.total_bytes)
-        if space.is_low:
+        space = DiskSpace(
+            disk.free_bytes, disk.total_bytes, disk.free_inodes, disk.total_inodes
+        )
+        if space.is_low():
             text = f"The disk of {disk.folder} on {host} has only {space.describe()}."
             findings.add("disk", subject, text, reporter)
-        elif space.free_bytes < DISK_RECOVERED_FACTOR * space.free_bytes_min:
+        elif space.is_low(DISK_RECOVERED_FACTOR):
             findings.undecided.add(("disk", subject))
+
+
+def _check_logs(findings: Findings, status: Status) -> None:
+    if (logs := status.logs) is msgspec.UNSET:
+        return
+    host = _describe_host(status.address)
+    subject, name = f"{host}:{logs.folder}", f"The logs in {logs.folder} on {host}"
+    if logs.failure:
+        text = f"{name} cannot be written: {logs.failure}."
+        findings.add("log", subject, text, status.name)
+    if logs.lost_audit_events or logs.lost_messages:
+        text = (
+            f"{name} have gaps. Lost audit events: {logs.lost_audit_events:,}. Other"
+            f" lost entries: {logs.lost_messages:,}."
+        )
+        findings.add("log_warning", subject, text, status.name)
+
+
+def _describe_host(address: str) -> str:
+    return split(address)[0] if address else "the web server"
 
 
 def _check_certificates(findings: Findings, status: Status, now: float) -> None:

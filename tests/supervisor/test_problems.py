@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -10,6 +11,7 @@ from msgspec.structs import replace
 from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 
+from cartnet.base.logs.status import LogStatus
 from cartnet.replication.replica.status import (
     BackupStatus,
     CertificateStatus,
@@ -56,6 +58,15 @@ EXAMPLES = {
         " it1.db.set-aside-1.",
     ),
     "disk": (disk(9), "The disk of /db on 10.0.0.1 has only 9.0 GB of 100.0 GB free."),
+    "log": (
+        {"logs": LogStatus("/log", "Permission denied")},
+        "The logs in /log on 10.0.0.1 cannot be written: Permission denied.",
+    ),
+    "log_warning": (
+        {"logs": LogStatus("/log", None, 30, 2)},
+        "The logs in /log on 10.0.0.1 have gaps. Lost audit events: 30. Other lost"
+        " entries: 2.",
+    ),
     "stripe": ({"stripe_refusals": ("It has expired.",)}, "It has expired."),
     "stripe_warning": ({"stripe_refusals": (NO_DISPUTES,)}, NO_DISPUTES),
     "mail": (
@@ -198,8 +209,32 @@ def test_key_without_checkout_sessions_is_an_outage(verb):
 
 
 def test_large_disk_needs_no_tenth():
-    assert not DiskSpace(100 * GB, 4000 * GB).is_low
-    assert DiskSpace(20 * GB, 4000 * GB).is_low
+    assert not DiskSpace(100 * GB, 4000 * GB).is_low()
+    assert DiskSpace(20 * GB, 4000 * GB).is_low()
+
+
+def test_disk_is_low_on_inodes():
+    def find_with(free_inodes, total_inodes):
+        status = DiskStatus("/db", GB, GB, free_inodes, total_inodes)
+        return find(it1={"disks": (status,)})
+
+    [problem] = find_with(99, 1000).problems
+    key = problem.kind, problem.subject
+
+    assert "has only 99 of 1,000 inodes free" in problem.text
+    assert not find_with(110, 1000).problems
+    assert not find_with(110, 1000).rules_out(key, "it1")
+    assert find_with(125, 1000).rules_out(key, "it1")
+    assert find_with(200_000, 100_000_000).rules_out(key, "it1")
+
+
+@pytest.mark.parametrize(("total", "free"), [(0, 0), (-1, -1), (1000, -1)])
+def test_file_system_may_report_no_inodes(monkeypatch, total, free):
+    disk = os.statvfs_result((4096, 4096, 100, 50, 50, total, free, free, 0, 255))
+    monkeypatch.setattr(os, "statvfs", lambda _: disk)
+
+    assert measure_disk(Path()) == DiskSpace(50 * 4096, 100 * 4096)
+    assert not measure_disk(Path()).is_low()
 
 
 def test_folder_need_not_exist(tmp_path):

@@ -14,11 +14,12 @@ from tests.system.probes import metrics
 
 HURRY = """
 import runpy, sys
+from cartnet.base.logs import loggers
 from cartnet.ops.backups import schedule
 from cartnet.shop.notifications.sending import mail_retries
 from cartnet.supervisor import disk_space, health
 from cartnet.supervisor.alerts import deliveries, job
-job.CHECK_SECONDS = 0.2
+job.CHECK_SECONDS = loggers.LOG_RETRY_SECONDS = 0.2
 schedule.CHECK_SECONDS = mail_retries.RETRY_SECONDS_MIN = 1
 deliveries.MAIL_LATE_SECONDS = 2
 disk_space.DISK_CACHED_SECONDS = health.CERTIFICATES_CACHED_SECONDS = 0.2

@@ -35,3 +35,9 @@ class AuditRecord(msgspec.Struct, frozen=True, omit_defaults=True):
     def to_line(self, time: str, via: str) -> str:
         """Format the record as one line of JSON in printable ASCII."""
         return json.dumps({"at": time, "via": via, **msgspec.to_builtins(self)}) + "\n"
+
+
+def describe_lost_records(count: int, first: str) -> str:
+    """Return the line that replaces lost lines. It has the time of the first."""
+    record = AuditRecord(None, None, "lost_events", "failed", {"count": count})
+    return record.to_line(json.loads(first)["at"], "cartnet")

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import fcntl
 import os
-from collections.abc import Iterator
+from collections import deque
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -17,6 +18,11 @@ LOG_FILE_BYTES_MAX: Final = 16 * 1024 * 1024
 
 LOG_FILES_KEPT: Final = 3
 """The number of rotated files that are kept for each log."""
+
+LOG_WAITING_BYTES_MAX: Final = 2 * 1024 * 1024
+"""The most bytes of a log that wait in memory while its file cannot be written. Later
+entries are lost.
+"""
 
 
 def tail(path: Path, lines_max: int) -> list[str]:
@@ -38,25 +44,48 @@ def tail(path: Path, lines_max: int) -> list[str]:
     return lines[-lines_max:]
 
 
+def _describe_loss(count: int, first: str) -> str:
+    return f"... {count} events were lost here\n"
+
+
 class LogFile:
     """A log file that several processes can append to.
 
     Twisted's ``LogFile`` writes at its own last offset, so two processes that share a
     folder would overwrite each other's lines.
 
-    :ivar lost_count: the number of events lost since the last successful write.
+    A replica must keep serving even if it cannot log. An entry that cannot be written
+    therefore waits in memory, and no write raises an error.
+
+    :ivar waiting: the entries that have yet to be written, oldest first.
+    :ivar failure: why they cannot be written, or None if there are none.
+    :ivar lost_count: the number of entries that were ever dropped, because too many
+        were waiting.
     """
 
-    def __init__(self, path: Path, bytes_max: int = LOG_FILE_BYTES_MAX) -> None:
+    def __init__(
+        self,
+        path: Path,
+        bytes_max: int = LOG_FILE_BYTES_MAX,
+        describe_loss: Callable[[int, str], str] = _describe_loss,
+    ) -> None:
         """Open ``path``, creating it with mode 0600 if necessary.
 
         :param bytes_max: the size at which the file is rotated to ``path.1``, that file
             to ``path.2``, and so on. The oldest is deleted.
+        :param describe_loss: returns the entry that replaces a run of lost entries,
+            given their number and the first of them.
         :raises OSError: if the file cannot be opened.
         """
         self.path = path
+        self.waiting: deque[bytes] = deque()
+        self.failure: str | None = None
         self.lost_count = 0
         self._bytes_max = bytes_max
+        self._describe_loss = describe_loss
+        self._waiting_bytes = self._gap_count = 0
+        self._first_lost = ""
+        self._may_end_in_mid_line = True
         self._fd = self._open()
 
     def _open(self) -> int:
@@ -64,20 +93,74 @@ class LogFile:
         return os.open(self.path, flags, 0o600)
 
     def write(self, text: str) -> None:
-        """Append ``text``. If the write fails, count the loss instead of raising.
+        """Append an entry, which is one or more whole lines."""
+        if self._waiting_bytes >= LOG_WAITING_BYTES_MAX:
+            self.flush()
+        if self._waiting_bytes < LOG_WAITING_BYTES_MAX:
+            self.mark_gap()
+            self._enqueue(text)
+            self.flush()
+        else:
+            self._first_lost = self._first_lost or text
+            self._gap_count += 1
+            self.lost_count += 1
 
-        A replica must keep serving even if it cannot log.
-        """
-        if self.lost_count:
-            text = f"... {self.lost_count} events before this one were lost\n{text}"
+    def flush(self) -> None:
+        """Write as many of the waiting entries as possible."""
+        if not self.waiting:
+            return
         try:
             self.reopen()
             if os.fstat(self._fd).st_size >= self._bytes_max:
                 self._rotate()
-            os.write(self._fd, text.encode("utf-8", "backslashreplace"))
-            self.lost_count = 0
+            self._write_waiting()
+            self.mark_gap()
+            self._write_waiting()
+        except OSError as error:
+            self.failure = error.strerror or str(error)
+        else:
+            self.failure = None
+
+    def mark_gap(self) -> None:
+        """Add a note to the waiting entries, if entries were lost after them."""
+        if self._gap_count:
+            self._enqueue(self._describe_loss(self._gap_count, self._first_lost))
+            self._gap_count, self._first_lost = 0, ""
+
+    def _enqueue(self, text: str) -> None:
+        entry = text.encode("utf-8", "backslashreplace")
+        self.waiting.append(entry)
+        self._waiting_bytes += len(entry)
+
+    def _write_waiting(self) -> None:
+        # Remove each entry before writing it. A thread or a signal handler may log at
+        # any moment, and must not write the same entry again.
+        with suppress(IndexError):
+            while True:
+                entry = self.waiting.popleft()
+                try:
+                    self._append(entry)
+                except OSError:
+                    self.waiting.appendleft(entry)
+                    raise
+                self._waiting_bytes -= len(entry)
+
+    def _append(self, entry: bytes) -> None:
+        """Write all of an entry on a new line, or none of it."""
+        if self._may_end_in_mid_line and _ends_in_mid_line(self.path):
+            entry = b"\n" + entry
+        written = 0
+        try:
+            while written < len(entry):
+                written += os.write(self._fd, entry[written:])
         except OSError:
-            self.lost_count += 1
+            self._may_end_in_mid_line = True
+            with suppress(OSError):  # The file may be append-only.
+                end = os.lseek(self._fd, 0, os.SEEK_CUR)
+                if written and end == os.fstat(self._fd).st_size:
+                    os.ftruncate(self._fd, end - written)
+            raise
+        self._may_end_in_mid_line = False
 
     def newest_first(self) -> Iterator[bytes]:
         """Yield all readable lines, newest first, including rotated files."""
@@ -122,3 +205,12 @@ class LogFile:
     def close(self) -> None:
         """Close the file. Nothing may be written afterwards."""
         os.close(self._fd)
+
+
+def _ends_in_mid_line(path: Path) -> bool:
+    """Return whether a crash or an earlier release left the last line unfinished."""
+    with suppress(OSError):
+        if size := path.stat().st_size:
+            with path.open("rb") as file:
+                return os.pread(file.fileno(), 1, size - 1) != b"\n"
+    return False

@@ -32,8 +32,10 @@ from typing_extensions import override
 from zope.interface import implementer
 
 from cartnet.base.errors import ApiError
-from cartnet.base.logs.audit import AuditRecord
+from cartnet.base.logs.audit import AuditRecord, describe_lost_records
 from cartnet.base.logs.log_file import LogFile, tail
+from cartnet.base.logs.status import LogStatus
+from cartnet.base.logs.terminal import print_error
 
 LOG_MESSAGE_CHARACTERS_MAX: Final = 8_192
 """A longer log message is truncated, with a note of how much was cut."""
@@ -44,6 +46,8 @@ LOG_TRACEBACK_CHARACTERS_MAX: Final = 32_768
 AUDIT_FILE_BYTES_MAX: Final = 64 * 1024 * 1024
 """The size at which the audit log is rotated."""
 
+LOG_RETRY_SECONDS: Final = 5.0
+"""The interval between attempts to write the entries that wait in memory."""
 
 PROCESS: Final = "cartnet"
 AUDIT: Final = "audit"
@@ -131,6 +135,10 @@ class FileObserver:
         self._file.write(format_line(event, replica, term))
 
 
+def _open_audit_log(folder: Path) -> LogFile:
+    return LogFile(folder / f"{AUDIT}.log", AUDIT_FILE_BYTES_MAX, describe_lost_records)
+
+
 def append_audit_record(folder: Path, record: AuditRecord, at: float) -> None:
     """Append a record to the audit log from a process without :class:`Logs`.
 
@@ -138,10 +146,10 @@ def append_audit_record(folder: Path, record: AuditRecord, at: float) -> None:
     :raises OSError: if the record cannot be written.
     """
     folder.mkdir(mode=stat.S_IRWXU, parents=True, exist_ok=True)
-    with closing(LogFile(folder / f"{AUDIT}.log", AUDIT_FILE_BYTES_MAX)) as file:
+    with closing(_open_audit_log(folder)) as file:
         file.write(record.to_line(_time({"log_time": at}), "tool"))
-        if file.lost_count:
-            raise OSError("the write failed")
+        if file.failure:
+            raise OSError(file.failure)
 
 
 class Logs:
@@ -164,7 +172,7 @@ class Logs:
         self._publisher = publisher
         self._files: dict[str, LogFile] = {}
         own = self._file(PROCESS)
-        self._files[AUDIT] = LogFile(folder / f"{AUDIT}.log", AUDIT_FILE_BYTES_MAX)
+        self._files[AUDIT] = _open_audit_log(folder)
         self.process = FileObserver(own, PROCESS, None, self._files[AUDIT])
 
     def _file(self, name: str) -> LogFile:
@@ -205,9 +213,36 @@ class Logs:
     def reopen(self) -> None:
         """Recreate any log files that have been renamed or deleted."""
         for file in self._files.values():
-            # On failure the next write retries, and counts the event if it is lost.
-            with suppress(OSError):
+            with suppress(OSError):  # The next write tries again.
                 file.reopen()
+
+    def flush(self) -> None:
+        """Try again to write the entries that wait in memory."""
+        for file in self._files.values():
+            file.flush()
+
+    def status(self) -> LogStatus | None:
+        """Return what could not be written, or None if all is well."""
+        files = self._files
+        failure = next((file.failure for file in files.values() if file.failure), None)
+        # The process's log has the replicas' messages too, so a sum would count twice.
+        messages = max(file.lost_count for name, file in files.items() if name != AUDIT)
+        if not (failure or messages or files[AUDIT].lost_count):
+            return None
+        folder = bytes(self._folder.absolute()).decode(errors="replace")
+        return LogStatus(folder, failure, files[AUDIT].lost_count, messages)
+
+    def flush_or_print(self) -> None:
+        """Write the waiting entries before an exit, if necessary to standard error."""
+        self.flush()
+        for file in (self._files[PROCESS], self._files[AUDIT]):
+            if file.waiting:
+                file.mark_gap()
+                entries = b"".join(file.waiting).decode().removesuffix("\n")
+                print_error(
+                    f"cartnet: These lines could not be written to {file.path}:"
+                    f" {file.failure}.\n{entries}"
+                )
 
     def close(self) -> None:
         """Close every file. Nothing may be logged afterwards."""

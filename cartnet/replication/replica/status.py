@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Literal
 import msgspec
 
 from cartnet.base import versions
+from cartnet.base.logs.status import LogStatus
 from cartnet.replication.storage.set_aside import Recovery, SetAsideLog
 
 if TYPE_CHECKING:
@@ -92,12 +93,17 @@ class CertificateStatus(msgspec.Struct, frozen=True):
     expiring: bool
 
 
-class DiskStatus(msgspec.Struct, frozen=True):
-    """The space on the disk that holds one of a process's folders."""
+class DiskStatus(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The space on the disk that holds one of a process's folders.
+
+    :ivar total_inodes: 0 if the file system or the release reports no inodes.
+    """
 
     folder: str
     free_bytes: int
     total_bytes: int
+    free_inodes: int = 0
+    total_inodes: int = 0
 
 
 class DeliveryFailure(msgspec.Struct, frozen=True):
@@ -151,6 +157,7 @@ class Status(msgspec.Struct, frozen=True):
     :ivar url_failure: why ``[shop] url`` does not answer this replica's process.
     :ivar mail_waiting_since: the Unix time since which the oldest mail has waited, or 0
         if none waits; None unless this replica's process sends the mail.
+    :ivar logs: what its process could not write to the logs; absent if all is well.
     """
 
     name: str
@@ -192,6 +199,7 @@ class Status(msgspec.Struct, frozen=True):
     stripe_refusals: tuple[str, ...] | None = ()
     url_failure: str | None = None
     mail_waiting_since: int | None = None
+    logs: LogStatus | msgspec.UnsetType = msgspec.UNSET
 
 
 class Heartbeat(msgspec.Struct, frozen=True):

@@ -39,7 +39,7 @@ def check_folder(use: str, folder: Path) -> Iterator[Finding]:
     existing = next(each for each in (folder, *folder.parents) if os.path.lexists(each))
     try:
         space = measure_disk(existing)
-        if space.is_low:
+        if space.is_low():
             advice = "Delete files, or enlarge the disk."
             yield failed("disk", f"{name} has only {space.describe()}. {advice}")
             return

@@ -60,10 +60,10 @@ class ConsoleHistory:
         :raises OSError: a file cannot be opened.
         """
         self._samples = LogFile(
-            folder / f"charts-{name}.jsonl", HISTORY_SAMPLES_BYTES_MAX
+            folder / f"charts-{name}.jsonl", HISTORY_SAMPLES_BYTES_MAX, _leave_gap
         )
         self._events = LogFile(
-            folder / f"timeline-{name}.jsonl", HISTORY_EVENTS_BYTES_MAX
+            folder / f"timeline-{name}.jsonl", HISTORY_EVENTS_BYTES_MAX, _leave_gap
         )
         self._stock = stock
         self._closed = False
@@ -169,8 +169,12 @@ def _merge(readings: Iterable[Mapping[str, float]]) -> dict[str, float]:
 
 
 def _append(file: LogFile, record: msgspec.Struct) -> None:
-    # Write the newline first, so that a truncated line cannot corrupt the next one.
-    file.write(f"\n{msgspec.json.encode(record).decode()}")
+    file.write(f"{msgspec.json.encode(record).decode()}\n")
+
+
+def _leave_gap(count: int, first: str) -> str:
+    """Write no note about lost records, because the charts show the gap."""
+    return ""
 
 
 def _newest_first(file: LogFile, kind: type[T]) -> Iterator[T]:

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import errno
+import os
 import stat
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.base.logs import log_file
 from cartnet.base.logs.log_file import LOG_FILES_KEPT, LOG_TAIL_BYTES_MAX, LogFile, tail
+from tests.replication.storage.resource_limits import no_room
 
 
 class LogFileTests(SynchronousTestCase):
@@ -71,23 +75,69 @@ class LogFileTests(SynchronousTestCase):
         file.write("c\n")
         self.assertEqual(self.path.read_text(), "c\n")
 
-    def test_lost_lines_are_counted(self) -> None:
-        """Failed writes do not raise, and the next line reports how many were lost."""
-        file = self.open(bytes_max=1)
-        file.write("a\n")
+    def test_entries_wait_until_the_file_can_be_opened(self) -> None:
+        file = self.open()
         self.path.unlink()
-        blocker = self.folder / "x.log"
-        blocker.mkdir()
+        self.path.mkdir()
 
+        file.write("a\n")
         file.write("b\n")
+        self.assertEqual(file.failure, "Is a directory")
+        self.path.rmdir()
         file.write("c\n")
-        self.assertEqual(file.lost_count, 2)
-        blocker.rmdir()
-        file.write("d\n")
+
+        self.assertEqual(self.path.read_text(), "a\nb\nc\n")
+        self.assertEqual((file.failure, file.lost_count), (None, 0))
+
+    def test_partial_write_is_undone(self) -> None:
+        file = self.open()
+        with no_room(above=6):
+            file.write("one\n")
+            file.write("two\n")
+        self.assertEqual(self.path.read_text(), "one\n")
+
+        file.flush()
+
+        self.assertEqual(self.path.read_text(), "one\ntwo\n")
+
+    def test_partial_write_to_an_append_only_file_spoils_no_other_line(self) -> None:
+        def refuse(descriptor: int, size: int) -> None:
+            raise OSError(errno.EPERM, "Operation not permitted")
+
+        self.patch(os, "ftruncate", refuse)
+        file = self.open()
+        with no_room(above=6):
+            file.write("one\n")
+            file.write("two\n")
+
+        file.flush()
+
+        self.assertEqual(self.path.read_text(), "one\ntw\ntwo\n")
+
+    def test_unfinished_line_of_an_earlier_process_is_ended(self) -> None:
+        self.path.write_text("one\ntw")
+
+        self.open().write("three\n")
+
+        self.assertEqual(self.path.read_text(), "one\ntw\nthree\n")
+
+    def test_each_gap_is_marked_in_its_place(self) -> None:
+        self.patch(log_file, "LOG_WAITING_BYTES_MAX", 4)
+        file = self.open()
+        with no_room(above=0):
+            for letter in "abcd":
+                file.write(f"{letter}\n")
+        with no_room(above=2):
+            for letter in "efgh":
+                file.write(f"{letter}\n")
+
+        file.flush()
 
         self.assertEqual(
-            self.path.read_text(), "... 2 events before this one were lost\nd\n"
+            self.path.read_text(),
+            "a\nb\n... 2 events were lost here\ne\n... 3 events were lost here\n",
         )
+        self.assertEqual(file.lost_count, 5)
 
     def test_tail_returns_whole_lines_within_the_limits(self) -> None:
         file = self.open(bytes_max=2 * LOG_TAIL_BYTES_MAX)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import stat
 from pathlib import Path
@@ -21,12 +22,16 @@ from twisted.logger import (
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.base.logs import log_file
+from cartnet.base.logs.audit import AuditRecord
 from cartnet.base.logs.loggers import (
     LOG_MESSAGE_CHARACTERS_MAX,
     LoggedService,
     Logs,
     format_line,
 )
+from cartnet.base.logs.status import LogStatus
+from tests.replication.storage.resource_limits import no_room
 
 
 def event(log_format: str, **fields: object) -> LogEvent:
@@ -106,6 +111,24 @@ class LogsTests(SynchronousTestCase):
         for line in text.splitlines():
             self.assertRegex(line, r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z ")
         return [re.sub(r"^\S+ (\S+) +", r"\1 ", line) for line in text.splitlines()]
+
+    def test_lost_audit_events_are_reported_and_noted_in_json(self) -> None:
+        self.patch(log_file, "LOG_WAITING_BYTES_MAX", 1)
+        logger = Logger(observer=self.logs.process)
+        self.assertIsNone(self.logs.status())
+        with no_room(above=10):
+            for what in ("kept", "lost", "lost"):
+                logger.debug("audit", audit=AuditRecord("ada", None, what, "ok"))
+        folder = str(self.folder.absolute())
+        self.assertEqual(self.logs.status(), LogStatus(folder, "File too large", 2))
+
+        self.logs.flush()
+
+        lines = (self.folder / "audit.log").read_text().splitlines()
+        kept, note = map(json.loads, lines)
+        self.assertEqual((note["what"], note["args"]), ("lost_events", {"count": 2}))
+        self.assertLessEqual(kept.keys(), note.keys())
+        self.assertEqual(self.logs.status(), LogStatus(folder, None, 2))
 
     def test_folder_and_files_are_private(self) -> None:
         self.logs.replica_logger("s1r0", lambda: 1).info("x")
