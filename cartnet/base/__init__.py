@@ -11,6 +11,7 @@ Read in this order::
     timeouts.py        timeouts, sleeps, backoff and concurrency for Deferreds
     child_process.py   starts child processes with limited memory
     worker_process.py  runs functions in such a child, one call at a time
+    disk_room.py       refuses a copy that would fill a disk
     escapes.py         makes untrusted text safe for messages and logs
     arithmetic.py      percentages, and rounding and splitting of amounts
     counters.py        a helper for counting open connections and the like

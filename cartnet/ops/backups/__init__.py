@@ -4,6 +4,7 @@ The commands are in :mod:`cartnet.tools.backup`. Read in this order::
 
     format.py        the layout of a backup file
     archive.py       reads and writes a backup file
+    guarded_file.py  keeps that file from filling its disk
     completeness.py  decides which shards a backup needs
     running_shop.py  copies the groups' tables from their leaders
     schedule.py      runs cartnet backup when a backup is due

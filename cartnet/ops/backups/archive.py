@@ -39,6 +39,8 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Iterator
     from pathlib import Path
 
+    from cartnet.base.disk_room import DiskRoom
+    from cartnet.ops.backups.guarded_file import GuardedFile
     from cartnet.replication.cluster.topology import Group, Kind
     from cartnet.replication.objects.tables import Tables
 
@@ -77,6 +79,7 @@ class BackupWriter:
 
     :ivar coverage: the groups written so far, and the shards that they refer to.
     :param shared: where to keep the pictures, if not in the archive.
+    :param room: the space that the pictures in ``shared`` may take.
     :param excluded: the tables to leave out.
     :param on_write: called after each batch of rows.
     """
@@ -87,6 +90,7 @@ class BackupWriter:
         *,
         credentials: bool,
         shared: PictureFolder | None = None,
+        room: DiskRoom | None = None,
         excluded: Collection[str] = EXCLUDED_TABLES,
         on_write: Callable[[], None] = lambda: None,
     ) -> None:
@@ -97,6 +101,8 @@ class BackupWriter:
         self._groups: dict[str, GroupPart] = {}
         self._file_count = 0
         self._shared = shared
+        self._room = room
+        self._added_pictures: list[str] = []
         self._excluded = excluded
         self._on_write = on_write
         self._pictures: set[str] = set()
@@ -180,8 +186,13 @@ class BackupWriter:
         """Add an item's picture without compression, since it is already compressed."""
         if self._shared is None:
             self._archive.writestr(f"{PICTURES}/{name}", data, zipfile.ZIP_STORED)
-        else:
+        elif self._room is None or self._room.take(len(data)):
             self._shared.write(name, data)
+            self._added_pictures.append(name)
+        elif self._room.is_shops_disk:
+            # The backup will fail, and must not leave the shop with a full disk.
+            while self._added_pictures:
+                self._shared.file(self._added_pictures.pop()).unlink(missing_ok=True)
         self._pictures.add(name)
 
     def _redact(self, table: str, row: list[Any], kind: Kind) -> list[Any] | None:
@@ -219,7 +230,7 @@ assert [each.name for each in TABLES["accounts"].columns[:2]] == [
 ]
 
 
-def archive_in(file: IO[bytes]) -> zipfile.ZipFile:
+def archive_in(file: IO[bytes] | GuardedFile) -> zipfile.ZipFile:
     """Start an archive in an empty file."""
     return zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, True, 1)
 

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.utils import getProcessOutputAndValue
 
+from cartnet.base.disk_room import MORE_SPACE
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.ops.backups.folder import BackupFolder, Listing
@@ -29,6 +30,11 @@ if TYPE_CHECKING:
 CHECK_SECONDS: Final = 60.0
 """The interval between checks whether a backup is due. A failed backup is retried at
 the same interval.
+"""
+
+NO_ROOM_CHECKS: Final = 10
+"""A backup that did not fit is retried after this many intervals, because each attempt
+reads the whole shop to find out how much space it needs.
 """
 
 RETRY_SECONDS: Final = 1.0
@@ -132,6 +138,8 @@ class BackupSchedule:
                 is_leader = bool(self._leaders)
                 # The order feed's name is the inventory's group id.
                 await self._check(places.feed, is_leader=is_leader)
+                if MORE_SPACE in (self._failure or ""):
+                    seconds *= NO_ROOM_CHECKS
             if not self._stopped and is_leader == bool(self._leaders):
                 self._sleep = pause(self._environment.clock, seconds)
                 await self._sleep.addErrback(lambda error: error.trap(CancelledError))

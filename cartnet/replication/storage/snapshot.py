@@ -7,9 +7,11 @@ both the wire protocol and any SQL engine.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import chain
+from pathlib import Path
 from tempfile import SpooledTemporaryFile
 from types import NoneType
 from typing import IO, TYPE_CHECKING, Final
@@ -17,6 +19,7 @@ from weakref import finalize
 
 import msgspec
 
+from cartnet.base.disk_room import DiskRoom
 from cartnet.replication.objects.group import version
 from cartnet.replication.objects.layout import Row
 from cartnet.replication.objects.tables import Tables
@@ -33,6 +36,8 @@ SNAPSHOT_PART_BYTES_MAX: Final = 256 * 1024
 SNAPSHOT_MEMORY_BYTES_MAX: Final = 8 * 1024 * 1024
 """An outgoing snapshot that is larger than this is spooled to a temporary file."""
 
+_JSON_GROWTH_MAX: Final = 6
+"""The most bytes of JSON for one byte of a database, reached by control characters."""
 
 Rows = list[tuple[str, list[Row]]]
 """Pairs of a table's name and some of its rows."""
@@ -76,7 +81,10 @@ class Snapshot:
 
 
 def take(cursor: Cursor) -> Snapshot:
-    """Take a snapshot. The caller must hold a read transaction."""
+    """Take a snapshot. The caller must hold a read transaction.
+
+    :raises OSError: if it does not fit in the temporary folder.
+    """
     state = journal.state(cursor)
     last_index = state.applied_index
     base_index, base_term = journal.base(cursor)
@@ -86,6 +94,7 @@ def take(cursor: Cursor) -> Snapshot:
     meta = owner.read(cursor)
     cursor.execute("SELECT digest FROM digest")
     (digest,) = cursor.fetchone()
+    _require_room(cursor, meta["replica"])
     file = SpooledTemporaryFile(SNAPSHOT_MEMORY_BYTES_MAX)  # noqa: SIM115 # kept open
     ends: list[int] = []
     try:
@@ -106,6 +115,24 @@ def take(cursor: Cursor) -> Snapshot:
         file,
         ends,
     )
+
+
+def _require_room(cursor: Cursor, replica: str) -> None:
+    """Raise NoRoom if the snapshot does not fit. Measure it only if in doubt."""
+    cursor.execute(
+        "SELECT CAST(file AS BLOB), page_count * page_size FROM pragma_database_list,"
+        " pragma_page_count, pragma_page_size WHERE name = 'main'"
+    )
+    path, database_bytes = cursor.fetchone()
+    size_max = _JSON_GROWTH_MAX * database_bytes
+    if size_max <= SNAPSHOT_MEMORY_BYTES_MAX:
+        return
+    what = f"the temporary copy on the host of {replica}"
+    room = DiskRoom(what, Path(os.fsdecode(path)))
+    if not room.fits(size_max):
+        size = sum(len(msgspec.json.encode(part)) for part in _parts(cursor))
+        if size > SNAPSHOT_MEMORY_BYTES_MAX:
+            room.require(size)
 
 
 def _parts(cursor: Cursor) -> Iterator[Rows]:

@@ -7,7 +7,9 @@ import shutil
 from contextlib import contextmanager, suppress
 from typing import IO, TYPE_CHECKING
 
+from cartnet.base.disk_room import DiskRoom
 from cartnet.ops.backups.archive import archive_in
+from cartnet.ops.backups.guarded_file import GuardedFile
 from cartnet.ops.errors import ToolError
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.tools.backup.workspace import workspace
@@ -19,11 +21,15 @@ if TYPE_CHECKING:
 
 
 @contextmanager
-def create_archive(path: Path) -> Iterator[zipfile.ZipFile]:
+def create_archive(
+    path: Path, room: DiskRoom | None = None
+) -> Iterator[zipfile.ZipFile]:
     """Create an archive that appears at ``path`` only once complete and synced.
 
+    :param room: the space that it may take, if not all that is free.
     :raises ToolError: if ``path`` already exists or cannot be written.
     """
+    room = room or DiskRoom("the backup", None, path.parent)
     try:
         if path.exists():
             raise ToolError(
@@ -31,8 +37,10 @@ def create_archive(path: Path) -> Iterator[zipfile.ZipFile]:
                 "another name for the backup"
             )
         path.with_name(f".{path.name}.part").unlink(missing_ok=True)  # From 0.8.0.
-        with _unnamed_draft(path) as file, archive_in(file) as archive:
-            yield archive
+        with _unnamed_draft(path) as file:
+            with archive_in(GuardedFile(file, room)) as archive:
+                yield archive
+            room.check()
         sync_folder(path.parent)
     except OSError as error:
         raise ToolError(f"cannot write {path}: {error.strerror or error}") from None

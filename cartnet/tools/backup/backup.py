@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from twisted.internet.task import deferLater
 
 from cartnet.base import versions
+from cartnet.base.disk_room import DiskRoom
 from cartnet.base.errors import ApiError
 from cartnet.ops.backups.archive import (
     BackupWriter,
@@ -87,9 +88,12 @@ def run(
     :raises ToolError: if no backup was written.
     """
     topology = configuration.topology
-    with create_archive(path) as archive:
+    room = DiskRoom("the backup", configuration.data, path.parent)
+    with create_archive(path, room) as archive:
         shared = shared_folder(path) if share_pictures else None
-        writer = BackupWriter(archive, credentials=credentials, shared=shared)
+        writer = BackupWriter(
+            archive, credentials=credentials, shared=shared, room=room
+        )
         if files:
             made_at = _copy_files(configuration, writer, progress)
         elif configuration.engine is not None:
@@ -264,7 +268,15 @@ def _copy_files(
     """
     configuration, shards = find_shards(configuration)
     files, times = find_replica_files(configuration), set()
-    for group in groups_in_copy_order(configuration.topology, shards):
+    groups = groups_in_copy_order(configuration.topology, shards)
+    size = max(
+        sum(files[n].stat().st_size for n in g.names if n in files) for g in groups
+    )
+    with workspace("cartnet-backup-"):  # This deletes the copies of killed commands.
+        DiskRoom("the temporary copy of the databases", configuration.data).require(
+            size
+        )
+    for group in groups:
         with (
             workspace("cartnet-backup-") as folder,
             open_group(configuration, group, files, folder, progress) as copy,

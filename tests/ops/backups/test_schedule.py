@@ -119,6 +119,16 @@ class ScheduleTests(SynchronousTestCase):
         self.assertEqual(self.status().last_good_file, str(self.files()[-1]))
         self.assertEqual(self.status().warnings, ())
 
+    def test_backup_that_does_not_fit_is_retried_later(self) -> None:
+        self.outcome = succeed((b"", b"cartnet: /b needs 5 MB more free space", 1))
+        self.task.on_elected()
+
+        self.clock.pump([schedule.CHECK_SECONDS] * (schedule.NO_ROOM_CHECKS - 1))
+        self.assertIn("/b needs 5 MB", self.problems()[0])
+        self.clock.advance(schedule.CHECK_SECONDS)
+
+        self.assertEqual((len(self.files()), self.problems()), (1, []))
+
     def test_follower(self) -> None:
         """A follower's process makes no backups, but reports the existing ones."""
         old = self.write_dated(-3 * DAY)

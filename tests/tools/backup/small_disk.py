@@ -24,12 +24,15 @@ STEP_BYTES: Final = 64 * 1024
 TOP: Final = Path(__file__).resolve().parents[3]
 
 
-def errors_until_space(folder: Path, tool: Callable[[], object]) -> list[str]:
+def errors_until_space(
+    folder: Path, tool: Callable[[], object], step_bytes: int = STEP_BYTES
+) -> list[str]:
     """Run a command with more and more free space in a folder, until it succeeds.
 
     Each failure must be a :class:`ToolError`, and must leave the folder unchanged.
 
     :param tool: the function to run. It is pickled for the child process.
+    :param step_bytes: the space that is freed after each failure.
     :return: the messages of the failures.
     """
     unshare = mount_namespace_command()
@@ -37,7 +40,7 @@ def errors_until_space(folder: Path, tool: Callable[[], object]) -> list[str]:
         pytest.skip("this user may not mount a tmpfs")
     done = subprocess.run(
         [*unshare, sys.executable, "-m", __name__],
-        input=pickle.dumps((folder, tool)),
+        input=pickle.dumps((folder, tool, step_bytes)),
         cwd=TOP,
         capture_output=True,
         check=False,
@@ -60,7 +63,7 @@ def _contents(folder: Path) -> dict[str, bytes | None]:
 
 
 def _main() -> None:
-    folder, tool = pickle.load(sys.stdin.buffer)
+    folder, tool, step_bytes = pickle.load(sys.stdin.buffer)
     saved = shutil.copytree(folder, folder.with_suffix(".saved"))
     mount = ["mount", "-t", "tmpfs", "-o", "size=16m", "none", str(folder)]
     subprocess.run(mount, check=True)
@@ -78,7 +81,7 @@ def _main() -> None:
             return
         after = _contents(folder)
         assert after == before, sorted(after.keys() ^ before.keys())
-        os.truncate(ballast, ballast.stat().st_size - STEP_BYTES)
+        os.truncate(ballast, ballast.stat().st_size - step_bytes)
 
 
 if __name__ == "__main__":

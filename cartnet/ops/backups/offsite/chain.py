@@ -8,15 +8,17 @@ from __future__ import annotations
 import math
 from functools import partial
 from tempfile import SpooledTemporaryFile
-from typing import IO, TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final, TypeVar
 
 import msgspec
 from msgspec.structs import replace
 from twisted.internet.defer import CancelledError, Deferred
 
+from cartnet.base.disk_room import DiskRoom, NoRoom
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import Backoff, gather, pause
 from cartnet.ops.backups.archive import BackupWriter, archive_in, mentioned_pictures
+from cartnet.ops.backups.guarded_file import GuardedFile
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import BucketError
 from cartnet.ops.backups.offsite.encryption import SALT_BYTES
@@ -145,7 +147,11 @@ class Chain:
             # Copy into a temporary file first. A replica serves only one copy at a
             # time, so a slow bucket must not keep it busy.
             with SpooledTemporaryFile(BASE_PART_BYTES) as file:
-                origin = await self._copy_into(file)
+                room = DiskRoom(
+                    "A full backup's temporary copy", self._configuration.data
+                )
+                origin = await self._copy_into(GuardedFile(file, room, BASE_PART_BYTES))
+                room.check()
                 if is_first:
                     await self._record_origin(origin)
                 file.seek(0)
@@ -153,6 +159,8 @@ class Chain:
                     self._parts += 1
                     name = layout.part_name(self.path, self._parts)
                     await self._bucket.put(name, part, compress=False)
+        except NoRoom as error:
+            raise ToolError(f"{error}.") from None
         except OSError as error:
             raise ToolError(
                 "A full backup cannot be written to the temporary folder:"
@@ -206,7 +214,7 @@ class Chain:
         if self._holding is not None:
             self._holding.cancel()
 
-    async def _copy_into(self, file: IO[bytes]) -> Origin:
+    async def _copy_into(self, file: GuardedFile) -> Origin:
         self.uploaded_at = self._environment.wall()
         with archive_in(file) as archive:
             # Include the login sessions, because replaying later log entries needs
