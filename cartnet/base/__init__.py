@@ -22,5 +22,6 @@ Read in this order::
     contact.py         the fields of an order's contact
     path_segments.py   item ids and category names in the paths of pages
     categories.py      the paths of nested categories
+    log_status.py      reports the log entries that could not be written
     logs/              log files, the audit log and terminal output
 """

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 
-from cartnet.base.logs.status import LogStatus
+from cartnet.base.log_status import LogStatus
 from cartnet.replication.replica.status import (
     BackupStatus,
     CertificateStatus,

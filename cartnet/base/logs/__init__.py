@@ -6,7 +6,6 @@ Read in this order::
     loggers.py     one log file per replica, and one for the process
     audit.py       the records of the audit log
     log_file.py    a rotating file that several processes can append to
-    status.py      reports the entries that could not be written
     rate_limit.py  limits the lines that unauthenticated clients can cause
     latencies.py   recent rates and latency quantiles
 """

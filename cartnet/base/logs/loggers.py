@@ -32,9 +32,9 @@ from typing_extensions import override
 from zope.interface import implementer
 
 from cartnet.base.errors import ApiError
+from cartnet.base.log_status import LogStatus
 from cartnet.base.logs.audit import AuditRecord, describe_lost_records
 from cartnet.base.logs.log_file import LogFile, tail
-from cartnet.base.logs.status import LogStatus
 from cartnet.base.logs.terminal import print_error
 
 LOG_MESSAGE_CHARACTERS_MAX: Final = 8_192

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Literal
 import msgspec
 
 from cartnet.base import versions
-from cartnet.base.logs.status import LogStatus
+from cartnet.base.log_status import LogStatus
 from cartnet.replication.storage.set_aside import Recovery, SetAsideLog
 
 if TYPE_CHECKING:

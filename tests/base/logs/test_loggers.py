@@ -22,6 +22,7 @@ from twisted.logger import (
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.base.log_status import LogStatus
 from cartnet.base.logs import log_file
 from cartnet.base.logs.audit import AuditRecord
 from cartnet.base.logs.loggers import (
@@ -30,7 +31,6 @@ from cartnet.base.logs.loggers import (
     Logs,
     format_line,
 )
-from cartnet.base.logs.status import LogStatus
 from tests.replication.storage.resource_limits import no_room
 
 
