@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 from werkzeug.routing import Rule
 
+from cartnet.web.pages import templates
 from tests.postgres.server import BIN, Server, running
 from tests.system import forks
 
@@ -84,6 +85,21 @@ def _url_builders() -> Iterator[None]:
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(Rule, "_compile_builder", generate_once)
+        yield
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _compiled_templates() -> Iterator[None]:
+    """Compile each template once, instead of in every test that shows a page."""
+    compile_, known = templates._Environment.compile, {}
+
+    def compile_once(environment: Any, *arguments: Any) -> Any:
+        if arguments not in known:
+            known[arguments] = compile_(environment, *arguments)
+        return known[arguments]
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(templates._Environment, "compile", compile_once)
         yield
 
 

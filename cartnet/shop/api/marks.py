@@ -71,17 +71,13 @@ class Advertised:
 
 def marked_fields(struct: type, mark_type: type[T]) -> dict[str, T]:
     """Return the marks of type ``mark_type`` on a struct's fields, by field name."""
-    return {
-        name: mark
-        for name, hint in _hints(struct).items()
-        for mark in _metadata(hint)
-        if isinstance(mark, mark_type)
-    }
+    return {name: mark for name, mark in _marks(struct) if isinstance(mark, mark_type)}
 
 
 @cache  # Evaluating annotations is slow, and each replica needs those of every call.
-def _hints(struct: type) -> dict[str, Any]:
-    return get_type_hints(struct, include_extras=True)
+def _marks(struct: type) -> list[tuple[str, object]]:
+    hints = get_type_hints(struct, include_extras=True)
+    return [(name, mark) for name, hint in hints.items() for mark in _metadata(hint)]
 
 
 def _metadata(hint: Any) -> list[object]:
