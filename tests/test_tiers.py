@@ -88,3 +88,4 @@ def test_slow_test_is_listed_and_passes(tmp_path):
 
     assert done.returncode == 0, done.stdout
     assert re.findall(r" s (\w+) \S*::(\w+)", done.stdout) == [("quick", "test_quick")]
+    assert re.search(r"(?m)slowest modules.*\n +\d+\.\d s \S+\.py$", done.stdout)

@@ -18,6 +18,7 @@ from __future__ import annotations
 
 import math
 import re
+from collections import Counter
 from collections.abc import Generator
 from pathlib import Path
 
@@ -34,6 +35,9 @@ SLOW_FOLDERS = tuple(
 
 SECONDS_MAX = {"quick": 1, "standard": 10}
 """``--list-slow`` names the tests that take longer than this."""
+
+MODULES_LISTED = 15
+"""``--list-slow`` also gives the durations of this many modules, the longest first."""
 
 SMOKE_TESTS = ("tests/system/test_smoke.py", "tests/simulator/test_run.py")
 """These are in the quick tier although they are slow, so ``--list-slow`` omits them."""
@@ -56,7 +60,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption(
         "--list-slow",
         action="store_true",
-        help="list the tests that have outgrown their tier; this never fails the run",
+        help="list the slowest modules, and the tests that have outgrown their tier",
     )
     parser.addoption(
         "--no-skips",
@@ -107,6 +111,14 @@ def pytest_runtest_makereport(
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     if not terminalreporter.config.getoption("list_slow"):
         return
+    seconds = Counter()
+    for reports in terminalreporter.stats.values():
+        for report in reports:
+            if isinstance(report, pytest.TestReport):
+                seconds[report.nodeid.partition("::")[0]] += report.duration
+    terminalreporter.section(f"the slowest modules, of {seconds.total():.0f} s in all")
+    for module, total in seconds.most_common(MODULES_LISTED):
+        terminalreporter.line(f"{total:5.1f} s {module}")
     slow = [
         report
         for report in terminalreporter.stats.get("passed", [])

@@ -118,7 +118,7 @@ class SimulateTests(SynchronousTestCase):
 
         eventually(lambda: not any(map(_runs, children)), "they have ended")
 
-    @pytest.mark.standard
+    @pytest.mark.full
     def test_interrupted(self) -> None:
         """Ctrl-C stops a range of seeds at once, and prints a summary so far."""
         seeds = ("--seeds", "1..1000", "--jobs", "2")
@@ -134,7 +134,7 @@ class SimulateTests(SynchronousTestCase):
         through = "[0-9]+ seeds?, .*, interrupted; failed: "
         self.assertRegex(out, f"(?m)^({through}|interrupted before the first seed)")
 
-    @pytest.mark.standard
+    @pytest.mark.full
     def test_closed_pipe(self) -> None:
         """A trace exits silently when its reader closes the pipe."""
         arguments = ("--seed", "5", "--minutes", "1", "--trace")

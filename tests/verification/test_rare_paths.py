@@ -13,7 +13,7 @@ from cartnet.verification.simulator.rare_paths import RARE_PATHS, count_rare_pat
 from cartnet.verification.workload.findings import Tally
 from tests.released import source
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 
 def string_literals(*folders: Path) -> Iterator[str]:

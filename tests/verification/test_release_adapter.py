@@ -25,7 +25,7 @@ CHECKS = {
 
 @pytest.mark.full
 @pytest.mark.parametrize(
-    "release", [*RELEASES[:-1], pytest.param(RELEASES[-1], marks=pytest.mark.standard)]
+    "release", [*RELEASES[:-1], pytest.param(RELEASES[-1], marks=pytest.mark.full)]
 )
 def test_checks_run_on_a_cluster_of_only_old_replicas(release: str) -> None:
     simulation = Simulation(1, replace(DEFAULTS, former=source(release)))

@@ -16,8 +16,6 @@ from tests.browser.orders.printed_documents import IMPORT, OLD_ORDER, RENDER, SH
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.market import Market
 
-pytestmark = pytest.mark.standard
-
 ADDRESS = {"name": "Ann", "line1": "Markt 1", "postcode": "28195", "city": "Bremen"}
 RATES = ("19", "8.875", "7", "0")
 

@@ -130,7 +130,6 @@ def fill_address(page, address):
         field(page, label).fill(address[name])
 
 
-@pytest.mark.standard
 def test_a_market_sale_takes_at_most_five_clicks(browsers, shop):
     page = open_page(browsers, shop, "sales", width=390)
     page.evaluate("clicks = 0; addEventListener('pointerdown', () => clicks++)")

@@ -114,7 +114,6 @@ def test_phone_shows_the_total_first(browsers: Browsers, germany: ShopHelper) ->
     expect(total).to_be_hidden()
 
 
-@pytest.mark.standard
 def test_german_order(browsers: Browsers, germany: ShopHelper) -> None:
     """Two tax rates are included in the prices, and shipping is taxed like the goods.
 

@@ -82,7 +82,6 @@ class ImportJobTests(TestCase):
         while await inventory.read(partial(import_jobs.next_work, now=0)):
             await inventory.propose(ContinueImport())
 
-    @pytest.mark.standard
     async def test_jobs_look_like_imports_in_one_entry(self) -> None:
         inventory, scenario = (await self.shop()).groups["it"], Scenario(1)
         for command in scenario.commands(120):
@@ -139,7 +138,6 @@ class ImportJobTests(TestCase):
         self.assertEqual({i.id: i.price for i in event.items}, {"A": 5, "x": 5})
         self.assertEqual(event.removed, ("B",))
 
-    @pytest.mark.standard
     async def test_one_process_merges_at_a_time(self) -> None:
         """Another process stands back while the merge advances, and then takes over."""
         shop = await self.shop()

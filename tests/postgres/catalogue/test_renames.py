@@ -52,7 +52,6 @@ class RenameTests(TwoProcessTestCase):
         while await self.inventory.read(partial(import_jobs.next_work, now=0)):
             await self.inventory.propose(commands.ContinueImport())
 
-    @pytest.mark.standard
     async def test_customers_pay_the_same_throughout(self) -> None:
         await self.prepare(1)
         shoppers, totals = await self.shoppers(4, ""), []

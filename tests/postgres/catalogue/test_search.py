@@ -43,7 +43,6 @@ class DatabaseIndexTests(ModelCase):
         self.addCleanup(searcher.indexer.stop)
         return searcher
 
-    @pytest.mark.standard
     async def test_answers_match_the_model(self) -> None:
         await self.run_model(await self.start(), seed=3, rounds=4)
         self.assertEqual(self.sql(TRIGRAM_INDEXES), "2")

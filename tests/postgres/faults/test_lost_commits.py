@@ -7,7 +7,6 @@ import shutil
 from functools import partial
 from pathlib import Path
 
-import pytest
 from twisted.internet.defer import Deferred, gatherResults
 
 from cartnet.base import versions
@@ -61,7 +60,6 @@ class RestoreTests(ServerPairTestCase):
         new = await self.sell_after_losing(shop, lost)
         self.assertGreater(new.order.number, lost.order.number)
 
-    @pytest.mark.standard
     async def test_restored_dump(self) -> None:
         """The restore is noticed although the server and its connections stay up."""
         shop = await self.shop()

@@ -8,7 +8,6 @@ from typing import Any
 
 import msgspec
 import psycopg
-import pytest
 from twisted.internet.defer import gatherResults
 
 from cartnet.replication.objects.commands import CommandRejected
@@ -55,7 +54,6 @@ def refund(order: Order, key: str, item: str) -> RefundOrder:
 
 
 class TermsAndRefundTests(TwoProcessTestCase):
-    @pytest.mark.standard
     async def test_card_order_from_checkout_to_cancellation(self) -> None:
         """Every step works, in so many round trips and one that drains the backlog."""
         await self.open()
@@ -121,7 +119,6 @@ class TermsAndRefundTests(TwoProcessTestCase):
         self.assertEqual((now.status, now.payment.refund), ("cancelled", "done"))
         self.assertEqual(await self.shop.stock("A"), 99)
 
-    @pytest.mark.standard
     async def test_code_with_five_uses(self) -> None:
         """The limit holds for different items too, and while the code is rewritten."""
         await self.open()
@@ -181,7 +178,6 @@ class TermsAndRefundTests(TwoProcessTestCase):
 
         self.assertEqual(await self.shop.stock("A"), 100)
 
-    @pytest.mark.standard
     async def test_change_of_terms_waits_for_checkouts_under_way(self) -> None:
         """Otherwise an order could appear at old prices after the change is done."""
         await self.open()

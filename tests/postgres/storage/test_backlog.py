@@ -6,7 +6,6 @@ from functools import partial
 from typing import Any
 
 import psycopg
-import pytest
 from twisted.internet.defer import Deferred, gatherResults
 
 from cartnet.base import versions
@@ -72,7 +71,6 @@ class BacklogTests(TwoProcessTestCase):
         self.assertFalse(found.full)
         return found.revision, {each.id: each.stock for each in found.items}
 
-    @pytest.mark.standard
     async def test_open_checkout_does_not_block_other_items(self) -> None:
         """Both orders are in one shard, and use the same unlimited code."""
         await self.open()
@@ -117,7 +115,6 @@ class BacklogTests(TwoProcessTestCase):
         holder.close()
         await gatherResults([change, sale])
 
-    @pytest.mark.standard
     async def test_revisions_do_not_wait_for_draining(self) -> None:
         await self.open()
         revisions = [await self.inventory.read(view.revision)]
@@ -201,7 +198,6 @@ class BacklogTests(TwoProcessTestCase):
             self.assertEqual(copy, {each.id: each.stock for each in whole.items})
         await buying
 
-    @pytest.mark.standard
     async def test_events_of_a_dead_process_arrive_once_and_in_order(self) -> None:
         await self.open()
         order = await self.order_and_die("A")
@@ -226,7 +222,6 @@ class BacklogTests(TwoProcessTestCase):
         refused = await self.order_and_die("B", WITH_CODE)
         self.assertEqual(refused.details["reason"], "code_used_up")
 
-    @pytest.mark.standard
     async def test_copy_sees_the_backlog_as_drained(self) -> None:
         """In the first round, the feed's counter has no row yet."""
 
@@ -263,7 +258,6 @@ class BacklogTests(TwoProcessTestCase):
         )
         self.assertGreaterEqual(found.place, ENTRIES_LOST_MAX)
 
-    @pytest.mark.standard
     async def test_backlog_is_unused_until_older_releases_are_shut_out(self) -> None:
         """A checkout that is under way at that moment still gets its own offset."""
         await self.open()

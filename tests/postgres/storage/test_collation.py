@@ -22,7 +22,6 @@ NAMES = ["a-2", "B-1", "a_1", "Z", "b.1", "ab", "a1", "10", "z-9"]
 """Every language sorts these differently from their bytes."""
 
 
-@pytest.mark.standard
 class CollationTests(TestCase):
     """These use a Turkish database, where even the lower case of ``I`` differs."""
 
@@ -74,7 +73,6 @@ class CollationTests(TestCase):
         self.assertEqual([each.id for each in found.orders], [order.id])
 
 
-@pytest.mark.standard
 @pytest.mark.parametrize(
     ("written", "sent"),
     [

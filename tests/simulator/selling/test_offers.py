@@ -46,7 +46,7 @@ def test_features_arrive_by_a_rolling_upgrade(release: str) -> None:
     )
 
 
-@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.standard), 2, 3])
+@pytest.mark.parametrize("seed", [1, 2, 3])
 def test_checkout_is_priced_on_time_if_the_leader_dies_at_a_boundary(seed: int) -> None:
     def script(run: ScriptedRun) -> None:
         cluster, operator = run.cluster, run.workload.operator

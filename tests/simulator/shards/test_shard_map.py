@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import msgspec
-import pytest
 from twisted.internet.defer import Deferred
 from twisted.logger import Logger
 
@@ -108,7 +107,6 @@ class JoiningTests(ShopTestCase):
             self.assertEqual(error, code, addresses)
         self.assertEqual(self.error("get_cart", "s2.made-up"), "unauthenticated")
 
-    @pytest.mark.standard
     def test_rolling_restart_with_a_new_section(self) -> None:
         """The polling of the map does not keep lb0 from regaining its leadership."""
         self.until(lambda: self.call("get_shard_map")["shards"])

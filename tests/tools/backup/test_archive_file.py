@@ -31,7 +31,7 @@ def is_unnamed(request, monkeypatch):
     return hasattr(os, "O_TMPFILE")
 
 
-@pytest.mark.standard
+@pytest.mark.full
 def test_killed_backup_leaves_nothing(tmp_path, is_unnamed):
     command = [sys.executable, "-c", KILLED, tmp_path / "a.backup", str(is_unnamed)]
     assert subprocess.run(command, check=False).returncode == -signal.SIGKILL

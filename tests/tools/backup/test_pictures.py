@@ -24,7 +24,7 @@ from tests.verification.offline.cluster_files import ClusterFiles, topology
 if TYPE_CHECKING:
     from pathlib import Path
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 
 def test_shared_pictures(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -24,7 +24,7 @@ from cartnet.verification.offline import check
 from tests.replication.storage.doubles import sqlite
 from tests.verification.offline.cluster_files import ClusterFiles, done, topology
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 NOW = 2_000
 

@@ -29,7 +29,7 @@ from tests.replication.storage.doubles import InlineDisk, sqlite
 from tests.repository import TOP
 from tests.verification.offline.cluster_files import GroupFiles, done, topology
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 GROUP = topology().group("s1")
 NOW_MS = 5_000

@@ -310,7 +310,7 @@ def test_restored_settings_replace_lost_ones_in_caches() -> None:
         assert saved.version > 1_000
 
 
-@pytest.mark.standard
+@pytest.mark.full
 def test_backup_keeps_the_newest_tables(tmp_path: Path) -> None:
     source = Configuration(topology(), data=tmp_path / "here")
     target = Configuration(topology(), data=tmp_path / "there")

@@ -24,7 +24,7 @@ from tests.tools.backup.shops import NOW, elsewhere
 from tests.tools.backup.small_disk import quiet
 from tests.verification.offline.cluster_files import ClusterFiles, topology
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 
 @pytest.fixture

@@ -20,7 +20,7 @@ from tests.tools.backup.shops import NOW, TwoShardShop, checked, elsewhere
 from tests.tools.backup.small_disk import quiet
 from tests.verification.offline.cluster_files import ADDED_SHARD, topology
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 
 @pytest.fixture

@@ -37,7 +37,7 @@ def test_pending_cash_sale(is_decided):
         assert shard.apply(command) == order
 
 
-@pytest.mark.standard
+@pytest.mark.full
 def test_dropped_cash_sale_is_listed_with_its_payment(tmp_path):
     for name in ("kept", "latest"):
         shop = Configuration(topology(), data=tmp_path / f"data of {name}")

@@ -11,7 +11,7 @@ from cartnet.shop.shards.tables import State
 from tests.tools.backup.shops import TwoShardShop, checked, take_dans_name
 from tests.verification.offline.cluster_files import ADDED_SHARD, topology
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 
 @pytest.mark.parametrize("state", ["lost", "joining", "open"])

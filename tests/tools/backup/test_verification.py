@@ -21,7 +21,7 @@ from tests.verification.offline.cluster_files import ClusterFiles, topology
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 Output = pytest.CaptureFixture[str]
 BACKUP = Path("shop.backup")

@@ -26,7 +26,7 @@ from tests.replication.storage.doubles import InlineDisk, sqlite
 from tests.verification.offline.check_case import CheckCase
 from tests.verification.offline.cluster_files import ClusterFiles, names, topology
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 
 class HealthyTests(CheckCase):

@@ -13,7 +13,7 @@ import pytest
 from tests.importer.files import csv_text, workbook
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 Rows = list[dict[str, str]]
 

@@ -31,7 +31,7 @@ def send(console):
     )
 
 
-@pytest.mark.standard
+@pytest.mark.full
 def test_only_a_good_upload_changes_the_table(send):
     file = f"{WOO}US,OH,43001...43300,,7,,1,0,1,\n".encode()
     assert send("POST", f"{PATH}?check=true", file).json["imported"] is False
@@ -46,7 +46,7 @@ def test_only_a_good_upload_changes_the_table(send):
     assert send("DELETE", PATH).json == {"rows": 0}
 
 
-@pytest.mark.standard
+@pytest.mark.full
 def test_only_a_preview_works_during_an_upgrade(console, send):
     console.shop.inventory.version = versions.V8
     file = f"{WOO}US,OH,,,7,,1,0,1,".encode()
@@ -54,7 +54,7 @@ def test_only_a_preview_works_during_an_upgrade(console, send):
     assert send("POST", PATH, file).json["error"]["details"]["upgrading"]
 
 
-@pytest.mark.standard
+@pytest.mark.full
 def test_notices(send):
     pickup = {"id": "pickup", "name": "Pickup", "price": 0, "pickup": True}
     settings = {**SETTINGS, "shipping_methods": [pickup], "expected_version": 0}
@@ -66,7 +66,7 @@ def test_notices(send):
         assert words in notice
 
 
-@pytest.mark.standard
+@pytest.mark.full
 def test_small_file_is_not_read_in_the_server_process(send, monkeypatch):
     monkeypatch.delattr(tax_plan, "read_rates")
     file = f"{WOO}US,,10000...99999,,7,,1,0,1,".encode()

@@ -16,7 +16,7 @@ from tests.importer.files import excel, libreoffice
 from tests.system.clusters import free_ports
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 ROWS = [["id", "name", "price"], ["mug", "Mug", "8.59"]]
 OUT_OF_MEMORY = "needs more than 768 MiB of memory"

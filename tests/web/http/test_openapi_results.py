@@ -328,7 +328,7 @@ def serve(shop: Market, contract: Contract, folder: Path) -> Iterator[Client]:
         console.stop()
 
 
-@pytest.mark.standard
+@pytest.mark.full
 def test_every_operation_succeeds_as_documented(tmp_path: Path) -> None:
     """The scenarios share one test, so that one process sees all of their calls."""
     contract = Contract(document(secure=False))

@@ -22,7 +22,7 @@ from cartnet.web.pages.templates import Templates
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import PagesTestCase
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 STAFF = "cartnet_session=s1.token; cartnet_device=s1.token"
 

@@ -18,7 +18,7 @@ from cartnet.web.pages.catalogue import (
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import PagesTestCase
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 
 class OutageTests(PagesTestCase):

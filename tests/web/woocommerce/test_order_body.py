@@ -26,7 +26,7 @@ from tests.shop.worked.random_carts import (
     rounded,
 )
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 SITE = Site("https://shop.test", Settings(currency="EUR", timezone="Europe/Berlin"))
 

@@ -10,7 +10,7 @@ from cartnet.web.woocommerce import product_variations
 from cartnet.web.woocommerce.wire import AppRequest
 from tests.web.woocommerce.product_fixture import ProductTestCase
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 UPLOADED = "0" * 32 + ".png"
 A, B, C = (f"https://pictures.example/{name}.jpg" for name in "abc")

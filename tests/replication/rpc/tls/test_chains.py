@@ -16,7 +16,7 @@ from tests.replication.rpc.tls.authorities import Issued, root, trust
 from tests.replication.rpc.tls.replica_port import ReplicaPortCase
 from tests.system.conditions import eventually
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 
 class ChainTests(ReplicaPortCase):
