@@ -113,8 +113,7 @@ LISTENER_SWEEP_SECONDS: Final = 0.25
 """The interval between checks for expired connections, lines and requests."""
 
 CONNECT_SECONDS_MAX: Final = 1.0
-"""The timeout for a TCP connection to a replica. A call to one member also waits at
-most this long for its link.
+"""The timeout for a TCP connection to a replica. A call that has time left tries again.
 """
 
 UNACKNOWLEDGED_SECONDS_MAX: Final = 2.0
@@ -415,7 +414,8 @@ DATABASE_RETRY_SECONDS: Final = 0.05
 
 SLOW_HOST_SECONDS_MAX: Final = 10
 """The time for which a command waits for a process that accepts connections but does
-not answer. ``cartnet backup`` and ``cartnet recover`` wait for a minute instead.
+not answer. ``cartnet backup`` and ``cartnet recover`` wait for a minute instead. A
+client closes its connection to a replica that has been silent for this long.
 """
 
 ADMIN_COMMAND_SECONDS_MAX: Final = 40.0

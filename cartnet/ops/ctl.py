@@ -7,14 +7,13 @@ import socket
 from collections.abc import Sequence
 from typing import Final
 
-from cartnet.base.limits import ADMIN_COMMAND_SECONDS_MAX
+from cartnet.base.limits import ADMIN_COMMAND_SECONDS_MAX, SLOW_HOST_SECONDS_MAX
 from cartnet.config.configuration import Configuration
 from cartnet.ops.certificate_pin import start_pinned_tls
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 
-CONNECT_SECONDS_MAX: Final = 3.0
 PROBE_SECONDS: Final = 0.3
 REPLY_SECONDS_MAX: Final = ADMIN_COMMAND_SECONDS_MAX + 5
 
@@ -118,7 +117,7 @@ def _connect(listen: str) -> socket.socket:
         if endpoint.kind == "tcp6" and endpoint.host is None:
             host = "::1"
         connection = socket.create_connection(
-            (host, endpoint.port), CONNECT_SECONDS_MAX
+            (host, endpoint.port), SLOW_HOST_SECONDS_MAX
         )
         connection.settimeout(REPLY_SECONDS_MAX)
         return (

@@ -22,6 +22,7 @@ from twisted.web.client import Agent, HTTPConnectionPool, ResponseFailed
 from twisted.web.client import RequestTransmissionFailed as TransmissionFailed
 
 from cartnet.base.errors import CODES, ApiError
+from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from cartnet.ops.errors import ToolError
 from cartnet.ops.operator_login import OperatorPassword
 from cartnet.replication.cluster.address import PORT_MAX
@@ -31,8 +32,6 @@ from cartnet.tools.operator_client import CallResult, ShopCall
 from cartnet.web.http.routes import PREFIX, ROUTES
 
 T = TypeVar("T")
-
-CONNECT_SECONDS_MAX: Final = 3.0
 
 _ROUTES: Final = {route.call.name: route for route in ROUTES}
 
@@ -69,7 +68,7 @@ class ConsoleSession:
         self._reactor = reactor
         self._timeout = timeout
         self._pool = HTTPConnectionPool(reactor)
-        agent = Agent(reactor, connectTimeout=CONNECT_SECONDS_MAX, pool=self._pool)
+        agent = Agent(reactor, connectTimeout=SLOW_HOST_SECONDS_MAX, pool=self._pool)
         self._http = treq.client.HTTPClient(agent)
         self._session: str | None = None
         self._token = token

@@ -5,13 +5,9 @@ from __future__ import annotations
 import re
 import socket
 import ssl
-from typing import Final
 
+from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
-
-ADMIN_HOLDER_SECONDS_MAX: Final = 1.0
-"""The timeout for identifying the process that already occupies the admin port."""
-
 
 _GREETING = re.compile(rb"cartnet \S+, cluster (.+): \d+ replicas? here")
 
@@ -19,7 +15,7 @@ _GREETING = re.compile(rb"cartnet \S+, cluster (.+): \d+ replicas? here")
 def find_listening_cluster(endpoint: str) -> str | None:
     """Return the name of the cluster that listens on ``endpoint``, or None.
 
-    This connects and reads the greeting. It blocks briefly, so call it before the
+    This connects and reads the greeting. It blocks, so call it before the
     reactor starts.
     """
     listener = parse_endpoint(endpoint)
@@ -28,7 +24,7 @@ def find_listening_cluster(endpoint: str) -> str | None:
     address = (listener.host or "localhost", listener.port)
     try:
         with (
-            socket.create_connection(address, ADMIN_HOLDER_SECONDS_MAX) as plain,
+            socket.create_connection(address, SLOW_HOST_SECONDS_MAX) as plain,
             _start_tls(plain) if listener.encrypted else plain as connection,
         ):
             greeting = connection.recv(1024)

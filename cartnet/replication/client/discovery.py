@@ -139,9 +139,7 @@ class Discovery:
         group = self._membership.combined.group_of(name).name
         self._queries_in_flight.add(name)
         try:
-            reply = await self._clients[group].call_member(
-                name, "members", timeout=MEMBERS_POLL_SECONDS
-            )
+            reply = await self._clients[group].call_member(name, "members")
             members = msgspec.json.decode(reply, type=MembershipReport)
         except (ApiError, msgspec.MsgspecError):
             return  # The replica is down, not admitted yet, or too old for this call.

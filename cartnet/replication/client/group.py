@@ -8,9 +8,11 @@ import msgspec
 from twisted.internet.defer import (
     CancelledError,
     Deferred,
+    DeferredQueue,
     fail,
     succeed,
 )
+from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.task import deferLater
 from twisted.python.failure import Failure
 
@@ -21,11 +23,7 @@ from cartnet.base.limits import (
     RETRY_SECONDS_MIN,
 )
 from cartnet.base.timeouts import gather
-from cartnet.replication.client.link import (
-    LinkLostError,
-    RejectedError,
-    UnansweredError,
-)
+from cartnet.replication.client.link import LinkLostError, UnansweredError
 from cartnet.replication.client.member_dialer import make_dialer
 from cartnet.replication.client.member_links import MemberLinks
 from cartnet.replication.client.outcome import CallOutcome, RetryAction
@@ -51,8 +49,8 @@ CALLS_PER_GROUP_MAX: Final = 8_192
 """
 
 MEMBER_REPLY_SECONDS_MAX: Final = 1.5
-"""If any member can serve a call, the next member is tried after this long without a
-reply.
+"""If any member can serve a call, the next member is asked as well after this long
+without a reply.
 """
 
 LEADER_WAIT_SECONDS_MAX: Final = 0.2
@@ -184,7 +182,9 @@ class GroupClient:
             stale=pending.stale,
         )
         expires_at = pending.deadline + RESPONSE_GRACE_SECONDS
-        return link.send(request_id, line, now, expires_at, pending.resend)
+        return link.send(
+            request_id, line, now, expires_at, pending.resend, pending.stale
+        )
 
     def _on_first_reply(
         self, reply: Reply | Failure, pending: _PendingCall, link: Link
@@ -282,7 +282,6 @@ class GroupClient:
         """Send a call to one member, whether or not it leads, without retrying.
 
         :param timeout: total seconds allowed for connecting and for the reply.
-            Connecting gets at most ``CONNECT_SECONDS_MAX`` of them.
         :raises ApiError: the member's own error; ``unavailable`` if it cannot be
             reached; ``timeout`` if it did not reply.
         :raises KeyError: the group never had a member of this name.
@@ -291,9 +290,7 @@ class GroupClient:
         seconds = self._request_timeout if timeout is None else timeout
         deadline = self._clock.seconds() + seconds
         if not await self._members.wait_for_member(link, deadline):
-            address = link.member.address
-            kind = RejectedError if link.is_rejected else ApiError
-            raise kind("unavailable", f"{name} cannot be reached at {address}")
+            raise link.unavailable_error()
         request_id = next(self._members.ids)
         args = self._calls.downgrade_arguments(link.peer_version, call, args)
         line = encode_request(request_id, call, args, session=session)
@@ -315,7 +312,7 @@ class GroupClient:
         The leader is asked first, because it has applied every acknowledged write.
         After an error, the next member is tried, because a member that runs an older
         release may not know the call. The exception is ``too_large``, which every
-        member would return.
+        member would return. A slow member keeps its call after the next one is asked.
 
         :raises ApiError: ``unavailable`` at the deadline, ``overloaded`` or
             ``too_large``.
@@ -328,34 +325,54 @@ class GroupClient:
         reason = f"no member of {group} can serve {call}: try again later"
         last_error = ApiError("unavailable", reason)
         backoff_seconds = RETRY_SECONDS_MIN
+        unanswered: set[str] = set()
+        outcomes: DeferredQueue[msgspec.Raw | ApiError] = DeferredQueue()
+
+        async def ask(name: str, seconds: float) -> None:
+            unanswered.add(name)
+            outcome = await self._try_member(name, call, args, seconds)
+            unanswered.remove(name)
+            outcomes.put(outcome)
+
         while not self._stopped and clock.seconds() < deadline:
             for name in sorted(members.links, key=self._preference):
                 seconds = deadline - clock.seconds()
-                if len(members.links) > 1:
-                    seconds = min(seconds, MEMBER_REPLY_SECONDS_MAX)
                 if seconds <= 0 or self._stopped:
                     break
+                if name not in unanswered:
+                    Deferred.fromCoroutine(ask(name, seconds))
+                seconds = min(seconds, MEMBER_REPLY_SECONDS_MAX)
                 try:
-                    return await self.call_member(name, call, args, timeout=seconds)
-                except ApiError as error:
-                    if error.code == "too_large":
-                        raise
-                    if error.code == "timeout":
-                        until = clock.seconds() + SILENT_MEMBER_SECONDS
-                        self._silent_until[name] = until
-                    elif error.code == "overloaded":
-                        last_error = error
+                    outcome = await outcomes.get().addTimeout(seconds, clock)
+                except DeferredTimeoutError:
+                    self._silent_until[name] = clock.seconds() + SILENT_MEMBER_SECONDS
+                    continue
+                if not isinstance(outcome, ApiError):
+                    return outcome
+                if outcome.code == "too_large":
+                    raise outcome
+                if outcome.code == "overloaded":
+                    last_error = outcome
             if last_error.code == "overloaded":
                 break
-            await self._back_off(backoff_seconds)
-            backoff_seconds = min(2 * backoff_seconds, RETRY_SECONDS_MAX)
+            if not unanswered:
+                await self._back_off(backoff_seconds)
+                backoff_seconds = min(2 * backoff_seconds, RETRY_SECONDS_MAX)
         raise last_error
+
+    async def _try_member(
+        self, name: str, call: str, args: Arguments, timeout: float
+    ) -> msgspec.Raw | ApiError:
+        try:
+            return await self.call_member(name, call, args, timeout=timeout)
+        except ApiError as error:
+            return error
 
     def _preference(self, name: str) -> tuple[bool, ...]:
         """Return a sort key that puts the member most likely to reply first."""
         return (
             self._silent_until.get(name, 0.0) > self._clock.seconds(),
-            not self._members.link_to(name).connected,
+            not self._members.link_to(name).is_responsive,
             name != self.leader,
         )
 
@@ -363,14 +380,12 @@ class GroupClient:
         self, call: str, *, timeout: float
     ) -> list[msgspec.Raw | ApiError]:
         """Send a call to all current members at once, and return each one's outcome."""
-
-        async def call_one(name: str) -> msgspec.Raw | ApiError:
-            try:
-                return await self.call_member(name, call, timeout=timeout)
-            except ApiError as error:
-                return error
-
-        return await gather([call_one(name) for name in self._members.links])
+        return await gather(
+            [
+                self._try_member(name, call, None, timeout)
+                for name in self._members.links
+            ]
+        )
 
     def watch(
         self,

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Final, Protocol
 
 import msgspec
+from twisted.internet import defer, error
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
@@ -22,6 +23,8 @@ if TYPE_CHECKING:
     from cartnet.replication.rpc.dialer import OutboundConnection
     from cartnet.replication.rpc.replies import Reply
 
+NO_ANSWER: Final = "no answer"
+
 
 class LinkLostError(Exception):
     """The connection ended, so the outcome of the request is unknown."""
@@ -36,12 +39,17 @@ class RejectedError(ApiError):
 
 
 class Attempt(msgspec.Struct):
-    """One request that was sent and awaits its reply."""
+    """One request that was sent and awaits its reply.
+
+    :ivar resend: whether it may be sent again to another member.
+    :ivar stale: whether that member need not be the leader.
+    """
 
     result: Deferred[Reply]
     sent_at: float
     expires_at: float
     resend: bool
+    stale: bool
 
 
 class LinkOwner(Protocol):
@@ -64,7 +72,10 @@ class Link:
     :ivar feeds: the callbacks of subscriptions and heartbeat probes, by request id.
     :ivar last_received_at: when the replica last sent a line.
     :ivar probed_at: when the outstanding heartbeat probe was sent, or None.
-    :ivar is_rejected: whether the latest attempt to connect failed in the handshake.
+    :ivar is_excused: whether that probe has been given more time, after a stall.
+    :ivar silent_since: when that probe became overdue, or None.
+    :ivar silence_listeners: called when the member falls silent, by request id.
+    :ivar connect_error: why the latest attempt to connect failed, or None.
     """
 
     def __init__(
@@ -75,7 +86,10 @@ class Link:
         self.feeds: dict[int, Callable[[Reply | None], None]] = {}
         self.last_received_at = 0.0
         self.probed_at: float | None = None
-        self.is_rejected = False
+        self.is_excused = False
+        self.silent_since: float | None = None
+        self.silence_listeners: dict[int, Callable[[], None]] = {}
+        self.connect_error: BaseException | None = None
         self._dial = dial
         self._clock = clock
         self._owner = owner
@@ -92,6 +106,16 @@ class Link:
         return self._connection is not None
 
     @property
+    def is_responsive(self) -> bool:
+        """Whether the member is connected, and has no overdue probe."""
+        return self._connection is not None and self.silent_since is None
+
+    @property
+    def has_timed_out(self) -> bool:
+        """Whether the latest attempt to connect was neither accepted nor refused."""
+        return isinstance(self.connect_error, error.TimeoutError | defer.TimeoutError)
+
+    @property
     def peer_version(self) -> int:
         """The newest format version that the member supports."""
         assert self._connection is not None
@@ -105,7 +129,7 @@ class Link:
         """Connect if necessary, and report the result to the owner."""
         if self._stopped or self._connection or self._dialing is not None:
             return
-        self.is_rejected = False
+        self.connect_error = None
         self._dialing = dialing = self._dial(
             self.member, self._on_line, self._on_closed
         )
@@ -121,18 +145,44 @@ class Link:
             return
         self._connection = connection
         self.last_received_at = self._clock.seconds()
-        self.probed_at = None
         self._owner.on_link_up(self, connection.peer.leads)
 
     def _on_connect_failed(self, failure: Failure) -> None:
-        # The member refused, is unreachable, or has the wrong identity. The dialer has
-        # logged anything of interest, and the leader search will try again.
         self._dialing = None
-        self.is_rejected = failure.check(PeerNotReady, HandshakeError) is HandshakeError
+        self.connect_error = failure.value
         self._owner.on_link_lost(self)
 
+    def unavailable_error(self) -> ApiError:
+        """Return the error for a call that got no connection, with the reason."""
+        cause, kind = self.connect_error, ApiError
+        if isinstance(cause, PeerNotReady):
+            reason = str(cause)
+        elif isinstance(cause, HandshakeError):
+            reason, kind = f"the handshake failed: {cause}", RejectedError
+        elif isinstance(cause, error.ConnectionRefusedError):
+            reason = "not running"
+        elif isinstance(cause, error.DNSLookupError):
+            reason = "the host name cannot be resolved"
+        elif isinstance(cause, error.ConnectionClosed):
+            reason = "the connection was closed in the handshake"
+        else:
+            reason = NO_ANSWER
+        message = f"{self.name} cannot be reached at {self.member.address}: {reason}"
+        return kind("unavailable", message)
+
+    def end_probe(self) -> None:
+        """Forget the outstanding probe, and with it the member's silence."""
+        self.probed_at = self.silent_since = None
+        self.is_excused = False
+
     def send(
-        self, request_id: int, line: bytes, now: float, expires_at: float, resend: bool
+        self,
+        request_id: int,
+        line: bytes,
+        now: float,
+        expires_at: float,
+        resend: bool,
+        stale: bool = False,
     ) -> Deferred[Reply]:
         """Send a request, and return a Deferred that fires with its reply.
 
@@ -141,7 +191,7 @@ class Link:
         assert self._connection is not None
         assert request_id not in self.attempts
         result: Deferred[Reply] = Deferred()
-        self.attempts[request_id] = Attempt(result, now, expires_at, resend)
+        self.attempts[request_id] = Attempt(result, now, expires_at, resend, stale)
         self._connection.send(line)
         self._owner.schedule_sweep()
         return result
@@ -175,9 +225,9 @@ class Link:
         if attempt is not None:
             attempt.result.callback(reply)
 
-    def abandon(self, request_id: int, error: Exception) -> None:
-        """Fail a request with ``error``, and ignore any late reply."""
-        self.attempts.pop(request_id).result.errback(error)
+    def abandon(self, request_id: int, cause: Exception) -> None:
+        """Fail a request with ``cause``, and ignore any late reply."""
+        self.attempts.pop(request_id).result.errback(cause)
 
     def drop(self) -> None:
         """Abort the connection, because the member hangs or is no longer needed."""
@@ -199,7 +249,8 @@ class Link:
             self._fail_pending()
 
     def _fail_pending(self) -> None:
-        self.probed_at = None
+        self.end_probe()
+        self.silence_listeners.clear()
         attempts, self.attempts = self.attempts, {}
         feeds, self.feeds = self.feeds, {}
         # Notify the owner first, so that an immediate retry does not pick this link.

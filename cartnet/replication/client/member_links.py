@@ -10,9 +10,9 @@ import msgspec
 from twisted.internet.defer import Deferred
 
 from cartnet.base.limits import (
-    CONNECT_SECONDS_MAX,
     LEADER_SEARCH_SECONDS_MAX,
     LEADER_SEARCH_SECONDS_MIN,
+    SLOW_HOST_SECONDS_MAX,
     SWEEP_SECONDS,
 )
 from cartnet.replication.client.leader_hint import LeaderHint
@@ -37,11 +37,13 @@ silent for this long.
 """
 
 PROBE_TIMEOUT_SECONDS: Final = 0.6
-"""A member that does not answer a probe within this time is disconnected."""
+"""A member that does not answer a probe within this time counts as silent. It gets no
+calls that another member could serve, but keeps its connection, as it may just be slow.
+"""
 
 ATTEMPT_SECONDS_MAX: Final = 1.0
-"""A call is retried elsewhere if a member that no longer leads has not answered it
-within this time.
+"""A call is retried if a member that no longer leads has not answered it within this
+time, and another member can take it.
 """
 
 
@@ -118,16 +120,17 @@ class MemberLinks:
     def link(self, stale: bool) -> Link | None:
         """Return the connection to the leader, or None if there is none.
 
-        With ``stale`` set, a connection to any member will do.
+        With ``stale`` set, a connection to any member will do. Silent members are left
+        out.
         """
         leader = self._leader_hint.leader
         if leader is not None:
             link = self._all_links[leader]
-            if link.connected:
+            if link.is_responsive:
                 return link
         if stale:
             for link in self.links.values():
-                if link.connected:
+                if link.is_responsive:
                     return link
         return None
 
@@ -194,13 +197,12 @@ class MemberLinks:
         return waiter.ready
 
     def wait_for_member(self, link: Link, deadline: float) -> Deferred[bool]:
-        """Fire with True once ``link`` is connected, or False if connecting fails.
+        """Fire with True once ``link`` is connected, or False if it is refused.
 
-        Also fire with False at the deadline, or after ``CONNECT_SECONDS_MAX`` if that
-        is sooner, because the member may be hung. The handshake continues, so that
-        later calls can use the link.
+        An attempt that times out is repeated. At the deadline, fire with False; the
+        handshake continues, so that later calls can use the link.
         """
-        waiter = _LinkWaiter(min(deadline, self._clock.seconds() + CONNECT_SECONDS_MAX))
+        waiter = _LinkWaiter(deadline)
         if link.connected or self._stopped:
             waiter.ready.callback(link.connected)
             return waiter.ready
@@ -277,6 +279,9 @@ class MemberLinks:
 
     def on_link_lost(self, link: Link) -> None:
         self._leader_hint.record_unreachable(link.name)
+        if link.has_timed_out and self._member_waiters.get(link.name):
+            link.connect()
+            return
         for waiter in self._member_waiters.pop(link.name, ()):
             waiter.ready.callback(False)
 
@@ -293,7 +298,7 @@ class MemberLinks:
     # --- leader search -----------------------------------------------------------
 
     def _search_for_leader(self) -> None:
-        """Ask all voters in parallel who leads, so that a hung one causes no delay."""
+        """Ask the voters again and again, while calls wait for a link."""
         self._search_timer = None
         waiting = self._leader_waiters or (
             self._any_member_waiters and self.link(True) is None
@@ -304,6 +309,10 @@ class MemberLinks:
             self._random.uniform(LEADER_SEARCH_SECONDS_MIN, LEADER_SEARCH_SECONDS_MAX),
             self._search_for_leader,
         )
+        self._ask_voters()
+
+    def _ask_voters(self) -> None:
+        """Ask all voters in parallel who leads, so that a hung one causes no delay."""
         for link in list(self.links.values()):
             if link.name in self._group.learners:
                 continue
@@ -318,12 +327,13 @@ class MemberLinks:
         request_id = next(self.ids)
         link.feeds[request_id] = partial(self._on_probe_reply, link, request_id)
         link.send_line(encode_request(request_id, "heartbeat"))
+        self.schedule_sweep()
 
     def _on_probe_reply(self, link: Link, request_id: int, reply: Reply | None) -> None:
         if reply is None:
             return
         del link.feeds[request_id]
-        link.probed_at = None
+        link.end_probe()
         if reply.ok is None:
             return  # A member that cannot serve a heartbeat cannot be the leader.
         status = msgspec.json.decode(reply.ok, type=LeaderStatus)
@@ -332,9 +342,9 @@ class MemberLinks:
         # recovery, or our list of members is out of date.
         if status.role == "leader" and link.name not in self._group.learners:
             self._leader_hint.record_claim(link.name, status.term, now)
-            self._wake()
         elif self._leader_hint.leader == link.name:
             self._leader_hint.record_denial(link.name, None, now)
+        self._wake()
 
     # --- deadlines ---------------------------------------------------------------
 
@@ -347,7 +357,6 @@ class MemberLinks:
     def _sweep(self) -> None:
         self._sweep_timer = None
         now = self._clock.seconds()
-        # If this process stalled, replies may be waiting unread in its sockets.
         was_stalled = now - self._swept_at > SWEEP_SECONDS + PROBE_SECONDS
         self._expire(now)
         self._wake_slot_waiters()
@@ -361,25 +370,46 @@ class MemberLinks:
         for link in list(self._all_links.values()):
             if link.attempts or link.probed_at is not None:
                 busy = True
-                self._sweep_link(link, now, was_stalled)
+                self._check_silence(link, now, was_stalled)
+                self._sweep_attempts(link, now)
         if busy:
             self.schedule_sweep()
 
-    def _sweep_link(self, link: Link, now: float, was_stalled: bool) -> None:
-        leads = link.name == self._leader_hint.leader
-        for request_id, attempt in list(link.attempts.items()):
-            overdue = not leads and now - attempt.sent_at > ATTEMPT_SECONDS_MAX
-            if now >= attempt.expires_at or (overdue and attempt.resend):
-                link.abandon(request_id, UnansweredError(link.name))
-        if link.probed_at is not None:
-            if was_stalled:
-                link.probed_at = now
-            elif now - link.probed_at > PROBE_TIMEOUT_SECONDS:
-                link.drop()
-        elif link.attempts and not was_stalled:
+    def _check_silence(self, link: Link, now: float, was_stalled: bool) -> None:
+        """Probe a quiet member, avoid a silent one, and at last disconnect it."""
+        if link.probed_at is None:
             oldest = next(iter(link.attempts.values()))
             if now - max(link.last_received_at, oldest.sent_at) > PROBE_SECONDS:
                 self._probe(link)
+        elif link.silent_since is not None:
+            if now - link.silent_since > SLOW_HOST_SECONDS_MAX:
+                link.drop()
+        elif was_stalled and not link.is_excused:
+            # The reply may be waiting unread, or the member may be in this process and
+            # have stalled too. Excusing every stall would hide a dead member for good.
+            link.probed_at, link.is_excused = now, True
+        elif now - link.probed_at > PROBE_TIMEOUT_SECONDS:
+            link.silent_since = now
+            self._leader_hint.record_unreachable(link.name)
+            for listener in list(link.silence_listeners.values()):
+                listener()
+
+    def _sweep_attempts(self, link: Link, now: float) -> None:
+        """Abandon the calls that have expired, or are better sent to another member."""
+        is_stuck = False
+        for request_id, attempt in list(link.attempts.items()):
+            is_overdue = not link.is_responsive or (
+                link.name != self._leader_hint.leader
+                and now - attempt.sent_at > ATTEMPT_SECONDS_MAX
+            )
+            should_move = is_overdue and attempt.resend
+            can_move = should_move and self.link(attempt.stale) not in (None, link)
+            if can_move or now >= attempt.expires_at:
+                link.abandon(request_id, UnansweredError(link.name))
+            elif should_move:
+                is_stuck = True
+        if is_stuck and self._search_timer is None:
+            self._ask_voters()
 
     def stop(self) -> None:
         """Drop every connection, and fire all waiters with False."""

@@ -99,12 +99,13 @@ class Watch:
     def _subscribe(self, link: Link, connected: bool) -> None:
         if self.stopped:
             return
-        if not connected or not link.connected:
+        if not connected or not link.is_responsive:
             self._start_later()
             return
         self._link = link
         self._request_id = request_id = next(self._members.ids)
         link.feeds[request_id] = self._on_reply
+        link.silence_listeners[request_id] = self.fail_over
         feed = self._feed
         args = self._calls.downgrade_arguments(
             link.peer_version, feed.call, feed.resume()
@@ -152,6 +153,7 @@ class Watch:
         link = self._link
         assert link is not None
         link.feeds.pop(self._request_id, None)
+        link.silence_listeners.pop(self._request_id, None)
         return link
 
     def _on_source_lost(self) -> None:

@@ -23,6 +23,9 @@ RESOLVE_SECONDS_MAX: Final = 0.5
 """The timeout for resolving a host name. After it, the last known addresses are used.
 """
 
+FIRST_RESOLVE_SECONDS_MAX: Final = 3.0
+"""The timeout for resolving a host name that has no known addresses to fall back on."""
+
 LOCAL_HOSTS_SECONDS_MAX: Final = 3.0
 """The longest that start-up waits for name resolution to show which configured hosts
 are this machine.
@@ -67,7 +70,7 @@ class HostResolver:
         self._lookups: dict[str, _Lookup] = {}
 
     def addresses(self, host: str) -> Deferred[Sequence[str]]:
-        """Fire with a host's IP addresses, within ``RESOLVE_SECONDS_MAX``.
+        """Fire with a host's IP addresses.
 
         If the lookup fails or times out, use the last known addresses. Fail with
         ``DNSLookupError`` if there are none.
@@ -91,9 +94,9 @@ class HostResolver:
 
         Thread(target=resolve, daemon=True).start()
         waiting: list[Deferred[Sequence[str]]] = []
-        timeout = self._reactor.callLater(
-            RESOLVE_SECONDS_MAX, self._notify, host, waiting
-        )
+        is_known = host in self._last_known
+        seconds = RESOLVE_SECONDS_MAX if is_known else FIRST_RESOLVE_SECONDS_MAX
+        timeout = self._reactor.callLater(seconds, self._notify, host, waiting)
         lookup = self._lookups[host] = _Lookup(waiting, timeout)
         return lookup
 

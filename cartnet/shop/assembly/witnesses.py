@@ -12,6 +12,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
+from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from cartnet.base.timeouts import gather, pause
 from cartnet.replication.cluster.topology import BALANCERS, INVENTORY
 from cartnet.replication.raft.quorum import majority
@@ -39,6 +40,8 @@ WITNESS_WAIT_SECONDS: Final = 2.0
 """The longest that a new group waits for another group's replicas to start."""
 
 WITNESS_REPLY_SECONDS: Final = 1.0
+"""The wait for a replica's answer. If too few answer in time, they get longer."""
+
 WITNESS_POLL_SECONDS: Final = 0.05
 
 
@@ -94,7 +97,9 @@ async def find_witness(
     silent = [BALANCERS, INVENTORY] if is_shard else [s.name for s in topology.shards]
     deadline = clock.seconds() + WITNESS_WAIT_SECONDS
     while True:
-        results = await gather(_ask(clients[name], group.name) for name in silent)
+        results = await gather(
+            _ask(clients[name], group.name, clock) for name in silent
+        )
         if witness := next((each for each, _ in results if each is not None), None):
             return witness
         silent = [
@@ -113,14 +118,28 @@ async def find_witness(
     return None
 
 
-async def _ask(client: Client, about: str) -> tuple[str | None, bool]:
+async def _ask(
+    client: Client, about: str, clock: IReactorTime
+) -> tuple[str | None, bool]:
+    """Return the result of :func:`_ask_once`, and give a slow group more time.
+
+    If a slow group were taken for an absent one, a lost group would start empty.
+    """
+    started_at = clock.seconds()
+    witness, has_answered = await _ask_once(client, about, WITNESS_REPLY_SECONDS)
+    if has_answered or clock.seconds() < started_at + WITNESS_REPLY_SECONDS:
+        return witness, has_answered
+    return await _ask_once(client, about, SLOW_HOST_SECONDS_MAX)
+
+
+async def _ask_once(
+    client: Client, about: str, seconds: float
+) -> tuple[str | None, bool]:
     """Ask a group's members whether the group ``about`` has ever had data.
 
     Return the name of a member that says so, or None, and whether a majority answered.
     """
-    outcomes = await client.call_members(
-        LIST_KNOWN_GROUPS.name, timeout=WITNESS_REPLY_SECONDS
-    )
+    outcomes = await client.call_members(LIST_KNOWN_GROUPS.name, timeout=seconds)
     answers = 0
     for outcome in outcomes:
         if isinstance(outcome, ApiError):

@@ -14,7 +14,6 @@ from cartnet.shop.books import calls
 from cartnet.shop.books.reports import TaxSums
 from cartnet.shop.documents.calls import READ_DOCUMENT
 from cartnet.shop.orders.calls import GET_ORDER, VIEW_ORDER, GetOrderArgs, ViewOrderArgs
-from cartnet.shop.shards.probe import PROBE_SECONDS_MAX
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
@@ -57,7 +56,10 @@ class BooksRoutes:
         seconds = context.deadline - self._clock.seconds()
         await self._routes.require_right(context)
         shards = await self._routes.forwarder.shards.all(context.deadline)
-        has_older = any(await gather(map(self._has_older_orders, shards)))
+        halfway = context.deadline - seconds / 2
+        has_older = any(
+            await gather(self._has_older_orders(shard, halfway) for shard in shards)
+        )
         inventory = self._routes.forwarder.inventory
         args, after, rows, lost = context.args, None, TaxSums(), TaxSums()
         while True:
@@ -71,12 +73,11 @@ class BooksRoutes:
         report = replace(page.report, rows=rows.rows(), lost=lost.rows())
         return replace(report, awaits_older_orders=has_older and report.keeps_books)
 
-    async def _has_older_orders(self, shard: Client) -> bool:
+    async def _has_older_orders(self, shard: Client, deadline: float) -> bool:
         """Return whether a shard has old orders that are not in the ledger yet.
 
         Return False if the shard is down, so that the tax report can still be made.
         """
-        deadline = self._clock.seconds() + PROBE_SECONDS_MAX
         try:
             tasks = await send(
                 shard.call, calls.LIST_DOCUMENT_TASKS(), resend=True, deadline=deadline

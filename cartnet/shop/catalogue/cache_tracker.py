@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections import OrderedDict
 from itertools import islice
 from typing import TYPE_CHECKING, Final
@@ -21,9 +22,6 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.catalogue.cache import CatalogueCache
-
-FETCH_SECONDS_MAX: Final = 2.0
-"""The longest that a request waits for items that are not in the catalogue cache."""
 
 ITEMS_PER_MESSAGE: Final = 50
 """This many items always fit into one protocol line."""
@@ -135,7 +133,7 @@ class ItemTracker:
         return not self._missing or self._missing.keys().isdisjoint(interest.ids)
 
     async def load(
-        self, ids: Collection[str], deadline: float
+        self, ids: Collection[str], deadline: float, seconds_max: float = math.inf
     ) -> Mapping[str, Item | None]:
         """Return current values by id, with None for an item that does not exist.
 
@@ -152,7 +150,7 @@ class ItemTracker:
         )
         self.add(interest)
         try:
-            seconds = min(FETCH_SECONDS_MAX, deadline - self._clock.seconds())
+            seconds = min(seconds_max, deadline - self._clock.seconds())
             if seconds > 0 and not self.is_current(interest):
                 timer = self._clock.callLater(seconds, finish)
                 try:
@@ -247,7 +245,6 @@ class ItemTracker:
                     GET_ITEMS(ids=tuple(ids), all=True),
                     stale=stale,
                     resend=True,
-                    deadline=self._clock.seconds() + FETCH_SECONDS_MAX,
                 )
                 # Drop the response if the cache was reloaded meanwhile. The inventory
                 # may have been recreated, so that its revisions cannot be compared.

@@ -32,11 +32,13 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import GroupCalls
     from cartnet.replication.cluster.membership_view import MembershipView
 
-FIND_SECONDS_MAX: Final = 3.0
-"""The longest wait for a replica to say whether it has a picture."""
+FIND_SECONDS_MAX: Final = 1.0
+"""The longest wait for a replica to say whether it has a picture, provided that enough
+other replicas answer.
+"""
 
 CHUNK_SECONDS_MAX: Final = 15.0
-"""The longest wait for a replica to read or write one chunk of a picture."""
+"""The longest wait for any other reply, such as to the read or write of one chunk."""
 
 T = TypeVar("T")
 
@@ -112,9 +114,13 @@ class ReplicatedStore:
 
     async def lacking(self, names: Sequence[str]) -> list[str]:
         voters = self._voters
-        found, _ = await _ask(voters, lambda member: self.find_at(member, names))
-        copies = Counter(name for held in found.values() for name in held)
-        return [name for name in names if copies[name] < majority(len(voters))]
+
+        def lacking_in(found: dict[str, list[str]]) -> list[str]:
+            copies = Counter(name for held in found.values() for name in held)
+            return [name for name in names if copies[name] < majority(len(voters))]
+
+        found, _ = await self._find(voters, names, lambda found: not lacking_in(found))
+        return lacking_in(found)
 
     async def names_in(self, bucket: str) -> set[str]:
         """Return the names of a bucket's pictures, from all members that respond.
@@ -122,10 +128,10 @@ class ReplicatedStore:
         A bucket is the group of pictures whose names start with the same two hex
         digits. The call fails if too few members respond for the list to be complete.
         """
-        found, errors = await _ask(
-            self.members, lambda member: self.list_at(member, bucket)
-        )
-        self._require_majority(errors)
+        # A backup lists every bucket, and must not wait for a hung member each time.
+        present, absences = await self._find(self.members, [])
+        found, errors = await _ask(present, lambda member: self.list_at(member, bucket))
+        self._require_majority(absences + errors)
         return {name for held in found.values() for name in held}
 
     async def holds_last_copy(self, member: str) -> bool:
@@ -143,32 +149,52 @@ class ReplicatedStore:
 
     async def _find_holder(self, name: str, members: Sequence[str]) -> str | None:
         """Return the member that is first to report having the picture."""
-        found, errors = await _ask(
-            members,
-            lambda member: self.find_at(member, [name]),
-            lambda results: any(results.values()),
+        found, errors = await self._find(
+            members, [name], lambda results: any(results.values())
         )
         holder = next((member for member, held in found.items() if held), None)
         if holder is None:
             self._require_majority(errors)
         return holder
 
+    async def _find(
+        self,
+        members: Sequence[str],
+        names: Sequence[str],
+        is_enough: Callable[[dict[str, list[str]]], bool] = lambda _: False,
+    ) -> tuple[dict[str, list[str]], list[ApiError]]:
+        """Ask members which of ``names`` they have. See :func:`_ask` for the result.
+
+        Slow members are waited for only if too few others answer.
+        """
+        for seconds in (FIND_SECONDS_MAX, CHUNK_SECONDS_MAX):
+            find = partial(self.find_at, names=names, timeout=seconds)
+            found, errors = await _ask(members, find, is_enough)
+            if is_enough(found) or self._majority_failure(errors) is None:
+                break
+        return found, errors
+
     def _require_majority(self, errors: list[ApiError]) -> None:
-        """Raise an error if a majority of the voting replicas have failed to answer.
+        if (failure := self._majority_failure(errors)) is not None:
+            raise _unreadable(failure)
+
+    def _majority_failure(self, errors: list[ApiError]) -> ApiError | None:
+        """Return an error if a majority of the voting replicas have failed to answer.
 
         Every picture is stored on a majority, so with fewer failures at least one
         replica that has it has answered.
         """
         errors = [each for each in errors if not isinstance(each, StoreNotUpgraded)]
-        if len(errors) >= majority(len(self._voters)):
-            raise _unreadable(errors[0])
+        return errors[0] if len(errors) >= majority(len(self._voters)) else None
 
     # --- One member ------------------------------------------------------------------
 
-    async def find_at(self, member: str, names: Sequence[str]) -> list[str]:
+    async def find_at(
+        self, member: str, names: Sequence[str], timeout: float = CHUNK_SECONDS_MAX
+    ) -> list[str]:
         """Return the names in ``names`` for which a member has the picture."""
         call = calls.FIND_PICTURES(names=list(names))
-        return (await self._send(member, call, FIND_SECONDS_MAX)).names
+        return (await self._send(member, call, timeout)).names
 
     async def list_at(self, member: str, bucket: str) -> list[str]:
         """Return the names of a member's pictures in one bucket (name prefix)."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 from twisted.internet.defer import Deferred, ensureDeferred
@@ -18,6 +18,9 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.cache_tracker import ItemTracker
     from cartnet.shop.catalogue.results import Item
     from cartnet.shop.settings.cache import SettingsCache
+
+FETCH_SECONDS_MAX: Final = 2.0
+"""A cart is marked as stale if its uncached items take longer than this to fetch."""
 
 
 class CartPricer:
@@ -75,5 +78,5 @@ class CartPricer:
         """
         if self._settings.is_loading:
             await self._settings.get()
-        items = await self._tracker.load(cart.item_ids, deadline)
+        items = await self._tracker.load(cart.item_ids, deadline, FETCH_SECONDS_MAX)
         return self.price(cart, items, stale=len(items) < len(cart.items))

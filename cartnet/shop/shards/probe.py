@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
@@ -18,8 +19,8 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
 
 PROBE_SECONDS_MAX: Final = 1.0
-"""The longest wait for a shard's leader before another shard is tried. The wait is also
-limited to a third of the request's remaining time.
+"""The longest that the first round waits for a shard's leader before it tries another
+shard. Every wait is also limited to a third of the request's remaining time.
 """
 
 SILENT_SECONDS: Final = 3.0
@@ -42,10 +43,12 @@ class ShardProbe:
 
         :raises ApiError: ``unavailable`` if none has responded by the deadline.
         """
+        seconds = PROBE_SECONDS_MAX
         while self._clock.seconds() < deadline:
             for name in sorted(names, key=self._is_silent):
-                if await self.responds(name, deadline):
+                if await self.responds(name, deadline, seconds):
                     return name
+            seconds = math.inf  # All of them may be slow.
             await pause(self._clock, RETRY_SECONDS_MIN)
         raise ApiError(
             "unavailable",
@@ -53,12 +56,14 @@ class ShardProbe:
             "the request had no effect, try again later",
         )
 
-    async def responds(self, name: str, deadline: float) -> bool:
+    async def responds(
+        self, name: str, deadline: float, seconds: float = PROBE_SECONDS_MAX
+    ) -> bool:
         """Return whether a shard responds. Wait at most a third of the time left."""
         if name not in self._clients:
             return False
         now = self._clock.seconds()
-        soon = now + min(PROBE_SECONDS_MAX, (deadline - now) / 3)
+        soon = now + min(seconds, (deadline - now) / 3)
         try:
             await send_raw(
                 self._clients[name].call, GET_GROUP_ID(), resend=True, deadline=soon

@@ -177,8 +177,9 @@ class ReleaseGate:
         remaining = max(0.0, deadline - self._clock.seconds())
         timeout = min(MEMBER_SECONDS_MAX, remaining / 3)
         outcomes = await group.call_members(GET_VERSIONS.name, timeout=timeout)
-        # An older release does not know the call.
-        if all(isinstance(e, ApiError) and e.code != "bad_request" for e in outcomes):
+        if _are_all_silent(outcomes) and (left := deadline - self._clock.seconds()) > 0:
+            outcomes = await group.call_members(GET_VERSIONS.name, timeout=left)
+        if _are_all_silent(outcomes):
             raise ApiError(
                 "unavailable", f"group {group.group.name} is not responding: try again"
             )
@@ -187,6 +188,11 @@ class ReleaseGate:
             for each in outcomes
             if isinstance(each, msgspec.Raw)
         ]
+
+
+def _are_all_silent(outcomes: list[msgspec.Raw | ApiError]) -> bool:
+    # An older release does not know the call.
+    return all(isinstance(e, ApiError) and e.code != "bad_request" for e in outcomes)
 
 
 def _highest_minimum(reports: list[Versions]) -> int:

@@ -11,7 +11,8 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.feeds import STALE_EVENTS_MAX
 from cartnet.shop.carts.calls import WATCH_CART
-from cartnet.shop.catalogue.cache_tracker import FETCH_SECONDS_MAX, Interest
+from cartnet.shop.catalogue.cache_tracker import Interest
+from cartnet.shop.pricing.cart_pricer import FETCH_SECONDS_MAX
 from cartnet.shop.pricing.cart_prices import ShardCart, decode_cart
 
 if TYPE_CHECKING:

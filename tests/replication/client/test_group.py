@@ -9,7 +9,6 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CALLS_PER_LINK_MAX,
-    CONNECT_SECONDS_MAX,
     RESPONSE_GRACE_SECONDS,
     SWEEP_SECONDS,
 )
@@ -427,15 +426,15 @@ class MemberTests(GroupClientTestCase):
         self.assertLess(self.clock.seconds(), 0.7)
 
     def test_member_that_hangs_in_the_handshake(self) -> None:
-        """The call soon gives up, and a later one uses the same connection."""
+        """The call gives up at its deadline, and a later one uses its connection."""
         member = self.members[2]
         member.answer = lambda request: ok(replica="s1r2")
         member.host.pause()
         with self.assertRaises(ApiError) as caught:
-            self.call_member("s1r2", timeout=10)
+            self.call_member("s1r2", timeout=2)
 
         self.assertEqual(caught.exception.code, "unavailable")
-        self.assertLess(self.clock.seconds(), CONNECT_SECONDS_MAX + 2 * SWEEP_SECONDS)
+        self.assertAlmostEqual(self.clock.seconds(), 2, delta=2 * SWEEP_SECONDS)
 
         member.host.resume()
         self.assertEqual(self.call_member("s1r2"), {"replica": "s1r2"})

@@ -14,6 +14,7 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.rpc.resolver import (
+    FIRST_RESOLVE_SECONDS_MAX,
     RESOLVE_SECONDS_MAX,
     HostResolver,
     find_local_hosts,
@@ -114,6 +115,8 @@ class HostResolverTests(SynchronousTestCase):
 
         for each in (*waiting, self.names.addresses("shop")):
             self.assertEqual(self.successResultOf(each), last)
+        self.assertNoResult(absent)  # It has nothing to fall back on.
+        self.loop.advance(FIRST_RESOLVE_SECONDS_MAX)
         for each in (absent, self.names.addresses("absent")):
             self.failureResultOf(each, DNSLookupError)
         self.server.silent = set()

@@ -10,7 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.errors import ApiError
 from cartnet.replication.replica.interfaces import Subscription, WatchResult
 from cartnet.shop.api.request_context import RequestContext
-from cartnet.shop.catalogue.cache_tracker import FETCH_SECONDS_MAX
+from cartnet.shop.pricing.cart_pricer import FETCH_SECONDS_MAX
 from cartnet.web.definitions import WATCH_CART
 from cartnet.web.websocket.live_carts import LiveCarts
 from tests.replication.client.scripted import error, ok
