@@ -23,6 +23,11 @@ def quote_value(value: object) -> str:
     return text[: QUOTED_CHARACTERS_MAX - 3] + "..."
 
 
+def describe_exception(error: BaseException | None) -> str:
+    """Describe an unexpected exception by its class and its message, if it has one."""
+    return one_line(f"{type(error).__name__}: {error}".removesuffix(": "))
+
+
 def one_line(text: str, characters_max: int = 300) -> str:
     """Escape and truncate untrusted text to one line of printable ASCII."""
     escaped = json.dumps(text[:characters_max])[1:-1].replace("\x7f", "\\u007f")

@@ -11,7 +11,7 @@ from twisted.internet.task import LoopingCall, deferLater
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import DATABASE_RETRY_SECONDS
-from cartnet.base.logs.terminal import print_error
+from cartnet.base.logs.wait_notice import WaitNotice
 from cartnet.postgres.change_notifier import ChangeNotifier
 from cartnet.postgres.gateway.local_client import LocalClient
 from cartnet.postgres.heartbeat import DatabaseHeartbeat
@@ -89,6 +89,7 @@ class DatabaseGroups:
         self._on_fatal_error = on_fatal_error
         self._opening: Deferred[None] | None = None
         self._was_reachable = False
+        self._wait = WaitNotice("the database", clock, logger)
         self._pool = pool = ConnectionPool(
             reactor, self._in_thread, configuration.engine
         )
@@ -199,6 +200,7 @@ class DatabaseGroups:
         After a PostgreSQL outage, all subscriptions are restarted, because a new server
         may lack the old server's last commits.
         """
+        self._wait.update(self._pool.not_ready_reason)
         reachable = self._pool.reachable
         if reachable and not self._was_reachable:
             for client in self.clients.values():
@@ -224,7 +226,7 @@ class DatabaseGroups:
         return opened
 
     async def _open(self) -> None:
-        last_error, prepare = "", self._mark.prepare
+        prepare = self._mark.prepare
         while True:
             try:
                 # The generated operator password is stored in this directory.
@@ -240,12 +242,7 @@ class DatabaseGroups:
                     self._pool.not_ready_reason = f"configuration mismatch: {error}"
                 elif isinstance(error, LostSchema):
                     self._pool.not_ready_reason = str(error)
-                if str(error) != last_error:
-                    last_error = str(error)
-                    self._logger.warn("waiting for the database: {why}", why=last_error)
-                    print_error(
-                        f"cartnet: waiting for the database: {last_error.strip()}"
-                    )
+                self._wait.update(str(error), at_once=True)
                 await deferLater(self._clock, 10 * DATABASE_RETRY_SECONDS)
         self._pool.not_ready_reason = None
         for calls in self._calls.values():

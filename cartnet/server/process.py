@@ -13,7 +13,7 @@ from twisted.application.service import Service
 from twisted.internet.defer import Deferred, maybeDeferred
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.protocol import ServerFactory
-from twisted.internet.task import LoopingCall, deferLater
+from twisted.internet.task import deferLater
 from twisted.python.failure import Failure
 from typing_extensions import override
 
@@ -27,7 +27,6 @@ from cartnet.config.sections import ConfigurationError
 from cartnet.ops.backups.upgrade_copy import copy_before_upgrade
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
-from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
 from cartnet.server import last_upload
@@ -50,14 +49,12 @@ if TYPE_CHECKING:
     from cartnet.config.placement import ProcessPlan
     from cartnet.ops.admin.protocol import AdminFactory, AdminProtocol
     from cartnet.supervisor.cluster import Cluster
+    from cartnet.supervisor.group_waits import GroupWaits
     from cartnet.supervisor.shard_launcher import ShardLauncher
     from cartnet.web.console import Console
 
 LEADER_POLL_SECONDS: Final = 0.02
 """The interval at which start-up checks whether every group has a leader."""
-
-STOPPED_POLL_SECONDS: Final = 2.0
-"""The interval at which start-up checks whether a group has stopped for repair."""
 
 
 class _AdminFactoryProxy(ServerFactory):
@@ -92,8 +89,10 @@ class Process(Service):
         background: bool = False,
         pidfile: str | None = None,
         launcher: ShardLauncher | None = None,
+        waits: GroupWaits | None = None,
     ) -> None:
         self._launcher = launcher
+        self._waits = waits
         self._plan = plan
         self._background = background
         self._pidfile = pidfile
@@ -204,27 +203,9 @@ class Process(Service):
                     self._cluster, self._environment, data, lambda: bool(self.running)
                 )
             )
-        printed: set[str] = set()
-        warnings = LoopingCall(
-            lambda: Deferred.fromCoroutine(self._print_stopped_groups(printed))
-        )
-        warnings.clock = self._clock
-        warnings.start(STOPPED_POLL_SECONDS, now=False)
-        try:
-            await self._report_when_serving()
-        finally:
-            warnings.stop()
-
-    async def _print_stopped_groups(self, printed: set[str]) -> None:
-        """Print the groups that need repair, so that a stalled start explains itself.
-
-        :param printed: the groups that were already reported.
-        """
-        for status in await self._cluster.statuses():
-            if status.stopped and status.group not in printed:
-                printed.add(status.group)
-                group = describe_group(status.group)
-                print_line(f"warning  {group} has stopped: {status.stopped}")
+        if self._waits is not None and self.running:
+            self._waits.start()
+        await self._report_when_serving()
 
     def _on_start_failed(self, failure: Failure) -> None:
         if failure.check(StartError, ApiError) is None:
@@ -471,6 +452,8 @@ class Process(Service):
     @override
     def stopService(self) -> Deferred[None]:
         super().stopService()
+        if self._waits is not None:
+            self._waits.stop()
         return Deferred.fromCoroutine(self._stop())
 
     async def _stop(self) -> None:

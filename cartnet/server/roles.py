@@ -10,6 +10,7 @@ take most of the start-up time.
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -44,8 +45,10 @@ from cartnet.supervisor.child import command
 from cartnet.supervisor.child_processes import ChildProcessSupervisor
 from cartnet.supervisor.cluster import Cluster
 from cartnet.supervisor.disk_space import DiskMonitor
+from cartnet.supervisor.group_waits import GroupWaits
 from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.in_process import InProcessSupervisor
+from cartnet.supervisor.lifeline import SUPERVISED
 from cartnet.supervisor.membership_admin import MembershipAdmin, warn_on_member_mismatch
 from cartnet.supervisor.shard_admin import ShardAdmin
 from cartnet.supervisor.shard_launcher import ShardLauncher
@@ -58,6 +61,7 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.config.placement import ProcessPlan
     from cartnet.postgres.gateway.local_client import LocalClient
+    from cartnet.replication.cluster.topology import Group
     from cartnet.server.postgres_groups import DatabaseGroups
     from cartnet.shop.pictures.store import PictureStore
     from cartnet.supervisor.interfaces import HostedReplica, Supervisor
@@ -201,6 +205,10 @@ def make_service(
     console = _make_console(
         plan, reactor, environment, cluster, clients, picture_store, health, logger
     )
+    waits = None
+    if groups is None and SUPERVISED not in os.environ:  # A child's parent reports.
+        needed = partial(_needed_groups, cluster)
+        waits = GroupWaits(needed, admin_clients, environment.clock, logger)
     process = Process(
         plan,
         reactor,
@@ -213,6 +221,7 @@ def make_service(
         background=background,
         pidfile=pidfile,
         launcher=launcher,
+        waits=waits,
     )
     service = LoggedService(logs.process, process)
     expiry_warnings(plan, environment, logger).setServiceParent(service)
@@ -221,6 +230,19 @@ def make_service(
     log_retries.setServiceParent(service)
     reactor.addSystemEventTrigger("after", "shutdown", logs.flush_or_print)
     return service
+
+
+def _needed_groups(cluster: Cluster) -> list[Group]:
+    """Return all groups but the lost shards, and the unused ones that run elsewhere."""
+    shards = {shard.name: shard for shard in cluster.shards.known()}
+
+    def is_needed(group: Group) -> bool:
+        if (shard := shards.get(group.name)) is None:
+            return True
+        is_local = not set(group.names).isdisjoint(cluster.local_names)
+        return shard.state != "lost" and (shard.in_use or is_local)
+
+    return [group for group in cluster.topology.groups if is_needed(group)]
 
 
 def _make_outside_access(plan: ProcessPlan, logger: Logger) -> OutsideAccess:

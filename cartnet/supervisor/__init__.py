@@ -13,6 +13,7 @@ Read in this order::
     problems.py            the list of problems, derived from the statuses
     alerts/                mails the problems, or pings a monitor if there are none
     shop_section_check.py  warns while the hosts' [shop] sections differ
+    group_waits.py         reports the groups whose leader cannot be reached
     child_processes.py     runs each replica in a child process
     child.py               the entry point of a child process
     lifeline.py            stops a child process when its parent exits

@@ -54,7 +54,10 @@ Earlier releases print "has" instead of "lists".
 """
 
 STOPPED_GROUP = r"warning  (\w+|the inventory) has stopped: .+\n"
-"""A warning that a process prints at its start, if a group needs repair."""
+"""A warning that releases up to 0.9.0 print at their start, if a group needs repair."""
+
+WAITING = r"cartnet: (still |no longer )?waiting for (the|shard) \w+[:,] .+\n"
+"""The lines on standard error that report a long wait for a group or the database."""
 
 UPGRADE_COPY = r"upgrade  .+\n"
 """The lines that a process prints when it first starts on an older release's files."""
@@ -439,6 +442,11 @@ class ProcessCluster:
         """Wait until a process has printed ``text``."""
         eventually(lambda: text in self.out(name), f"{name} prints {text!r}")
 
+    def wait_for_error(self, name: str, text: str) -> None:
+        """Wait until a process has printed ``text`` to standard error."""
+        file = self.folder / f"{name}.err"
+        eventually(lambda: text in file.read_text(), f"{name} prints {text!r}")
+
     def wait_until_listed(self, name: str, state: str) -> None:
         """Wait until the admin line lists a replica in a state."""
         line = re.compile(rf"(?m)^{name} +\S+ +{state} ")
@@ -505,7 +513,7 @@ class ProcessCluster:
                 f"(?:{EXPECTED_OUTPUT.pattern}){{0,{starts}}}", output
             ), output
             err = (self.folder / f"{name}.err").read_text()
-            assert re.fullmatch(f"(?:{STALE_PIDFILE})*", err), err
+            assert re.fullmatch(f"(?:{STALE_PIDFILE}|{WAITING})*", err), err
         logs = self.logs()
         forbidden_lines = FORBIDDEN_LOG_LINE.findall(logs)
         if forbidden_lines:

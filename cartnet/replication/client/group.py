@@ -290,7 +290,7 @@ class GroupClient:
         seconds = self._request_timeout if timeout is None else timeout
         deadline = self._clock.seconds() + seconds
         if not await self._members.wait_for_member(link, deadline):
-            raise link.unavailable_error()
+            raise link.unreachable_error()
         request_id = next(self._members.ids)
         args = self._calls.downgrade_arguments(link.peer_version, call, args)
         line = encode_request(request_id, call, args, session=session)

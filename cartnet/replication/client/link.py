@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from cartnet.replication.rpc.replies import Reply
 
 NO_ANSWER: Final = "no answer"
+NOT_RUNNING: Final = "not running"
 
 
 class LinkLostError(Exception):
@@ -34,7 +35,16 @@ class UnansweredError(Exception):
     """No reply arrived in time, so the outcome of the request is unknown."""
 
 
-class RejectedError(ApiError):
+class UnreachableError(ApiError):
+    """No connection to a member could be made.
+
+    :ivar reason: the cause, in words that name neither the member nor its address.
+    """
+
+    reason = NO_ANSWER
+
+
+class RejectedError(UnreachableError):
     """A member is unavailable because the handshake failed, as with a wrong secret."""
 
 
@@ -152,15 +162,15 @@ class Link:
         self.connect_error = failure.value
         self._owner.on_link_lost(self)
 
-    def unavailable_error(self) -> ApiError:
+    def unreachable_error(self) -> UnreachableError:
         """Return the error for a call that got no connection, with the reason."""
-        cause, kind = self.connect_error, ApiError
+        cause, kind = self.connect_error, UnreachableError
         if isinstance(cause, PeerNotReady):
             reason = str(cause)
         elif isinstance(cause, HandshakeError):
             reason, kind = f"the handshake failed: {cause}", RejectedError
         elif isinstance(cause, error.ConnectionRefusedError):
-            reason = "not running"
+            reason = NOT_RUNNING
         elif isinstance(cause, error.DNSLookupError):
             reason = "the host name cannot be resolved"
         elif isinstance(cause, error.ConnectionClosed):
@@ -168,7 +178,9 @@ class Link:
         else:
             reason = NO_ANSWER
         message = f"{self.name} cannot be reached at {self.member.address}: {reason}"
-        return kind("unavailable", message)
+        unreachable = kind("unavailable", message)
+        unreachable.reason = reason
+        return unreachable
 
     def end_probe(self) -> None:
         """Forget the outstanding probe, and with it the member's silence."""

@@ -14,6 +14,7 @@ from twisted.python.failure import Failure
 from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.base.escapes import describe_exception
 from cartnet.base.limits import DRAIN_SECONDS_MAX, PROPOSAL_BYTES_MAX, TICK_SECONDS
 from cartnet.replication.objects.commands import Command, TimestampedCommand
 from cartnet.replication.objects.store import Versions
@@ -480,8 +481,8 @@ class Replica:
             # Damaged rows may have caused the error, which would then recur at every
             # start.
             self._logger.error(
-                "checking the tables for damage after the error {why!r}",
-                why=reason.value,
+                "checking the tables for damage after the error {why}",
+                why=describe_exception(reason.value),
             )
             self._cut_off()
             diagnose(reason, self._storage.scans.scrub_after_failure(), self._fail)

@@ -20,6 +20,7 @@ from msgspec.structs import replace
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import ApiError
+from cartnet.base.escapes import describe_exception
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.objects.group import original_id
 from cartnet.shop.catalogue import sale_prices, size, view
@@ -276,7 +277,9 @@ class Indexer:
         if isinstance(error, IndexDamaged):
             self._damage = error
         else:
-            self._logger.warn("cannot update the search index: {why!r}", why=error)
+            self._logger.warn(
+                "cannot update the search index: {why}", why=describe_exception(error)
+            )
         return min(2.0 ** min(self._failures - 1, 30) - 1, INDEX_RETRY_SECONDS_MAX)
 
     # --- Steps -----------------------------------------------------------------------

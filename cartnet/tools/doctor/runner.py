@@ -14,6 +14,7 @@ from twisted.internet.defer import Deferred, DeferredQueue
 from twisted.internet.defer import TimeoutError as TimedOut
 from twisted.internet.threads import blockingCallFromThread
 
+from cartnet.base.escapes import describe_exception
 from cartnet.tools.doctor.findings import Finding, failed
 
 if TYPE_CHECKING:
@@ -68,7 +69,8 @@ def _start(reactor: Any, check: Check) -> DeferredQueue[Finding | None]:
                 put(finding)
         except Exception as error:
             # Report a crash as a finding, so that it does not hide the other findings.
-            put(failed(check.subject, f"The check ended unexpectedly: {error!r}"))
+            why = describe_exception(error)
+            put(failed(check.subject, f"The check ended unexpectedly: {why}"))
         put(None)
 
     Thread(target=run, name=check.subject, daemon=True).start()

@@ -49,7 +49,7 @@ def test_deleted_file(cluster: ProcessCluster) -> None:
         path.unlink()
     cluster.start("all", "--role", "all")
 
-    cluster.wait_for_output("all", "create the file db/it.start-empty")
+    cluster.wait_for_error("all", "create the file db/it.start-empty")
     wait_until_stopped(cluster, "it0", "db/it0.has-data shows")
     (cluster.folder / "db" / "it.start-empty").touch()
     assert wait_for_stock(cluster) != 42
@@ -64,7 +64,7 @@ def test_empty_folder_where_data_is_expected(cluster: ProcessCluster) -> None:
     shutil.rmtree(cluster.folder / "db")
     cluster.start("all", "--role", "all")
 
-    cluster.wait_for_output("all", "create the file db/it.start-empty")
+    cluster.wait_for_error("all", "create the file db/it.start-empty")
     for name in ("it0", "lb0"):
         wait_until_stopped(cluster, name, "[cluster] expect_data says")
     found = " ".join(cluster.tool("doctor").stdout.split())
@@ -104,7 +104,7 @@ def test_damaged_file_without_a_marker(cluster: ProcessCluster) -> None:
     (cluster.folder / "db" / "it0.has-data").unlink()
     cluster.start("all", "--role", "all")
 
-    cluster.wait_for_output("all", "the inventory has stopped")
+    cluster.wait_for_error("all", "waiting for the inventory: the group has stopped")
     wait_until_stopped(cluster, "it0", "db/it0.db.set-aside-1 shows")
     cluster.stop()
     (cluster.folder / "db").rename(cluster.folder / "db.lost")
@@ -198,7 +198,6 @@ def test_shop_serves_without_a_shard_that_was_given_up(tmp_path: Path) -> None:
     """The shard's replica still starts, but its group never has a leader again."""
     groups = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
     with temporary_cluster(tmp_path / "shop", groups) as cluster:
-        cluster.warnings.append(r"warning  s2 has stopped: .*\n")
         cluster.start_all()
         cluster.wait_until_upgraded()
         cluster.admin_command("kill s2r0")

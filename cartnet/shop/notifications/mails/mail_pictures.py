@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import CancelledError, Deferred
 
+from cartnet.base.escapes import describe_exception
 from cartnet.shop.api.sender import send
 from cartnet.shop.catalogue.calls import GET_ITEMS
 from cartnet.shop.notifications.mails.mail_layout import Table
@@ -53,7 +54,9 @@ class MailPictures:
             raise
         except Exception as error:  # No failure is worth losing the mail for.
             self._retry_at = clock.seconds() + LOOKUP_RETRY_SECONDS
-            self._context.logger.warn("mails go without pictures: {why!r}", why=error)
+            self._context.logger.warn(
+                "mails go without pictures: {why}", why=describe_exception(error)
+            )
         # A web server of release 0.8.0 ignores "for", and sends a plain thumbnail.
         urls = {
             item: f"{shop_url.rstrip('/')}/pictures/{name}?width=160&for=mail"

@@ -1,0 +1,158 @@
+"""Reports each group whose leader this process cannot reach, with the reason.
+
+The replicas are asked over the network, even those in this process. The check
+therefore meets the same obstacles as a request, such as an expired certificate.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from twisted.internet.defer import CancelledError, Deferred
+
+from cartnet.base.errors import ApiError
+from cartnet.base.logs.wait_notice import WaitNotice
+from cartnet.base.timeouts import gather, pause
+from cartnet.replication.client.link import NO_ANSWER, NOT_RUNNING, UnreachableError
+from cartnet.replication.raft.quorum import majority
+from cartnet.replication.replica.status import Status
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Mapping
+
+    from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
+    from twisted.python.failure import Failure
+
+    from cartnet.replication.client.group import GroupClient
+    from cartnet.replication.cluster.topology import Group
+
+WAIT_CHECK_SECONDS: Final = 1.0
+"""The pause between two checks that every group has a leader."""
+
+_OWN_EXPIRED: Final = "this process's certificate or its issuer has expired"
+_THEIRS_EXPIRED: Final = "the replica's certificate or its issuer has expired"
+_RENEW: Final = "Renew it as docs/certificates.md describes."
+_ADVICE: Final = {
+    NOT_RUNNING: "Start the missing replicas.",
+    NO_ANSWER: "Check the network and the hosts' load.",
+    _OWN_EXPIRED: _RENEW,
+    _THEIRS_EXPIRED: _RENEW,
+}
+
+
+class GroupWaits:
+    """Checks the groups regularly, and keeps a :class:`WaitNotice` for each.
+
+    :param groups: returns the groups that this process needs, with current members.
+    """
+
+    def __init__(
+        self,
+        groups: Callable[[], Iterable[Group]],
+        clients: Mapping[str, GroupClient],
+        clock: IReactorTime,
+        logger: Logger,
+    ) -> None:
+        self._groups = groups
+        self._clients = clients
+        self._clock = clock
+        self._logger = logger
+        self._notices: dict[str, WaitNotice] = {}
+        self._leaders: dict[str, str] = {}
+        self._loop: Deferred[None] | None = None
+
+    def start(self) -> None:
+        self._loop = Deferred.fromCoroutine(self._run()).addErrback(self._on_failure)
+
+    def stop(self) -> None:
+        if self._loop is not None:
+            self._loop.cancel()
+
+    def _on_failure(self, failure: Failure) -> None:
+        if not failure.check(CancelledError):
+            self._logger.failure("the check for the groups' leaders failed", failure)
+
+    async def _run(self) -> None:
+        while True:
+            await pause(self._clock, WAIT_CHECK_SECONDS)
+            groups = list(self._groups())
+            for name in sorted(self._notices.keys() - {each.name for each in groups}):
+                self._notices.pop(name).update(None)
+            await gather(self._check(group) for group in groups)
+
+    async def _check(self, group: Group) -> None:
+        if group.name not in self._notices:
+            self._notices[group.name] = WaitNotice(
+                _subject(group), self._clock, self._logger
+            )
+        self._notices[group.name].update(await self._find_obstacle(group))
+
+    async def _find_obstacle(self, group: Group) -> str | None:
+        """Return why a group cannot serve this process, or None if it can."""
+        replies: dict[str, Status | str] = {}
+        # While the last known leader serves, its answer is enough.
+        if (leader := self._leaders.pop(group.name, None)) in group.names:
+            assert leader is not None
+            replies[leader] = await self._ask(group, leader)
+        if not any(map(_is_serving, replies.values())):
+            others = [name for name in group.names if name not in replies]
+            answers = await gather(self._ask(group, name) for name in others)
+            replies.update(zip(others, answers, strict=True))
+        for name, reply in replies.items():
+            if _is_serving(reply):
+                self._leaders[group.name] = name
+                return None
+        return _explain(group, replies)
+
+    async def _ask(self, group: Group, name: str) -> Status | str:
+        """Return a replica's status, or the reason why it gives none."""
+        try:
+            reply = await self._clients[group.name].call_member(name, "status")
+        except UnreachableError as error:
+            if "alert certificate expired" in error.reason:
+                return _OWN_EXPIRED
+            is_expired = error.reason.endswith("has expired")
+            return _THEIRS_EXPIRED if is_expired else error.reason
+        except ApiError as error:
+            return NO_ANSWER if error.code == "timeout" else error.message
+        return msgspec.json.decode(reply, type=Status)
+
+
+def _subject(group: Group) -> str:
+    if group.kind == "shard":
+        return f"shard {group.name}"
+    return "the balancers" if group.kind == "balancer" else "the inventory"
+
+
+def _is_serving(reply: Status | str) -> bool:
+    return isinstance(reply, Status) and reply.role == "leader" and not reply.stopped
+
+
+def _explain(group: Group, replies: Mapping[str, Status | str]) -> str:
+    """Say why a group does not serve, given each member's status or failure."""
+    running: list[str] = []
+    absent: dict[str, list[str]] = defaultdict(list)
+    for member in group.members:
+        reply = replies[member.name]
+        if isinstance(reply, str):
+            absent[reply].append(f"{member.name} at {member.address}")
+        elif reply.stopped:
+            return f"the group has stopped: {reply.stopped}. See docs/repair.md."
+        else:
+            running.append(member.name)
+    needed, names = majority(len(group.voters)), ", ".join(running)
+    advice = [_ADVICE[reason] for reason in absent if reason in _ADVICE]
+    if not running:
+        summary = "no replica can be reached"
+    elif len({*running} & {*group.voters}) < needed:
+        summary = f"a leader needs {needed} replicas, but only {names} can be reached"
+    else:
+        summary = f"there is no leader among {names}"
+        advice.append("The replicas' logs may say why.")
+    if absent:
+        parts = [f"{', '.join(each)}: {reason}" for reason, each in absent.items()]
+        summary += f" ({'; '.join(parts)})"
+    return " ".join([f"{summary}.", *dict.fromkeys(advice)])
