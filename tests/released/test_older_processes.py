@@ -255,9 +255,7 @@ def start_gateway(cluster: ProcessCluster, name: str, *, release: bool = False) 
     cluster.wait_for_output(name, "serving after")
 
 
-@pytest.mark.parametrize(
-    "route", [pytest.param("direct", marks=pytest.mark.standard), "pgbouncer"]
-)
+@pytest.mark.parametrize("route", ["direct", "pgbouncer"])
 def test_postgresql(route: str, tmp_path: Path, server: Server) -> None:
     """The release creates the database, and writes to it until the first save.
 

@@ -13,8 +13,6 @@ from cartnet.verification.simulator.release import load
 from tests.released import source
 from tests.shop.market import Market
 
-pytestmark = pytest.mark.standard
-
 ADDRESS = {
     "name": "Ana",
     "line1": "Calle Mayor 1",

@@ -13,8 +13,6 @@ from contextlib import closing
 from functools import cache
 from pathlib import Path
 
-import pytest
-
 import cartnet.shop
 from cartnet.base import versions
 from cartnet.base.limits import (
@@ -44,8 +42,6 @@ from cartnet.shop.sales.rules import _RUNNING
 from cartnet.verification.simulator.release import load
 from tests.released import BEFORE_V7, FORMATS, source
 from tests.shop.log_fixture import LogFixture
-
-pytestmark = pytest.mark.standard
 
 VERSION = FORMATS[BEFORE_V7]
 NEWER_CALLS = {

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from tests.released import BEFORE_V10
 from tests.released.comparison import Difference, differences
 from tests.released.conversation import Request, has_outcome
 from tests.released.corrections import (
@@ -23,7 +24,7 @@ def compare(release: Player, today: Player, requests: list[Request]) -> None:
         corrected = hide_staff(released[1], current[1], for_customer=is_export)
         if request.text == "$ cartnet export-catalog":
             corrected = add_ignored_weight(corrected)
-        if request.text == "curl /feeds/google.xml":
+        if request.text == "curl /feeds/google.xml" and release.version == BEFORE_V10:
             corrected = add_identifier_exists(corrected)
         if "cartnet config" in request.text:
             corrected = lift_mail_limit(corrected)

@@ -9,7 +9,6 @@ import sys
 from collections.abc import Iterator
 from contextlib import ExitStack, closing
 from functools import cache
-from itertools import product
 from typing import Final, get_args
 
 import pytest
@@ -21,7 +20,6 @@ from tests.released import (
     BEFORE_V9,
     BEFORE_V10,
     BEFORE_V11,
-    LATEST,
     releases_from,
     source,
 )
@@ -43,9 +41,6 @@ ACTORS: Final = {
 each_release = pytest.mark.parametrize("release", releases_from(BEFORE_V8))
 
 SEEDS: Final = range(10 * (TIMES or 1))
-STANDARD: Final = {(LATEST, 0)}
-"""The logs of the standard tier, by release and seed."""
-
 ACTIONS: Final = 1_000
 
 LIMITS: Final = {
@@ -120,13 +115,8 @@ def run(release: str, seed: int) -> list[MixedGroup]:
     return list(groups.all.values())
 
 
-@pytest.mark.parametrize(
-    ("release", "seed"),
-    [
-        pytest.param(*case, marks=[pytest.mark.standard] if case in STANDARD else [])
-        for case in product(releases_from(BEFORE_V8), SEEDS)
-    ],
-)
+@pytest.mark.parametrize("seed", SEEDS)
+@each_release
 def test_both_releases_agree_after_every_entry(release: str, seed: int) -> None:
     run(release, seed)
 
