@@ -58,6 +58,7 @@ Mail and other software::
     order_lists/    numbered pages of all shards' orders, for programs that poll
     product_ids/    integer ids and times of modification, for connected apps
     webhooks/       webhooks that are managed through the API
+    token_expiry/   warns the owner before an API token expires
 
 Accounting and legal duties::
 

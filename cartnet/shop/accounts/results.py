@@ -77,13 +77,19 @@ class AccountDeleted(msgspec.Struct, frozen=True):
     done: bool
 
 
-class Token(msgspec.Struct, frozen=True):
-    """An API token's name, rights and lifetime, without the secret."""
+class Token(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An API token's name, rights and lifetime, without the secret.
+
+    :ivar used_at: Its last use, to within an hour, if one was recorded.
+    :ivar expiring: Whether the owner has been warned that it expires soon.
+    """
 
     name: str
     rights: tuple[str, ...]
     created_at: int
     ends_at: int
+    used_at: int | None = None
+    expiring: bool = False
 
 
 class Tokens(msgspec.Struct, frozen=True):

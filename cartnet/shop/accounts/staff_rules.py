@@ -168,14 +168,9 @@ def remove_token(
 def list_tokens(tables: Tables, now: int) -> Tokens:
     """Return the API tokens that are valid at ``now``, except those of apps."""
     rows = tables.select(ApiTokenRow, "ends_at > ? ORDER BY name", now)
-    return Tokens(
-        tuple(
-            [
-                Token(
-                    each.name, tuple(each.rights.split()), each.created_at, each.ends_at
-                )
-                for each in rows
-                if each.app_key is None
-            ]
-        )
-    )
+    return Tokens(tuple(_describe(each) for each in rows if each.app_key is None))
+
+
+def _describe(row: ApiTokenRow) -> Token:
+    times = row.created_at, row.ends_at, row.used_at
+    return Token(row.name, tuple(row.rights.split()), *times, bool(row.warned))

@@ -67,11 +67,13 @@ class ApiTokenRow(msgspec.Struct, frozen=True, gc=False):
 
     :ivar session: The token's SHA-256, in hex.
     :ivar rights: The names of its rights, separated by spaces.
-    :ivar app_key: The SHA-256 of an app's consumer key. For other tokens, it and all
-        later fields are null.
+    :ivar app_key: The SHA-256 of an app's consumer key. It is null for other tokens, as
+        are ``salt``, ``scope``, ``ignored`` and ``holds``.
+    :ivar used_at: The wall-clock time of the last recorded use.
     :ivar refusals: The app's latest refused requests, as JSON.
     :ivar ignored: The latest parts of its requests that had no effect, as JSON.
     :ivar holds: 1 if the app may put orders on hold.
+    :ivar warned: 1 if the owner has been warned that the token expires.
     """
 
     session: str
@@ -86,6 +88,7 @@ class ApiTokenRow(msgspec.Struct, frozen=True, gc=False):
     refusals: Annotated[str | None, Since(versions.V9)] = None
     ignored: Annotated[str | None, Since(versions.V10)] = None
     holds: Annotated[int | None, Since(versions.V10)] = None
+    warned: Annotated[int, Since(versions.V11)] = 0
 
 
 @stored("staff", "username", kept=True)

@@ -137,6 +137,9 @@ from cartnet.shop.tax_table import calls as tax_table_calls
 from cartnet.shop.tax_table import machine as tax_table_machine
 from cartnet.shop.tax_table.handlers import TaxTableHandlers
 from cartnet.shop.tax_table.job import TaxCleanupJob
+from cartnet.shop.token_expiry import machine as token_expiry_machine
+from cartnet.shop.token_expiry.job import TokenExpiryJob
+from cartnet.shop.token_expiry.usage import TokenUseRecorder
 from cartnet.shop.webhooks import calls as webhooks_calls
 from cartnet.shop.webhooks import machine as webhooks_machine
 from cartnet.shop.webhooks.handlers import serve_webhooks
@@ -415,6 +418,12 @@ FEATURES: Final = (
             i.dispatcher, allow_private=i.private_webhooks
         ),
         outside_jobs=[WebhooksJob],
+    ),
+    Feature(
+        "accounts",
+        inventory=token_expiry_machine.INVENTORY,
+        in_inventory=lambda i: TokenUseRecorder(i.dispatcher),
+        jobs=[TokenExpiryJob],
     ),
     Feature(
         "catalogue",

@@ -419,6 +419,26 @@ def test_create_and_revoke_an_api_token(browsers: Browsers, shop: ShopHelper) ->
     assert client.get("/api/v1/orders/search", headers=headers).status == 401
 
 
+def test_an_expiring_token_is_announced_until_it_is_revoked(browsers, shop):
+    token = {"name": "erp", "rights": ["orders"], "created_at": 1_800_000_000}
+    token |= {"ends_at": 1_831_550_000, "used_at": 1_829_000_000, "expiring": True}
+    tokens = [token]
+    page = open_page(browsers, shop, "orders")
+    page.route("**/tokens", lambda route: route.fulfill(json={"tokens": tokens}))
+    page.route("**/tokens/erp", lambda route: route.fulfill(json=tokens.pop()))
+    page.reload()
+    notice = page.get_by_text(re.compile("The API token erp expires on .*2028"))
+    expect(notice).to_be_visible()
+
+    page.get_by_role("link", name="Open the API tokens").click()
+    expect(page.get_by_role("table", name="Tokens")).to_contain_text("Expires soon")
+    assert violations(page) == []
+    page.get_by_role("button", name="Revoke erp").click()
+    page.get_by_role("dialog").get_by_role("button", name="Revoke").click()
+
+    expect(notice).to_have_count(0)
+
+
 def test_only_internal_errors_show_a_request_id(
     browsers: Browsers, shop: ShopHelper
 ) -> None:

@@ -11,6 +11,7 @@ import { themeSwitch } from "../lib/theme.js";
 import { toast } from "../lib/toast.js";
 import { loadAccount } from "./accounts/account.js";
 import { loginView, logOut, noAccessView } from "./accounts/login.js";
+import { watchTokenExpiry } from "./accounts/token_notice.js";
 import { formatClockTime } from "./cluster/chart.js";
 import { Model, usesPostgres } from "./cluster/model.js";
 import { icon } from "./icons.js";
@@ -165,6 +166,7 @@ class OperatorPage {
     if (account.hasPermission("orders") || account.hasPermission("payments"))
       stops.push(watchRestoreReview(byId("currency")));
     if (account.hasPermission("orders")) stops.push(watchStripe(byId("currency")));
+    if (account.isOperator) stops.push(watchTokenExpiry(this.shop, byId("currency")));
     if (account.hasPermission("cluster")) {
       stops.push(
         socket.watch(

@@ -110,7 +110,7 @@ class ChangeApp(KeyedCommand, frozen=True, tag="change_app"):
 
 
 class RecordAppUse(Command, frozen=True, tag="record_app_use"):
-    """Record an app's last use and its refusals. Repeating this changes nothing."""
+    """Record the last use of an app or a token. Repeating this changes nothing."""
 
     since = versions.V9
     locks = (Lock.OPERATOR_ACCOUNT,)

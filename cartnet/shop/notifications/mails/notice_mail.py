@@ -132,6 +132,14 @@ def _describe_wrong_codes(shop: SettingsCache, details: _Details) -> Iterator[st
     )
 
 
+def _describe_expiry(shop: SettingsCache, details: _Details) -> Iterator[str]:
+    yield (
+        f"The API token {_quote(details['name'])} expires on"
+        f" {format_time(shop, int(details['ends_at']))}. The program that uses it will"
+        " then lose access to the shop."
+    )
+
+
 class _Kind(NamedTuple):
     """The texts for one kind of notice. ``describe`` yields a notice's paragraphs."""
 
@@ -145,6 +153,14 @@ _KINDS: Final = {
     "payment_details": _Kind("The payment details have changed", _describe_details),
     "staff": _Kind("The staff list has changed", _describe_rights),
     "token": _Kind("The API tokens or apps have changed", _describe_rights),
+    "token_expiry": _Kind(
+        "An API token expires soon",
+        _describe_expiry,
+        "Under Settings, API tokens, create a new token with the same permissions."
+        " Enter it in the program, and then revoke the old one. If the program receives"
+        " webhooks, have it register them again. You get no further reminder.",
+        "/operator#/programs",
+    ),
     "webhook": _Kind("Orders are sent to a new address", _describe_webhook),
     "password": _Kind("The operator's password has changed", _describe_change),
     "totp": _Kind("The second factor for logins has changed", _describe_change),

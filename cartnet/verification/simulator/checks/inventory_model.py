@@ -227,6 +227,8 @@ class InventoryModel(LogModel):
                 pass
             case "put_staff" | "remove_staff" | "remove_owner_notices" | "save_alarm":
                 pass
+            case "record_app_use" | "warn_of_token_expiry":
+                pass
             case "number_documents" | "reconcile_ledger":
                 pass  # The ledger has checks of its own.
             case "start_invoice_series":

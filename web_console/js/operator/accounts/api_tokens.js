@@ -22,6 +22,7 @@ import {
   permissionFields,
   selectedPermissions,
 } from "./permissions.js";
+import { TOKENS_LOADED } from "./token_notice.js";
 
 const REFRESH_MS = 10_000;
 const STORED_PREFIX = "webhook:#";
@@ -101,6 +102,7 @@ export class ApiTokens {
       }
       this.problem.replaceChildren();
       this.#show("tokens", tokens);
+      dispatchEvent(new CustomEvent(TOKENS_LOADED, { detail: tokens }));
       this.#showReceivers(receivers);
       await this.mail.load();
     } catch (error) {
@@ -123,12 +125,18 @@ export class ApiTokens {
     if (!tokens.length) return h("p", { class: "card-pad muted" }, "No tokens yet.");
     return table(
       "Tokens",
-      ["Name", "Permissions", "Created", "Expires", ""],
+      ["Name", "Permissions", "Created", "Last used", "Expires", ""],
       tokens.map((token) => [
         h("span", { class: "mono wrap-anywhere" }, token.name),
         formatPermissions(token.rights),
-        this.shop.formatDateTime(token.created_at),
-        this.shop.formatDateTime(token.ends_at),
+        this.shop.formatDate(token.created_at),
+        token.used_at ? this.shop.formatDate(token.used_at) : "Not recorded",
+        h(
+          "div",
+          { class: "row-s" },
+          this.shop.formatDateTime(token.ends_at),
+          token.expiring && h("span", { class: "badge warn" }, "Expires soon"),
+        ),
         h(
           "button",
           {
@@ -137,7 +145,7 @@ export class ApiTokens {
             "aria-label": `Revoke ${token.name}`,
             onclick: () => this.#remove(token.name),
           },
-          "Revoke …",
+          "Revoke\u00a0…",
         ),
       ]),
     );
