@@ -183,7 +183,12 @@ class GroupClient:
         )
         expires_at = pending.deadline + RESPONSE_GRACE_SECONDS
         return link.send(
-            request_id, line, now, expires_at, pending.resend, pending.stale
+            request_id,
+            line,
+            now,
+            expires_at,
+            resend=pending.resend,
+            stale=pending.stale,
         )
 
     def _on_first_reply(
@@ -296,7 +301,7 @@ class GroupClient:
         line = encode_request(request_id, call, args, session=session)
         now = self._clock.seconds()
         try:
-            reply = await link.send(request_id, line, now, deadline, resend=False)
+            reply = await link.send(request_id, line, now, deadline, is_pinned=True)
         except (LinkLostError, UnansweredError):
             raise ApiError("timeout", f"{name} did not reply") from None
         if reply.error is not None:

@@ -53,6 +53,7 @@ class Attempt(msgspec.Struct):
 
     :ivar resend: whether it may be sent again to another member.
     :ivar stale: whether that member need not be the leader.
+    :ivar is_pinned: whether it is meant for this member, whoever leads.
     """
 
     result: Deferred[Reply]
@@ -60,6 +61,7 @@ class Attempt(msgspec.Struct):
     expires_at: float
     resend: bool
     stale: bool
+    is_pinned: bool
 
 
 class LinkOwner(Protocol):
@@ -81,7 +83,8 @@ class Link:
     :ivar attempts: the requests that await a reply, by request id.
     :ivar feeds: the callbacks of subscriptions and heartbeat probes, by request id.
     :ivar last_received_at: when the replica last sent a line.
-    :ivar probed_at: when the outstanding heartbeat probe was sent, or None.
+    :ivar probed_at: when the wait for the outstanding heartbeat probe began, or None.
+        Each reply to a call starts it again.
     :ivar is_excused: whether that probe has been given more time, after a stall.
     :ivar silent_since: when that probe became overdue, or None.
     :ivar silence_listeners: called when the member falls silent, by request id.
@@ -193,8 +196,10 @@ class Link:
         line: bytes,
         now: float,
         expires_at: float,
-        resend: bool,
+        *,
+        resend: bool = False,
         stale: bool = False,
+        is_pinned: bool = False,
     ) -> Deferred[Reply]:
         """Send a request, and return a Deferred that fires with its reply.
 
@@ -203,7 +208,9 @@ class Link:
         assert self._connection is not None
         assert request_id not in self.attempts
         result: Deferred[Reply] = Deferred()
-        self.attempts[request_id] = Attempt(result, now, expires_at, resend, stale)
+        self.attempts[request_id] = Attempt(
+            result, now, expires_at, resend, stale, is_pinned
+        )
         self._connection.send(line)
         self._owner.schedule_sweep()
         return result
@@ -234,12 +241,18 @@ class Link:
             feed(reply)
             return
         attempt = self.attempts.pop(request_id, None)
-        if attempt is not None:
-            attempt.result.callback(reply)
+        if attempt is None:
+            return
+        if self.probed_at is not None:
+            # The probe is queued behind other requests. A feed's events do not count,
+            # because they do not show that the member reads its requests.
+            self.probed_at, self.silent_since = self.last_received_at, None
+        attempt.result.callback(reply)
 
     def abandon(self, request_id: int, cause: Exception) -> None:
-        """Fail a request with ``cause``, and ignore any late reply."""
-        self.attempts.pop(request_id).result.errback(cause)
+        """Fail a request with ``cause`` unless it has ended. Ignore any late reply."""
+        if (attempt := self.attempts.pop(request_id, None)) is not None:
+            attempt.result.errback(cause)
 
     def drop(self) -> None:
         """Abort the connection, because the member hangs or is no longer needed."""

@@ -334,9 +334,12 @@ class MemberLinks:
             return
         del link.feeds[request_id]
         link.end_probe()
-        if reply.ok is None:
-            return  # A member that cannot serve a heartbeat cannot be the leader.
-        status = msgspec.json.decode(reply.ok, type=LeaderStatus)
+        # A member that cannot serve a heartbeat cannot be the leader.
+        if reply.ok is not None:
+            self._record_role(link, msgspec.json.decode(reply.ok, type=LeaderStatus))
+        self._wake()
+
+    def _record_role(self, link: Link, status: LeaderStatus) -> None:
         now = self._clock.seconds()
         # Ignore a learner's claim to be leader. Either the claim dates from before a
         # recovery, or our list of members is out of date.
@@ -344,7 +347,6 @@ class MemberLinks:
             self._leader_hint.record_claim(link.name, status.term, now)
         elif self._leader_hint.leader == link.name:
             self._leader_hint.record_denial(link.name, None, now)
-        self._wake()
 
     # --- deadlines ---------------------------------------------------------------
 
@@ -359,6 +361,7 @@ class MemberLinks:
         now = self._clock.seconds()
         was_stalled = now - self._swept_at > SWEEP_SECONDS + PROBE_SECONDS
         self._expire(now)
+        self._wake()  # A silent member may have replied to a call.
         self._wake_slot_waiters()
         self._close_removed_links()
         busy = bool(
@@ -395,14 +398,18 @@ class MemberLinks:
                 listener()
 
     def _sweep_attempts(self, link: Link, now: float) -> None:
-        """Abandon the calls that have expired, or are better sent to another member."""
+        """Abandon the calls that have expired, or that another member could serve.
+
+        A call that must not be resent then fails, so it leaves only a silent member.
+        """
         is_stuck = False
         for request_id, attempt in list(link.attempts.items()):
             is_overdue = not link.is_responsive or (
-                link.name != self._leader_hint.leader
+                attempt.resend
+                and link.name != self._leader_hint.leader
                 and now - attempt.sent_at > ATTEMPT_SECONDS_MAX
             )
-            should_move = is_overdue and attempt.resend
+            should_move = is_overdue and not attempt.is_pinned
             can_move = should_move and self.link(attempt.stale) not in (None, link)
             if can_move or now >= attempt.expires_at:
                 link.abandon(request_id, UnansweredError(link.name))

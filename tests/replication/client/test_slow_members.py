@@ -12,7 +12,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import HELLO_SECONDS_MAX, SLOW_HOST_SECONDS_MAX
 from cartnet.replication.client.group import GroupClient
 from cartnet.verification.simulator.world import Host
-from tests.replication.client.scripted import ScriptedGroup, ScriptedMember, ok
+from tests.replication.client.scripted import ScriptedGroup, ScriptedMember, error, ok
 
 
 def connected_group() -> tuple[ScriptedGroup, GroupClient]:
@@ -142,3 +142,69 @@ def test_next_member_is_asked_when_one_hangs() -> None:
     for seconds in (2, 0.5):  # The second call avoids the member.
         deadline = group.world.clock.seconds() + seconds
         assert group.run(client.call_any_member("find", {}, deadline=deadline))
+
+
+def test_write_that_cannot_be_resent_ends_once_another_member_leads() -> None:
+    group, client = connected_group()
+    group.members[0].hangs = True
+    group.lead(1)
+
+    with pytest.raises(ApiError, match="may or may not have taken effect"):
+        group.run(client.call("checkout", {}, resend=False), 1.2)
+
+    assert group.members[1].requests == []
+
+
+def test_call_to_a_silent_member_ignores_the_new_leader() -> None:
+    group, client = connected_group()
+    group.members[0].answer = lambda request: ok()
+    group.members[1].leads, group.members[1].term = True, 9
+    group.members[1].answer = lambda request: ok()
+    pause_for(group, group.members[0].host, 4)
+    call = Deferred.fromCoroutine(client.call_member("s1r0", "status"))
+
+    assert group.run(client.call("checkout", {}, resend=True), 1.2)
+    assert group.run(call)
+
+
+def test_member_that_works_through_a_backlog_is_not_silent() -> None:
+    group, client = connected_group()
+    clock, leader = group.world.clock, group.members[0]
+    leader.hangs = True  # It never gets as far as the probe.
+    calls = [client.call("checkout", {}, resend=False) for _ in range(30)]
+
+    for index, call in enumerate(calls):
+        clock.run_for(0.4)
+        leader.connections[0].reply(leader.requests[index]["id"], ok())
+        assert group.run(call)
+        assert client.leader == leader.name
+
+
+def test_stale_read_goes_to_a_member_that_ends_its_silence_with_an_error() -> None:
+    group = ScriptedGroup(size=1)
+    client, (member,) = group.client(), group.members
+    member.answer = lambda request: ok()
+    group.run(client.call_member("s1r0", "status"))
+    member.hangs = True
+    with pytest.raises(ApiError):
+        group.run(client.call_member("s1r0", "status", timeout=1))
+    member.hangs = False
+
+    read = client.call("find", {}, stale=True, resend=True)
+    probe_id = member.requests[-1]["id"] + 1
+    member.connections[0].reply(probe_id, error("overloaded"))
+
+    assert group.run(read, 0.5)
+
+
+def test_client_may_be_stopped_by_a_call_that_expires() -> None:
+    group, client = connected_group()
+    group.members[0].hangs = True
+    calls = [
+        Deferred.fromCoroutine(client.call_member("s1r0", "status", timeout=1))
+        for _ in range(2)
+    ]
+    calls[0].addErrback(lambda failure: client.stop())
+
+    with pytest.raises(ApiError, match="did not reply"):
+        group.run(calls[1])
