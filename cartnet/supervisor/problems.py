@@ -187,9 +187,9 @@ def find_problems(
         if status.url_failure:
             findings.add("address", "", status.url_failure)
         check_disks(findings, status.disks, status.address, status.name)
-        _check_logs(findings, status)
         _check_certificates(findings, status, now)
         _check_deliveries(findings, status)
+    _check_logs(findings, statuses)
     _check_stripe(findings, statuses)
     if (age := mail_backlog_seconds(statuses, now) or 0) >= MAIL_BACKLOG_SECONDS:
         text = f"The oldest unsent mail has been waiting for {_format_duration(age)}."
@@ -314,20 +314,26 @@ def check_disks(
             findings.undecided.add(("disk", subject))
 
 
-def _check_logs(findings: Findings, status: Status) -> None:
-    if (logs := status.logs) is msgspec.UNSET:
-        return
-    host = _describe_host(status.address)
-    subject, name = f"{host}:{logs.folder}", f"The logs in {logs.folder} on {host}"
-    if logs.failure:
-        text = f"{name} cannot be written: {logs.failure}."
-        findings.add("log", subject, text, status.name)
-    if logs.lost_audit_events or logs.lost_messages:
-        text = (
-            f"{name} have gaps. Lost audit events: {logs.lost_audit_events:,}. Other"
-            f" lost entries: {logs.lost_messages:,}."
+def _check_logs(findings: Findings, statuses: Iterable[Status]) -> None:
+    reports = defaultdict(list)
+    for status in statuses:
+        if (logs := status.logs) is not msgspec.UNSET:
+            reports[_describe_host(status.address), logs.folder].append((status, logs))
+    for (host, folder), shared in reports.items():
+        subject, name = f"{host}:{folder}", f"The logs in {folder} on {host}"
+        # The replicas of one process repeat its counts, so a sum could be too high.
+        audit_events = max(logs.lost_audit_events for _, logs in shared)
+        messages = max(logs.lost_messages for _, logs in shared)
+        gaps = (
+            f"{name} have gaps. Lost audit events: at least {audit_events:,}. Other"
+            f" lost entries: at least {messages:,}."
         )
-        findings.add("log_warning", subject, text, status.name)
+        for status, logs in shared:
+            if logs.failure:
+                text = f"{name} cannot be written: {logs.failure}."
+                findings.add("log", subject, text, status.name)
+            if logs.lost_audit_events or logs.lost_messages:
+                findings.add("log_warning", subject, gaps, status.name)
 
 
 def _describe_host(address: str) -> str:

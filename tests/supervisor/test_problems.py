@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -64,8 +65,8 @@ EXAMPLES = {
     ),
     "log_warning": (
         {"logs": LogStatus("/log", None, 30, 2)},
-        "The logs in /log on 10.0.0.1 have gaps. Lost audit events: 30. Other lost"
-        " entries: 2.",
+        "The logs in /log on 10.0.0.1 have gaps. Lost audit events: at least 30. Other"
+        " lost entries: at least 2.",
     ),
     "stripe": ({"stripe_refusals": ("It has expired.",)}, "It has expired."),
     "stripe_warning": ({"stripe_refusals": (NO_DISPUTES,)}, NO_DISPUTES),
@@ -161,6 +162,15 @@ def test_replicas_of_one_host_share_a_disk():
     findings = find(it1=disk(1), s1r1=disk(1), it2=disk(1))
 
     assert [p.subject for p in findings.problems] == ["10.0.0.1:/db", "10.0.0.2:/db"]
+
+
+def test_process_that_lost_no_audit_events_hides_no_others_loss():
+    [problem] = find(
+        it1={"logs": LogStatus("/log", None, 0, 900)},
+        s1r1={"logs": LogStatus("/log", None, 30, 2)},
+    ).problems
+
+    assert re.search(r"audit events: \D*30\. .*: \D*900\.", problem.text)
 
 
 @pytest.mark.parametrize(
