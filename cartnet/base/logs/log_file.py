@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import fcntl
 import os
+import threading
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -86,6 +87,9 @@ class LogFile:
         self._waiting_bytes = self._gap_count = 0
         self._first_lost = ""
         self._may_end_in_mid_line = True
+        # The lock on the file excludes only other processes. This one is reentrant,
+        # because a signal handler may log.
+        self._lock = threading.RLock()
         self._fd = self._open()
 
     def _open(self) -> int:
@@ -94,32 +98,34 @@ class LogFile:
 
     def write(self, text: str) -> None:
         """Append an entry, which is one or more whole lines."""
-        if self._waiting_bytes >= LOG_WAITING_BYTES_MAX:
-            self.flush()
-        if self._waiting_bytes < LOG_WAITING_BYTES_MAX:
-            self.mark_gap()
-            self._enqueue(text)
-            self.flush()
-        else:
-            self._first_lost = self._first_lost or text
-            self._gap_count += 1
-            self.lost_count += 1
+        with self._lock:
+            if self._waiting_bytes >= LOG_WAITING_BYTES_MAX:
+                self.flush()
+            if self._waiting_bytes < LOG_WAITING_BYTES_MAX:
+                self.mark_gap()
+                self._enqueue(text)
+                self.flush()
+            else:
+                self._first_lost = self._first_lost or text
+                self._gap_count += 1
+                self.lost_count += 1
 
     def flush(self) -> None:
         """Write as many of the waiting entries as possible."""
-        if not self.waiting:
-            return
-        try:
-            self.reopen()
-            if os.fstat(self._fd).st_size >= self._bytes_max:
-                self._rotate()
-            self._write_waiting()
-            self.mark_gap()
-            self._write_waiting()
-        except OSError as error:
-            self.failure = error.strerror or str(error)
-        else:
-            self.failure = None
+        with self._lock:
+            if not self.waiting:
+                return
+            try:
+                self.reopen()
+                if os.fstat(self._fd).st_size >= self._bytes_max:
+                    self._rotate()
+                self._write_waiting()
+                self.mark_gap()
+                self._write_waiting()
+            except OSError as error:
+                self.failure = error.strerror or str(error)
+            else:
+                self.failure = None
 
     def mark_gap(self) -> None:
         """Add a note to the waiting entries, if entries were lost after them."""
@@ -133,8 +139,8 @@ class LogFile:
         self._waiting_bytes += len(entry)
 
     def _write_waiting(self) -> None:
-        # Remove each entry before writing it. A thread or a signal handler may log at
-        # any moment, and must not write the same entry again.
+        # Remove each entry before writing it. A signal handler may log at any moment,
+        # and must not write the same entry again.
         with suppress(IndexError):
             while True:
                 entry = self.waiting.popleft()
@@ -173,9 +179,10 @@ class LogFile:
 
         :raises OSError: if the file cannot be created.
         """
-        if not self._is_current():
-            old, self._fd = self._fd, self._open()
-            os.close(old)
+        with self._lock:
+            if not self._is_current():
+                old, self._fd = self._fd, self._open()
+                os.close(old)
 
     def _rotate(self) -> None:
         """Start a new file, unless another process has just done so."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import os
 import stat
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -138,6 +139,17 @@ class LogFileTests(SynchronousTestCase):
             "a\nb\n... 2 events were lost here\ne\n... 3 events were lost here\n",
         )
         self.assertEqual(file.lost_count, 5)
+
+    def test_threads_lose_no_line_in_a_rotation(self) -> None:
+        self.patch(log_file, "LOG_FILES_KEPT", 50)
+        file = self.open(bytes_max=100)
+        lines = [f"{number:03}\n" for number in range(600)]
+
+        with ThreadPoolExecutor(4) as threads:
+            list(threads.map(file.write, lines))
+
+        written = [f"{line.decode()}\n" for line in file.newest_first()]
+        self.assertEqual(sorted(written), lines)
 
     def test_tail_returns_whole_lines_within_the_limits(self) -> None:
         file = self.open(bytes_max=2 * LOG_TAIL_BYTES_MAX)
