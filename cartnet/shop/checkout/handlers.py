@@ -137,7 +137,7 @@ class CheckoutHandlers:
         )
         if versions.PRIVATE_LINKS.is_available(self._store.version):
             currency = await self._currency.get(context.deadline)
-            settings = await self._settings.get()
+            settings = self._settings.current
             command = replace(
                 command,
                 access_key=new_access_key(self._dispatcher.environment),
@@ -164,6 +164,10 @@ class CheckoutHandlers:
     async def _place_order(
         self, context: RequestContext[calls.CheckoutArgs], label_version: int
     ) -> Order:
+        # The file's settings could name another seller, or require fewer fields. Leave
+        # half of the time for looking up the outcome of a retry.
+        now = self._dispatcher.environment.clock.seconds()
+        await self._settings.get((now + context.deadline) / 2)
         command = await self._build_command(context, label_version)
         result: CommandResult | SagaOutcome | None = None
         inventory_is_up = (
@@ -197,6 +201,8 @@ class CheckoutHandlers:
         self, context: RequestContext[calls.CheckoutArgs], command: BeginCheckout
     ) -> ApiError | None:
         """Check the arguments against the format version and the shop's settings."""
+        if self._settings.is_loading:
+            return _inventory_down()
         args, version, settings = (
             context.args,
             self._store.version,

@@ -72,11 +72,12 @@ class CartPricer:
     async def load_and_price(self, cart: ShardCart, deadline: float) -> PricedCart:
         """Price a cart after fetching its items.
 
-        If the fetch fails, the cart is returned marked as stale. The request may
-        already have changed the cart, and an error would wrongly tell the client that
-        it had no effect (guarantee S10).
+        If the items or the settings are missing, the cart is marked as stale. The
+        request may already have changed the cart, and an error would wrongly tell the
+        client that it had no effect (guarantee S10).
         """
         if self._settings.is_loading:
             await self._settings.get()
         items = await self._tracker.load(cart.item_ids, deadline, FETCH_SECONDS_MAX)
-        return self.price(cart, items, stale=len(items) < len(cart.items))
+        stale = len(items) < len(cart.items) or self._settings.is_loading
+        return self.price(cart, items, stale=stale)

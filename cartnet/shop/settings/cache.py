@@ -26,7 +26,8 @@ if TYPE_CHECKING:
 
 SETTINGS_WAIT_SECONDS: Final = 2.0
 """For this long after a process starts, requests that use the shop's settings wait
-until the inventory group has sent them. After that, they use the configuration file.
+until the inventory group has sent them. After that, they use the configuration file,
+except that checkouts fail and carts are marked as stale.
 """
 
 _decode_event = msgspec.json.Decoder(SettingsEvent).decode
@@ -84,18 +85,22 @@ class SettingsCache:
         """Call ``listener`` after each change."""
         self._listeners.append(listener)
 
-    async def get(self) -> Settings:
+    async def get(self, deadline: float | None = None) -> Settings:
         """Return the current settings.
 
         If the process has just started, first wait briefly for the inventory group to
         send the saved settings.
+
+        :param deadline: While they are still missing, ask again and wait until then.
         """
-        if self.is_loading and self._clock.seconds() < self._wait_ends_at:
-            loaded: defer.Deferred[None] = defer.Deferred()
-            self._waiters.append(loaded)
-            seconds = max(0.0, self._wait_ends_at - self._clock.seconds())
+        ends_at = self._wait_ends_at
+        if self.is_loading and deadline is not None:
+            ends_at = deadline
+            self._ask_leader()
+        if self.is_loading and self._clock.seconds() < ends_at:
+            seconds = max(0.0, ends_at - self._clock.seconds())
             with suppress(defer.TimeoutError):
-                await loaded.addTimeout(seconds, self._clock)
+                await self.when_loaded().addTimeout(seconds, self._clock)
         return self.current
 
     def when_loaded(self) -> defer.Deferred[None]:
