@@ -19,6 +19,7 @@ from contextlib import suppress
 from typing import IO, TYPE_CHECKING, Any, Concatenate, Final, ParamSpec, TypeVar
 
 from cartnet.base.child_process import limit_memory, start_child
+from cartnet.base.escapes import one_line
 from cartnet.importer.plan.import_plan import ImportPlan
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.workbooks import is_workbook
@@ -168,10 +169,10 @@ class _ChildPlan:
                 "cells outside the table, or save the table as CSV"
             )
         lines = output.decode(errors="replace").strip().splitlines()
-        cause = lines[-1] if lines else f"exit status {status}"
+        cause = one_line(lines[-1]) if lines else f"exit status {status}"
         if self._is_workbook:
-            return f"the workbook reader failed ({cause!r}): save it as CSV"
-        return f"the process that reads the file failed ({cause!r})"
+            return f"the workbook reader failed ({cause}): save it as CSV"
+        return f"the process that reads the file failed ({cause})"
 
 
 def _await_reply(replies: IO[bytes]) -> None:
