@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from twisted.application.internet import TimerService
 
+from cartnet.config.placement import ProcessPlan
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint, tls_files
 from cartnet.replication.rpc.tls.pem import for_replica, read_certificates
 
@@ -19,7 +20,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.base.environment import Environment
-    from cartnet.config.placement import ProcessPlan
+    from cartnet.config.configuration import Configuration
 
 CERTIFICATE_DAYS_MIN: Final = 30
 """A daily warning is logged when a certificate expires in fewer days than this."""
@@ -115,6 +116,16 @@ def expiry_warnings(
     service = TimerService(DAY_SECONDS, check)
     service.clock = environment.clock
     return service
+
+
+def describe_expired(configuration: Configuration, now: float) -> list[str]:
+    """Return a warning for each expired certificate of the cluster on this host."""
+    plan = ProcessPlan(configuration, tuple(configuration.topology.names))
+    return [
+        _warning(each, now)
+        for each in certificate_expiries(plan)
+        if each.expires_at.timestamp() <= now
+    ]
 
 
 def _warning(expiry: Expiry, now: float) -> str:

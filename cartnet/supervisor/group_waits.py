@@ -15,7 +15,13 @@ from twisted.internet.defer import CancelledError, Deferred
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.wait_notice import WaitNotice
 from cartnet.base.timeouts import gather, pause
-from cartnet.replication.client.link import NO_ANSWER, NOT_RUNNING, UnreachableError
+from cartnet.replication.client.link import (
+    NO_ANSWER,
+    NOT_RUNNING,
+    OWN_EXPIRED,
+    THEIRS_EXPIRED,
+    UnreachableError,
+)
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.replica.status import Status
 
@@ -32,14 +38,12 @@ if TYPE_CHECKING:
 WAIT_CHECK_SECONDS: Final = 1.0
 """The pause between two checks that every group has a leader."""
 
-_OWN_EXPIRED: Final = "this process's certificate or its issuer has expired"
-_THEIRS_EXPIRED: Final = "the replica's certificate or its issuer has expired"
 _RENEW: Final = "Renew it as docs/certificates.md describes."
 _ADVICE: Final = {
     NOT_RUNNING: "Start the missing replicas.",
     NO_ANSWER: "Check the network and the hosts' load.",
-    _OWN_EXPIRED: _RENEW,
-    _THEIRS_EXPIRED: _RENEW,
+    OWN_EXPIRED: _RENEW,
+    THEIRS_EXPIRED: _RENEW,
 }
 
 
@@ -112,10 +116,7 @@ class GroupWaits:
         try:
             reply = await self._clients[group.name].call_member(name, "status")
         except UnreachableError as error:
-            if "alert certificate expired" in error.reason:
-                return _OWN_EXPIRED
-            is_expired = error.reason.endswith("has expired")
-            return _THEIRS_EXPIRED if is_expired else error.reason
+            return error.reason
         except ApiError as error:
             return NO_ANSWER if error.code == "timeout" else error.message
         return msgspec.json.decode(reply, type=Status)

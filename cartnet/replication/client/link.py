@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 
 NO_ANSWER: Final = "no answer"
 NOT_RUNNING: Final = "not running"
+OWN_EXPIRED: Final = "this process's certificate or its issuer has expired"
+THEIRS_EXPIRED: Final = "the replica's certificate or its issuer has expired"
 
 
 class LinkLostError(Exception):
@@ -46,6 +48,14 @@ class UnreachableError(ApiError):
 
 class RejectedError(UnreachableError):
     """A member is unavailable because the handshake failed, as with a wrong secret."""
+
+
+def _describe_rejection(cause: HandshakeError) -> str:
+    if "alert certificate expired" in str(cause):
+        return OWN_EXPIRED
+    if str(cause).endswith("has expired"):
+        return THEIRS_EXPIRED
+    return f"the handshake failed: {cause}"
 
 
 class Attempt(msgspec.Struct):
@@ -171,7 +181,7 @@ class Link:
         if isinstance(cause, PeerNotReady):
             reason = str(cause)
         elif isinstance(cause, HandshakeError):
-            reason, kind = f"the handshake failed: {cause}", RejectedError
+            reason, kind = _describe_rejection(cause), RejectedError
         elif isinstance(cause, error.ConnectionRefusedError):
             reason = NOT_RUNNING
         elif isinstance(cause, error.DNSLookupError):

@@ -30,6 +30,7 @@ from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
 from cartnet.ops.replica_files import find_replica_files
 from cartnet.replication.client.discovery import Discovery
+from cartnet.replication.client.link import OWN_EXPIRED, THEIRS_EXPIRED, RejectedError
 from cartnet.replication.client.survey import (
     NoAnswer,
     has_answer_or_none_is_slow,
@@ -178,10 +179,16 @@ async def _require_answer(shop: RunningShop) -> None:
     """Raise ToolError unless a replica answers. Wait for replicas that are slow."""
     topology, source = shop.configuration.topology, shop.configuration.source
     addresses = [(name, topology.member(name).address) for name in topology.names]
+    expiries: list[str] = []
 
     async def ask(name: str) -> object:
         client = shop.clients[topology.group_of(name).name]
-        return await client.call_member(name, HEARTBEAT.name)
+        try:
+            return await client.call_member(name, HEARTBEAT.name)
+        except RejectedError as error:
+            if error.reason in (OWN_EXPIRED, THEIRS_EXPIRED):
+                expiries.append(error.message)
+            raise
 
     network, clock = shop.environment.network, shop.environment.clock
     replies = await survey(
@@ -197,7 +204,9 @@ async def _require_answer(shop: RunningShop) -> None:
     advice = (
         "is the cluster running? To back up a stopped cluster's files, use --data DIR"
     )
-    if NoAnswer.REJECTING in replies.values():
+    if expiries:
+        advice = f"{expiries[0]}. Renew it as docs/certificates.md describes"
+    elif NoAnswer.REJECTING in replies.values():
         advice = (
             "does the cluster use the same [cluster] secret, name and TLS settings?"
         )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import sys
+import time  # noqa: TID251 (commands use the real system)
 from functools import partial
 
 from cartnet.config.configuration import Configuration
@@ -52,4 +53,10 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
         )
         reply, succeeded = command_reactor.run_reactor(job)
     (sys.stdout if succeeded else sys.stderr).write(reply)
+    if parsed.url is None and configuration.tls is not None:
+        from cartnet.supervisor.certificate_expiry import describe_expired
+
+        # The reply says only that replicas are unreachable, or that no leader is.
+        for warning in describe_expired(configuration, time.time()):
+            print(f"warning: {warning}", file=sys.stderr)
     return 0 if succeeded else 1

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import socket
 import ssl
+import time  # noqa: TID251 (commands use the real system)
 from contextlib import suppress
 from functools import partial
 from http import HTTPStatus
@@ -145,19 +146,26 @@ def _list_problems(server: WebServer, advice: str) -> Iterator[Finding]:
     response = server.get("/metrics")
     is_open = response.status == HTTPStatus.OK
     families = text_string_to_metric_families(response.body.decode() if is_open else "")
-    gauge = next((each for each in families if each.name == "cartnet_problem"), None)
-    if gauge is None:
+    samples = {each.name: each.samples for each in families}
+    if (problems := samples.get("cartnet_problem")) is None:
         yield skipped(
             "problems",
             "The shop's problems cannot be read from /metrics here."
             " See the operator's page for them.",
         )
         return
-    if not gauge.samples:
+    if not problems:
         yield ok("problems", "The shop reports none.")
-    for sample in gauge.samples:
+    expired = {
+        f"{each.labels['kind']} {each.labels['name']}"
+        for each in samples.get("cartnet_certificate_expiry_timestamp_seconds", [])
+        if each.value <= time.time()
+    }
+    for sample in problems:
         kind, subject = sample.labels["kind"], sample.labels["subject"]
         title = KINDS[kind].title if kind in KINDS else kind
-        text = sentence(f"{title} ({subject})" if subject else title)
         is_mild = kind == "certificate" or kind.endswith("_warning")
+        if kind == "certificate" and subject in expired:
+            title, is_mild = "a certificate has expired", False
+        text = sentence(f"{title} ({subject})" if subject else title)
         yield (warning if is_mild else failed)("problems", f"{text} {advice}")

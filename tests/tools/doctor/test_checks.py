@@ -20,9 +20,10 @@ from cartnet.tools.doctor.command import (
     hide_secrets,
     list_secrets,
 )
-from cartnet.tools.doctor.findings import failed, ok
+from cartnet.tools.doctor.findings import failed, ok, warning
 from cartnet.tools.doctor.runner import Check, run_checks
 from cartnet.tools.doctor.services import check_mail
+from cartnet.tools.doctor.shop import _list_problems
 from tests.ops.backups.offsite.chains import OTHER_SHOP, Chains
 
 
@@ -136,3 +137,20 @@ def test_a_refused_step_is_named(tmp_path, monkeypatch, method, step):
     monkeypatch.setattr(FolderBucket, method, refuse)
 
     assert f"FAILED bucket cartnet cannot {step} a test object." in check(tmp_path)
+
+
+def test_expired_certificate_is_told_from_one_that_expires_soon():
+    metrics = f"""
+# TYPE cartnet_problem gauge
+cartnet_problem{{kind="certificate",subject="replica s1r0"}} 1
+cartnet_problem{{kind="certificate",subject="replica s1r1"}} 1
+# TYPE cartnet_certificate_expiry_timestamp_seconds gauge
+cartnet_certificate_expiry_timestamp_seconds{{kind="replica",name="s1r0"}} 1
+cartnet_certificate_expiry_timestamp_seconds{{kind="replica",name="s1r1"}} {2**40}
+"""
+    response = SimpleNamespace(status=200, body=metrics.encode())
+
+    assert list(_list_problems(SimpleNamespace(get=lambda _: response), "Act.")) == [
+        failed("problems", "A certificate has expired (replica s1r0). Act."),
+        warning("problems", "A certificate expires (replica s1r1). Act."),
+    ]
