@@ -18,7 +18,6 @@ from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
-    RESPONSE_GRACE_SECONDS,
     RETRY_SECONDS_MAX,
     RETRY_SECONDS_MIN,
 )
@@ -146,7 +145,7 @@ class GroupClient:
         ``resend`` for reads, idempotent writes, and writes with an idempotency ``key``.
 
         :param deadline: when to stop retrying, on the injected clock. A request that is
-            already in flight gets another ``RESPONSE_GRACE_SECONDS``.
+            in flight to a responsive member gets another ``RESPONSE_GRACE_SECONDS``.
         :return: a Deferred that fires with the reply's ``ok`` value, or fails with
             :class:`ApiError`. The error is the group's own, or ``unavailable`` if the
             call certainly had no effect, ``timeout`` if it may have had one, or
@@ -181,12 +180,11 @@ class GroupClient:
             key=pending.key,
             stale=pending.stale,
         )
-        expires_at = pending.deadline + RESPONSE_GRACE_SECONDS
         return link.send(
             request_id,
             line,
             now,
-            expires_at,
+            pending.deadline,
             resend=pending.resend,
             stale=pending.stale,
         )

@@ -68,7 +68,7 @@ class Attempt(msgspec.Struct):
 
     result: Deferred[Reply]
     sent_at: float
-    expires_at: float
+    deadline: float
     resend: bool
     stale: bool
     is_pinned: bool
@@ -205,7 +205,7 @@ class Link:
         request_id: int,
         line: bytes,
         now: float,
-        expires_at: float,
+        deadline: float,
         *,
         resend: bool = False,
         stale: bool = False,
@@ -219,7 +219,7 @@ class Link:
         assert request_id not in self.attempts
         result: Deferred[Reply] = Deferred()
         self.attempts[request_id] = Attempt(
-            result, now, expires_at, resend, stale, is_pinned
+            result, now, deadline, resend, stale, is_pinned
         )
         self._connection.send(line)
         self._owner.schedule_sweep()

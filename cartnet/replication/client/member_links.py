@@ -12,6 +12,7 @@ from twisted.internet.defer import Deferred
 from cartnet.base.limits import (
     LEADER_SEARCH_SECONDS_MAX,
     LEADER_SEARCH_SECONDS_MIN,
+    RESPONSE_GRACE_SECONDS,
     SLOW_HOST_SECONDS_MAX,
     SWEEP_SECONDS,
 )
@@ -411,7 +412,9 @@ class MemberLinks:
             )
             should_move = is_overdue and not attempt.is_pinned
             can_move = should_move and self.link(attempt.stale) not in (None, link)
-            if can_move or now >= attempt.expires_at:
+            has_grace = link.is_responsive and not attempt.is_pinned
+            grace = RESPONSE_GRACE_SECONDS if has_grace else 0
+            if can_move or now >= attempt.deadline + grace:
                 link.abandon(request_id, UnansweredError(link.name))
             elif should_move:
                 is_stuck = True

@@ -208,3 +208,13 @@ def test_client_may_be_stopped_by_a_call_that_expires() -> None:
 
     with pytest.raises(ApiError, match="did not reply"):
         group.run(calls[1])
+
+
+def test_silent_group_gets_no_grace_after_the_deadline() -> None:
+    group, client = connected_group()
+    for member in group.members:
+        member.hangs = True
+    deadline = group.world.clock.seconds() + 1
+
+    with pytest.raises(ApiError):
+        group.run(client.call("checkout", {}, resend=True, deadline=deadline), 1.1)
