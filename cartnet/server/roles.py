@@ -283,7 +283,7 @@ def _make_process_health(
     """Assemble this process's health checks, without starting the backup schedule."""
     configuration, topology = plan.configuration, plan.configuration.topology
     shard_map = schedule = uploads = None
-    folders = [configuration.data, configuration.logs]
+    folders = [configuration.data]
     if configuration.engine is None:
         clients = group_clients(
             configuration, environment, "admin", membership=membership
@@ -317,7 +317,7 @@ def _make_process_health(
         schedule,
         uploads,
         partial(certificate_expiries, plan),
-        DiskMonitor(folders, environment),
+        DiskMonitor(folders, environment, configuration.logs),
         logs,
     )
 

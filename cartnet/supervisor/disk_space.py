@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from cartnet.replication.replica.status import DiskStatus
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Sequence
     from pathlib import Path
 
     from cartnet.base.environment import Environment
@@ -66,10 +66,7 @@ def measure_disk(folder: Path) -> DiskSpace:
 
     :raises OSError: if the disk cannot be measured.
     """
-    folder = folder.absolute()
-    while not folder.exists():
-        folder = folder.parent
-    disk = os.statvfs(folder)
+    disk = os.statvfs(_find_existing(folder))
     # The total leaves out the blocks that are reserved for root, as df's Use% does.
     blocks = disk.f_blocks - disk.f_bfree + disk.f_bavail
     # Some network and FUSE file systems report -1 for an unknown number.
@@ -77,15 +74,32 @@ def measure_disk(folder: Path) -> DiskSpace:
     return DiskSpace(disk.f_bavail * disk.f_frsize, blocks * disk.f_frsize, *inodes)
 
 
+def _find_existing(folder: Path) -> Path:
+    """Return a folder, or its nearest ancestor that exists."""
+    folder = folder.absolute()
+    while not folder.exists():
+        folder = folder.parent
+    return folder
+
+
 class DiskMonitor:
     """Keeps the latest measurement for each of a process's folders.
 
     It measures on demand and in a thread, so a status never waits for a disk.
+
+    :param logs: a further folder, which is listed only if it is not on the disk of the
+        first one.
     """
 
-    def __init__(self, folders: Iterable[Path], environment: Environment) -> None:
+    def __init__(
+        self,
+        folders: Sequence[Path],
+        environment: Environment,
+        logs: Path | None = None,
+    ) -> None:
         self._environment = environment
-        self._due_at = dict.fromkeys(folders, float("-inf"))
+        self._covered_by = {} if logs is None or logs in folders else {logs: folders[0]}
+        self._due_at = dict.fromkeys([*folders, *self._covered_by], float("-inf"))
         self._latest: dict[Path, DiskStatus] = {}
 
     def statuses(self) -> tuple[DiskStatus, ...]:
@@ -94,7 +108,9 @@ class DiskMonitor:
         for folder, due_at in self._due_at.items():
             if due_at <= now:
                 self._due_at[folder] = float("inf")
-                measuring = self._environment.in_thread(_try_measuring, folder)
+                measuring = self._environment.in_thread(
+                    _try_measuring, folder, self._covered_by.get(folder)
+                )
                 measuring.addCallback(self._on_measured, folder)
         return tuple(self._latest.values())
 
@@ -104,8 +120,13 @@ class DiskMonitor:
             self._latest[folder] = status
 
 
-def _try_measuring(folder: Path) -> DiskStatus | None:
+def _try_measuring(folder: Path, covered_by: Path | None) -> DiskStatus | None:
+    """Measure a folder's disk, unless that is also the disk of ``covered_by``."""
     try:
+        if covered_by is not None:
+            own, other = (_find_existing(each).stat() for each in (folder, covered_by))
+            if own.st_dev == other.st_dev:
+                return None
         name = bytes(folder.absolute()).decode(errors="replace")
         return DiskStatus(name, *measure_disk(folder))
     except OSError:

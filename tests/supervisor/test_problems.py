@@ -9,7 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace
-from twisted.internet.defer import Deferred
+from twisted.internet.defer import Deferred, execute
 from twisted.internet.task import Clock
 
 from cartnet.base.log_status import LogStatus
@@ -249,6 +249,15 @@ def test_file_system_may_report_no_inodes(monkeypatch, total, free):
 
 def test_folder_need_not_exist(tmp_path):
     assert measure_disk(tmp_path / "new" / "daily").total_bytes > 0
+
+
+@pytest.mark.parametrize(("logs", "disks"), [("logs", 1), ("/dev/logs", 2)])
+def test_logs_are_listed_only_on_a_disk_of_their_own(tmp_path, logs, disks):
+    environment = SimpleNamespace(clock=Clock(), in_thread=execute)
+
+    monitor = DiskMonitor([tmp_path / "db"], environment, tmp_path / logs)
+
+    assert len(monitor.statuses()) == disks
 
 
 def test_hanging_disk_takes_one_thread():
