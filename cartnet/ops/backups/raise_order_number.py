@@ -24,6 +24,9 @@ _TABLE: Final = "order_counts"
 _CONTENTS: Final = "contents.json"
 _NUMBER: Final = re.compile(rb'"number":(\d+)')
 
+_SKIPPED_MIN: Final = 1_000
+"""The restore of every older release skips at least this many order numbers."""
+
 
 def read_highest_number(database: Path) -> int:
     """Return an upper bound for the order numbers that an inventory's file has used.
@@ -46,7 +49,11 @@ def read_highest_number(database: Path) -> int:
 
 
 def raise_counter(backup: Path, number: int) -> None:
-    """Raise the last order number in a backup, and keep its digest valid."""
+    """Raise the last order number in a backup, unless a restore would skip ``number``.
+
+    The restore's review sends the owner looking for lost orders only above the backup's
+    last number, so this function prints the range that it hides.
+    """
     with zipfile.ZipFile(backup, "a") as archive:
         contents = json.loads(archive.read(_CONTENTS))
         (group,) = (each for each in contents["groups"] if each["kind"] == "inventory")
@@ -57,7 +64,9 @@ def raise_counter(backup: Path, number: int) -> None:
                 (counters,) = old
                 digest -= _hash(counters)
                 break
-        counters[1] = max(counters[1], number)
+        last, counters[1] = counters[1], number
+        if number <= last + _SKIPPED_MIN:
+            return
         if not old:  # The shop had no orders.
             batch.append([_TABLE, [counters]])
             group["rows"] += 1
@@ -66,6 +75,11 @@ def raise_counter(backup: Path, number: int) -> None:
         with warnings.catch_warnings(action="ignore"):
             archive.writestr(name, json.dumps(batch))
             archive.writestr(_CONTENTS, json.dumps(contents))
+    sys.stdout.write(
+        f"Orders with numbers from {last + 1} to {number} may have been placed since"
+        " the upgrade. Going back drops them, although the operator's page may show a"
+        " different range.\n"
+    )
 
 
 def _hash(row: list[int]) -> int:

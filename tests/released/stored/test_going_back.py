@@ -117,6 +117,7 @@ def test_stored_shop(release, tmp_path):
         shop.start()
         cluster.wait_until_upgraded()
         record.verify(shop)
+        record.call(shop, "operator", "set_next_order_number", number=5_000_000)
         lost = record.call(shop, "guest", "checkout", **record.terms)
         cluster.stop()
         assert cluster.logs().count("upgrade: to go back") == 1

@@ -43,8 +43,8 @@ class Shop:
             group.append(b'{"upgrade":%d}' % versions.NEWEST)
         self.inventory = self.files.groups["it"]
 
-    def raise_number(self, **options):
-        command = SetNextOrderNumber(None, None, RAISED, "operator")
+    def raise_number(self, number=RAISED, **options):
+        command = SetNextOrderNumber(None, None, number, "operator")
         self.inventory.propose(command, **options)
 
     def back_up(self, name):
@@ -57,6 +57,14 @@ class Shop:
         report = restore(target, path, quiet, os.urandom, NOW, **options)
         assert announced_number(report) == next_number(target.data / "it0.db")
         return announced_number(report)
+
+    def run_script(self, path):
+        """Run the helper of ``go-back.sh`` on a backup, and return its output."""
+        self.files.close()
+        databases = self.configuration.data.glob("*.db")
+        # These options hide all packages, cartnet included.
+        script = [sys.executable, "-I", "-S", raise_order_number.__file__]
+        return subprocess.check_output([*script, path, *databases], text=True)
 
     def recover(self):
         self.files.close()
@@ -123,11 +131,20 @@ def test_recovery_looks_into_the_shards_files(shop):
 def test_script_for_going_back_raises_a_backups_number(shop, behind):
     earlier = shop.back_up("earlier.backup")
     shop.raise_number(behind=behind)
-    shop.files.close()
-    databases = shop.configuration.data.glob("*.db")
 
-    # These options hide all packages, cartnet included.
-    script = [sys.executable, "-I", "-S", raise_order_number.__file__]
-    subprocess.run([*script, earlier, *databases], check=True)
+    output = shop.run_script(earlier)
 
+    assert re.search(r"numbers from 1 to (69999|70000) ", output)
     assert shop.restore(earlier) > RAISED
+
+
+def test_script_for_going_back_keeps_the_last_number_if_it_can(shop):
+    """The review tells the owner to look for lost orders above that number."""
+    earlier = shop.back_up("earlier.backup")
+    before = earlier.read_bytes()
+    shop.raise_number(1_001)
+
+    shop.run_script(earlier)
+
+    assert earlier.read_bytes() == before
+    assert shop.restore(earlier) >= 1_001
