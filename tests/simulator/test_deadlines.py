@@ -171,3 +171,17 @@ def test_shard_that_sign_ups_avoid() -> None:
     waits = play(script, sizes={**SINGLE, "s2": 1})
 
     assert "L1 all groups accept writes later" in waits
+
+
+def test_entry_just_before_the_final_checks() -> None:
+    """The checks read the files, so they must wait until that entry is flushed."""
+
+    def script(run: ScriptedRun) -> None:
+        run.open_idle_shop()
+
+        def write_instead() -> None:
+            assert run.call("add_to_cart", item="A", quantity=1).outcome == "ok"
+
+        run._resource_leak = write_instead
+
+    play(script, lexical=False, sizes=DEFAULTS.sizes)

@@ -491,8 +491,8 @@ class Simulation:
                 PREFERRED_SECONDS_MAX,
                 self._unpreferred_leader,
             )
-            # A new leader may have appended entries.
-            self._wait_until(equal, CONVERGENCE_SECONDS_MAX, self._unsettled)
+        # A new leader or a background job may have appended entries meanwhile.
+        self._wait_until(equal, CONVERGENCE_SECONDS_MAX, self._unsettled)
 
     def _wait_for_writes(self) -> None:
         """Wait until every group has accepted a write from the prober.
