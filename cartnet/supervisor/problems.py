@@ -65,7 +65,8 @@ KINDS: Final = {
     ),
     "disk": Kind(
         "a disk is filling up",
-        "Delete files or enlarge the disk. A replica stops when its disk is full.",
+        "Delete files or enlarge the disk. A replica stops when the disk of its data "
+        "is full.",
     ),
     "log": Kind(
         "the logs cannot be written",

@@ -171,6 +171,7 @@ class Logs:
         self._folder = folder
         self._publisher = publisher
         self._files: dict[str, LogFile] = {}
+        self._failure: str | None = None
         own = self._file(PROCESS)
         self._files[AUDIT] = _open_audit_log(folder)
         self.process = FileObserver(own, PROCESS, None, self._files[AUDIT])
@@ -217,9 +218,18 @@ class Logs:
                 file.reopen()
 
     def flush(self) -> None:
-        """Try again to write the entries that wait in memory."""
+        """Try again to write the entries that wait in memory. Report a new failure."""
         for file in self._files.values():
             file.flush()
+        status = self.status()
+        previous, self._failure = self._failure, status.failure if status else None
+        if self._failure and not previous:
+            print_error(
+                f"cartnet: The logs in {self._folder} cannot be written:"
+                f" {self._failure}. New entries wait in memory."
+            )
+        elif previous and not self._failure:
+            print_error(f"cartnet: The logs in {self._folder} can be written again.")
 
     def status(self) -> LogStatus | None:
         """Return what could not be written, or None if all is well."""

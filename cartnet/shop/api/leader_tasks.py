@@ -95,6 +95,7 @@ class LeaderTasks:
         self._on_fatal_error = on_fatal_error
         self._steps = (*before, self._init_group)
         self._after = after
+        self._logged_failures: dict[object, str] = {}
         self._work: Deferred[None] | None = None
 
     def on_elected(self) -> None:
@@ -140,11 +141,15 @@ class LeaderTasks:
         try:
             await step()
         except ApiError as error:
-            self._logger.info(
-                "a leader task failed and will be retried: {message}",
-                message=error.message,
-            )
+            # A task may wait for another group for hours, so log each cause only once.
+            if self._logged_failures.get(step) != error.message:
+                self._logged_failures[step] = error.message
+                self._logger.info(
+                    "a leader task failed and will be retried: {message}",
+                    message=error.message,
+                )
             return False
+        self._logged_failures.pop(step, None)
         return True
 
     async def _init_group(self) -> None:

@@ -23,7 +23,7 @@ from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.log_status import LogStatus
-from cartnet.base.logs import log_file
+from cartnet.base.logs import log_file, loggers
 from cartnet.base.logs.audit import AuditRecord
 from cartnet.base.logs.loggers import (
     LOG_MESSAGE_CHARACTERS_MAX,
@@ -129,6 +129,21 @@ class LogsTests(SynchronousTestCase):
         self.assertEqual((note["what"], note["args"]), ("lost_events", {"count": 2}))
         self.assertLessEqual(kept.keys(), note.keys())
         self.assertEqual(self.logs.status(), LogStatus(folder, None, 2))
+
+    def test_terminal_is_told_once_when_writing_fails_and_works_again(self) -> None:
+        printed: list[str] = []
+        self.patch(loggers, "print_error", printed.append)
+
+        with no_room(above=10):
+            Logger(observer=self.logs.process).info("waits")
+            self.logs.flush()
+            self.logs.flush()
+        self.logs.flush()
+        self.logs.flush()
+
+        failure, recovery = printed
+        self.assertIn("cannot be written", failure)
+        self.assertIn("can be written again", recovery)
 
     def test_folder_and_files_are_private(self) -> None:
         self.logs.replica_logger("s1r0", lambda: 1).info("x")
