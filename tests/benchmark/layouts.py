@@ -54,7 +54,7 @@ def configured(
         checked_cluster(ProcessCluster(Path(folder), groups, **options)) as cluster,
     ):
         cluster.environment = {"PYTHONPATH": str(source)}
-        cluster.configure(extra=initial_settings(cluster))
+        cluster.configure(extra=f"chaos = yes\n{initial_settings(cluster)}")
         yield cluster
 
 
@@ -82,13 +82,15 @@ def one_server(source: Path = HERE) -> Iterator[ProcessCluster]:
 def replicas() -> Iterator[ProcessCluster]:
     """Run three processes with one replica of each group, and a web server.
 
-    Each of the three is named after its inventory replica.
+    Each of the three is named after its inventory replica. The first has the
+    admin port.
     """
     groups = dict.fromkeys(ONE_SERVER, len(HOSTS))
     with configured(groups, hosts=HOSTS * len(groups)) as cluster:
         roles = ("--role", "balancer", "--role", "shard", "--role", "inventory")
         for name, host in zip(cluster.members("it"), HOSTS, strict=True):
-            cluster.start(name, "--host", host, *roles, "--admin", "none")
+            admin = () if host == HOSTS[0] else ("--admin", "none")
+            cluster.start(name, "--host", host, *roles, *admin)
         cluster.start("console", "--role", "console")
         wait_until_settled(cluster)
         wait_until_ready(cluster)

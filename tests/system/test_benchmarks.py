@@ -40,6 +40,14 @@ def test_sale_sells_exactly_its_units(layout):
     assert "shown: file" not in output
 
 
+def test_sale_resumes_after_its_leader_is_isolated():
+    sizes = "--items 5 --regulars 2 --rush 40 --units 10"
+    times = "--warm-up 0 --seconds 1 --rush-seconds 2"
+    output = run_benchmark("sale", f"--layout replicas --isolate {sizes} {times}")
+    assert "isolated it0" in output
+    assert "Exactly 10 units were sold." in output
+
+
 def test_comparison_measures_both_versions():
     sizes = "--repeats 1 --items 1 --guests 2 --rush 4 --units 2 --watchers 3"
     parts = "--only first-page visit rush stock"

@@ -4,7 +4,8 @@ Regular guests browse, search, fill carts and buy in a shop with tax and shippin
 twenty pages to an order. They never pause, so the first phase finds the capacity.
 In the second phase, further guests open the page of one item, and wait there. In the
 third, they rush to buy one unit each. On replicas, the process of the inventory's
-leader is killed when half the units are sold. Every page has been viewed once before,
+leader is killed when half the units are sold. With --isolate, that leader is cut off
+instead, so the others must notice its silence. Every page has been viewed once before,
 as in a shop that has been running for a while. The exit status is 1 unless the shop has
 sold exactly the units that it had.
 
@@ -101,25 +102,31 @@ class Sale:
 
     async def _sell(self, rush: Rush) -> None:
         is_replicated = self._layout == "replicas"
-        killing = asyncio.create_task(self._kill_leader()) if is_replicated else None
+        fault = asyncio.create_task(self._remove_leader()) if is_replicated else None
         await rush.buy(self._options.rush_seconds, self._on_order)
-        if killing is not None and self._halfway.is_set():
-            await killing
+        if fault is not None and self._halfway.is_set():
+            await fault
 
     def _on_order(self, order: str) -> None:
         self.orders.append(order)
         if 2 * len(self.orders) >= self._options.units:
             self._halfway.set()
 
-    async def _kill_leader(self) -> None:
+    async def _remove_leader(self) -> None:
         """Keep track of the leader, because the sale may end while we ask for it."""
         while True:
             leader = await asyncio.to_thread(self._cluster.wait_for_leader, "it")
             with suppress(TimeoutError):
                 await asyncio.wait_for(self._halfway.wait(), 1)
                 break
-        self._cluster.kill(leader)
-        print(f"  killed the process of {leader} at {len(self.orders)} units sold")
+        if self._options.isolate:
+            command = f"isolate {leader}"
+            done = await asyncio.to_thread(self._cluster.admin_command, command)
+            assert done.startswith(f"isolated {leader}"), done
+            print(f"  isolated {leader} at {len(self.orders)} units sold")
+        else:
+            self._cluster.kill(leader)
+            print(f"  killed the process of {leader} at {len(self.orders)} units sold")
 
 
 @contextmanager
@@ -174,6 +181,7 @@ def parse() -> argparse.Namespace:
     ):
         option(name, type=type(default), default=default, help=f"{meaning} ({default})")
     option("--websockets", action=argparse.BooleanOptionalAction, default=True)
+    option("--isolate", action="store_true", help="cut the leader off, not kill it")
     option("--profile", metavar="FILE", help="sample arrival and rush with py-spy")
     options = parser.parse_args()
     if min(options.items, options.seconds, options.units) <= 0:
