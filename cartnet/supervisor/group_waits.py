@@ -7,9 +7,9 @@ therefore meets the same obstacles as a request, such as an expired certificate.
 from __future__ import annotations
 
 from collections import defaultdict
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
-import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import ApiError
@@ -24,6 +24,8 @@ from cartnet.replication.client.link import (
 )
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.replica.status import Status
+from cartnet.shop.api.calls import STATUS
+from cartnet.shop.api.sender import send
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping
@@ -113,13 +115,13 @@ class GroupWaits:
 
     async def _ask(self, group: Group, name: str) -> Status | str:
         """Return a replica's status, or the reason why it gives none."""
+        member = partial(self._clients[group.name].call_member, name)
         try:
-            reply = await self._clients[group.name].call_member(name, "status")
+            return await send(member, STATUS.bind(None))
         except UnreachableError as error:
             return error.reason
         except ApiError as error:
             return NO_ANSWER if error.code == "timeout" else error.message
-        return msgspec.json.decode(reply, type=Status)
 
 
 def _subject(group: Group) -> str:

@@ -20,6 +20,7 @@ MAIL = Mail("127.0.0.1", 1, "none", None, None, "shop@shop.test", "ann@shop.test
 INSIDE = {
     "BooksJob",
     "TaxCleanupJob",
+    "TokenExpiryJob",
     "OrderIndexJob",
     "ProductIndexJob",
     "SalesJob",
