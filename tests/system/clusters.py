@@ -59,6 +59,8 @@ STOPPED_GROUP = r"warning  (\w+|the inventory) has stopped: .+\n"
 WAITING = r"cartnet: (still |no longer )?waiting for (the|shard) \w+[:,] .+\n"
 """The lines on standard error that report a long wait for a group or the database."""
 
+FAILING_LOGS = r"cartnet: The logs in \S+ can(not)? be written.+\n"
+
 UPGRADE_COPY = r"upgrade  .+\n"
 """The lines that a process prints when it first starts on an older release's files."""
 
@@ -513,7 +515,9 @@ class ProcessCluster:
                 f"(?:{EXPECTED_OUTPUT.pattern}){{0,{starts}}}", output
             ), output
             err = (self.folder / f"{name}.err").read_text()
-            assert re.fullmatch(f"(?:{STALE_PIDFILE}|{WAITING})*", err), err
+            assert re.fullmatch(
+                f"(?:{STALE_PIDFILE}|{WAITING}|{FAILING_LOGS})*", err
+            ), err
         logs = self.logs()
         forbidden_lines = FORBIDDEN_LOG_LINE.findall(logs)
         if forbidden_lines:

@@ -62,6 +62,8 @@ def test_audit_events_wait_for_room(cluster):
     problems = {(kind, f"127.0.0.1:{subject}") for kind in ("disk", "log")}
     eventually(lambda: listed(cluster) == problems, "both problems are listed")
     assert len(audited_prices((logs / "audit.log").read_text().splitlines())) < EVENTS
+    errors = cluster.folder / "all.err"
+    eventually(lambda: "cannot be written" in errors.read_text(), "it is printed")
     (logs / "ballast").unlink()
 
     eventually(lambda: not listed(cluster), "the problems end")
