@@ -185,3 +185,17 @@ def test_entry_just_before_the_final_checks() -> None:
         run._resource_leak = write_instead
 
     play(script, lexical=False, sizes=DEFAULTS.sizes)
+
+
+def test_hung_replica_with_a_full_disk() -> None:
+    """Its disk must be repaired before it resumes, or it would stop after healing."""
+
+    def script(run: ScriptedRun) -> None:
+        cluster = run.cluster
+        cluster.start()
+        cluster.world.hosts["s1r0"].pause()
+        cluster.run_for(1)
+        assert run.nemesis._disks.full()
+        run.workload.start()
+
+    play(script)

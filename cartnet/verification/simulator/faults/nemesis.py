@@ -169,8 +169,9 @@ class Nemesis:
         if self._replays is not None:
             self._replays.disarm()
         healed = [name for name in cluster.topology.names if name not in but]
-        self._processes.resume(healed)
+        # A process that resumed before its disk is repaired could stop, and stay down.
         self._disks.repair(still_slow=but)
+        self._processes.resume(healed)
         cluster.world.network.heal(
             but={
                 ends
