@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import compileall
 import io
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from configparser import ConfigParser
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import Any, Final
+from typing import Any, Final, Protocol
 
 from tests.benchmark import load
 from tests.benchmark.postgresql import SETTINGS
@@ -79,14 +79,14 @@ def one_server(source: Path = HERE) -> Iterator[ProcessCluster]:
 
 
 @contextmanager
-def replicas() -> Iterator[ProcessCluster]:
+def replicas(source: Path = HERE) -> Iterator[ProcessCluster]:
     """Run three processes with one replica of each group, and a web server.
 
     Each of the three is named after its inventory replica. The first has the
     admin port.
     """
     groups = dict.fromkeys(ONE_SERVER, len(HOSTS))
-    with configured(groups, hosts=HOSTS * len(groups)) as cluster:
+    with configured(groups, source, hosts=HOSTS * len(groups)) as cluster:
         roles = ("--role", "balancer", "--role", "shard", "--role", "inventory")
         for name, host in zip(cluster.members("it"), HOSTS, strict=True):
             admin = () if host == HOSTS[0] else ("--admin", "none")
@@ -98,7 +98,7 @@ def replicas() -> Iterator[ProcessCluster]:
 
 
 @contextmanager
-def postgresql() -> Iterator[ProcessCluster]:
+def postgresql(source: Path = HERE) -> Iterator[ProcessCluster]:
     """Run one process on one PostgreSQL server, which syncs every commit."""
     with server.folder() as folder:
         database = server.Server(folder, *free_ports(1))
@@ -106,7 +106,7 @@ def postgresql() -> Iterator[ProcessCluster]:
         database.control("start")
         try:
             engine = database.database("shop")
-            with configured({"lb": 1, "s1": 1}, engine=engine) as cluster:
+            with configured({"lb": 1, "s1": 1}, source, engine=engine) as cluster:
                 cluster.start("all", "--role", "all")
                 wait_until_ready(cluster)
                 yield cluster
@@ -114,7 +114,15 @@ def postgresql() -> Iterator[ProcessCluster]:
             database.control("stop", "-m", "immediate")
 
 
-LAYOUTS: Final[dict[str, Callable[[], AbstractContextManager[ProcessCluster]]]] = {
+class Layout(Protocol):
+    """A function that runs a shop from the source tree at ``source``."""
+
+    def __call__(
+        self, source: Path = HERE
+    ) -> AbstractContextManager[ProcessCluster]: ...
+
+
+LAYOUTS: Final[dict[str, Layout]] = {
     "one-server": one_server,
     "replicas": replicas,
     "postgresql": postgresql,
