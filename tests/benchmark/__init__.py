@@ -18,7 +18,8 @@ files, so no result depends on an earlier load. Read in this order::
     storefront.py  fills a running shop with items, and lists its pages
     sale/          a separate command: a flash sale over HTTP
     lighthouse.py  a separate command: Lighthouse's scores behind Caddy
-    instructions.py  a separate command: the instructions of additions and orders
+    purchase.py    a separate command: the processor time of a stranger's purchase
+    instructions.py  a separate command: the instructions of that purchase
     slow_clock.py  holds back the server's timers, for that command
     targets.py     a separate command: compares this checkout with release 0.6.0
     shards.py      a separate command: the inventory's cost per order, by shard count

@@ -1,54 +1,38 @@
-"""Count the instructions of writes: ``python -m tests.benchmark.instructions``.
+"""Count the instructions of a purchase: ``python -m tests.benchmark.instructions``.
 
 Two versions run the flash sale's shop under Valgrind, in the layout of "cartnet init".
-One guest sends one HTTP request at a time. An order is three additions and a checkout.
+The purchases are those of ``tests.benchmark.purchase``.
 
 The counts cover all threads of the server, but not the kernel. Its clock nearly stands
-still, so they leave out work that waits for a timer, such as background jobs. With
---jobs, there are further batches, after which the clock leaps by half a minute, so that
-every job runs once. Add --count 128 to give the jobs full batches, as under load. To
-see the remaining noise, compare this checkout with itself: --against .
+still. After each batch, it leaps by half a minute, so that every background job runs
+once. To see the remaining noise, compare this checkout with itself: --against .
 """
 
 from __future__ import annotations
 
 import argparse
 import itertools
-import json
 import os
 import re
 import shutil
 import signal
 import subprocess
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from configparser import ConfigParser
-from contextlib import closing
-from functools import partial
 from pathlib import Path
 from typing import Final
 
-from tests.benchmark import layouts, load, processes, slow_clock
+from tests.benchmark import layouts, processes, slow_clock
 from tests.benchmark.figures import Figure, Table
-from tests.benchmark.sale.guests import ADDRESS, EMAIL
+from tests.benchmark.purchase import CONNECTIONS, ITEMS, Strangers
 from tests.benchmark.sale.shop import prepare
-from tests.benchmark.shop import HERE, HTTP_ROUTES, STEPS, add_against_option
+from tests.benchmark.shop import HERE, add_against_option
 from tests.system.clusters import ProcessCluster
-from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
-from tests.system.customers import RetryingClient
+from tests.system.conditions import eventually
 
-TITLES: Final = {"add": "an addition to a cart", "order": "a whole order"}
-ITEMS: Final = 3
 TIMING: Final = {"election_timeout": "30", "request_timeout": "60"}
 """Long timeouts, because the server starts slowly under Valgrind."""
-
-LIMITS: Final = "all=6000 checkout=6000"
-CHECKOUT: Final = {
-    "contact": {"email": EMAIL},
-    "address": ADDRESS,
-    "shipping_method": "de",
-    "payment_method": "bank_transfer",
-}
 
 
 class Callgrind:
@@ -59,7 +43,6 @@ class Callgrind:
         settings = ConfigParser(interpolation=None)
         settings.read(path := cluster.folder / "cartnet.ini")
         settings["timing"] = TIMING
-        settings["shop"].update(address_limit=LIMITS, account_limit=LIMITS)
         with path.open("w") as file:
             settings.write(file)
         shutil.copy(slow_clock.__file__, cluster.folder / "sitecustomize.py")
@@ -97,58 +80,25 @@ class Callgrind:
         return int(total)
 
 
-def requests(kind: str, session: str, items: Sequence[str]) -> load.Requests:
-    calls = [("add_to_cart", {"item": item, "quantity": 1}) for item in items]
-    if kind == "order":
-        calls.append(("checkout", CHECKOUT))
-    for key, (call, arguments) in enumerate(itertools.cycle(calls)):
-        body = json.dumps(arguments)
-        yield (
-            f"{HTTP_ROUTES[call]} HTTP/1.1\r\nHost: 127.0.0.1\r\n"
-            f"Authorization: Bearer {session}\r\nIdempotency-Key: {key}\r\n"
-            f"Content-Type: application/json\r\nContent-Length: {len(body)}\r\n"
-            f"\r\n{body}"
-        ).encode()
-
-
-def measure(
-    source: Path, count: int, repeats: int, *, jobs: bool
-) -> Iterator[tuple[str, list[Figure]]]:
-    """Yield the title and the figures of each batch of ``count`` operations."""
+def measure(source: Path, count: int, repeats: int) -> Iterator[tuple[str, Figure]]:
+    """Yield the title and the figure of each batch of ``count`` purchases."""
     with layouts.one_server(source) as cluster:
         items = prepare(cluster, ITEMS, units=1).items
         if source == HERE:
             cluster.wait_until_upgraded()
-        with RetryingClient("guests", cluster.balancers) as client:
-            streams = {
-                kind: requests(kind, client.call("create_guest")["session"], items)
-                for kind in TITLES
-            }
-
-        def send_batch(kind: str) -> None:
-            guest = load.Connection(cluster.console_port, streams[kind], load.read_http)
-            with closing(guest):
-                for _ in range(count * STEPS[kind]):
-                    guest.call(CONDITION_SECONDS_MAX)
-
+        strangers = Strangers(cluster.console_port, items)
         callgrind = Callgrind(cluster)
         cluster.processes["all"].send_signal(signal.SIGUSR2)
-        send_batch("order")  # Python specialises code during its first runs.
+        for _ in range(2):  # The last scrub is due within a minute.
+            strangers.buy(count, CONNECTIONS)  # Python specialises code as it runs.
+            callgrind.run_jobs()
         callgrind.command("instrumentation", "on")
-        batches = {title: [partial(send_batch, kind)] for kind, title in TITLES.items()}
-        if jobs:
-            with_jobs = [partial(send_batch, "order"), callgrind.run_jobs]
-            # This comes first, or the jobs would have to catch up with other batches.
-            batches = {"a whole order, with the jobs": with_jobs, **batches}
-            for _ in range(2):  # The last scrub is due within a minute.
+        for connections in (1, CONNECTIONS):
+            for _ in range(repeats):
+                strangers.buy(count, connections)
                 callgrind.run_jobs()
-        for title, steps in batches.items():
-            for is_warm in [False, *[True] * repeats]:
-                for step in steps:
-                    step()
                 each = callgrind.read() / count
-                if is_warm:
-                    yield title, [Figure("1,000 instructions", each / 1e3, "<= 1.05 x")]
+                yield f"{connections} at a time", Figure("million", each / 1e6)
 
 
 def main() -> None:
@@ -156,9 +106,8 @@ def main() -> None:
         prog="python -m tests.benchmark.instructions", description=__doc__
     )
     add_against_option(parser)
-    parser.add_argument("--count", type=int, default=9, help="operations in a batch")
-    parser.add_argument("--repeats", type=int, default=5, help="the number of batches")
-    parser.add_argument("--jobs", action="store_true", help="count background jobs")
+    parser.add_argument("--count", type=int, default=64, help="purchases in a batch")
+    parser.add_argument("--repeats", type=int, default=3, help="the number of batches")
     options = parser.parse_args()
     if min(options.count, options.repeats) <= 0:
         parser.error("--count and --repeats must be more than 0")
@@ -168,9 +117,8 @@ def main() -> None:
     versions = [("cartnet", HERE), options.against]
     table = Table([name for name, _ in versions])
     for name, source in versions:
-        batches = measure(source, options.count, options.repeats, jobs=options.jobs)
-        for title, figures in batches:
-            table.add(title, name, figures)
+        for title, figure in measure(source, options.count, options.repeats):
+            table.add(title, name, [figure])
     print(f"\n{table.markdown()}")
 
 

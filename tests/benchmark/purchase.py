@@ -1,0 +1,181 @@
+"""Compare the cost of a stranger's purchase: ``python -m tests.benchmark.purchase``.
+
+A purchase is a new guest, three additions and a checkout with an address, tax and
+shipping. It arrives over HTTP, as from the proxy of a public shop. This checkout and
+another version run on the same interpreter, and take turns in each round.
+
+The processor time is that of all of cartnet's processes, until they are calm again, so
+it includes the background jobs. It leaves out PostgreSQL's own processes, whose work
+shows in the rate. ``tests.benchmark.instructions`` counts the same purchase.
+"""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import socket
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, closing, contextmanager
+from pathlib import Path
+from random import Random
+from statistics import median
+from typing import Any, Final
+
+from msgspec import json
+
+from cartnet.replication.cluster.address import split
+from cartnet.replication.rpc.handshake import Handshake, Identity
+from tests.benchmark import layouts, processes
+from tests.benchmark.figures import Figure, Table
+from tests.benchmark.sale.connections import Proxy
+from tests.benchmark.sale.contents import HEADERS
+from tests.benchmark.sale.guests import ADDRESS, LINES_PER_ORDER
+from tests.benchmark.sale.shop import prepare
+from tests.benchmark.shop import HERE, add_against_option, pids, wait_until_settled
+from tests.system.clusters import FOUR_GROUPS, ProcessCluster
+
+ITEMS: Final = 20
+CONNECTIONS: Final = 32
+LONE_PURCHASES: Final = 15
+IDLE_SECONDS: Final = 2.0
+
+JOBS_SECONDS: Final = 0.75
+"""Long enough for the flushes and reports that follow an order to have started."""
+
+
+class Strangers:
+    """Guests who each buy once, with a network address and an email of their own."""
+
+    def __init__(self, port: int, items: Sequence[str]) -> None:
+        self._proxy, self._items, self._random = Proxy(port), items, Random(0)
+
+    def buy(self, count: int, connections: int) -> list[float]:
+        """Make ``count`` purchases, and return the seconds that each took."""
+        remaining = iter(range(count))
+
+        async def buy_in_turn() -> list[float]:
+            return [await self._buy_once() for _ in remaining]
+
+        async def buy_all() -> list[list[float]]:
+            with closing(self._proxy):
+                return await asyncio.gather(
+                    *(buy_in_turn() for _ in range(connections))
+                )
+
+        return [seconds for each in asyncio.run(buy_all()) for seconds in each]
+
+    async def _buy_once(self) -> float:
+        began, address = time.perf_counter(), self._proxy.new_address()
+        headers = f"{HEADERS}X-Forwarded-For: {address}\r\n"
+        guest = await self._post("/session/guest", headers, {})
+        headers += f"Authorization: Bearer {guest['session']}\r\n"
+        for item in self._random.sample(self._items, LINES_PER_ORDER):
+            await self._post("/cart/items", headers, {"item": item, "quantity": 1})
+        choices = {
+            "contact": {"email": f"guest{int(address)}@example.org"},
+            "address": ADDRESS,
+            "shipping_method": "de",
+            "payment_method": "bank_transfer",
+        }
+        order = await self._post("/checkout", headers, choices)
+        assert order["status"] == "unpaid", order
+        return time.perf_counter() - began
+
+    async def _post(self, path: str, headers: str, arguments: object) -> Any:
+        body = json.encode(arguments)
+        head = (
+            f"POST /api/v1{path} HTTP/1.1\r\n{headers}"
+            f"Idempotency-Key: {self._random.getrandbits(128):032x}\r\n"
+            f"Content-Type: application/json\r\nContent-Length: {len(body)}\r\n\r\n"
+        )
+        response = await self._proxy.exchange(head.encode() + body)
+        assert response.status in (200, 201), response
+        return json.decode(response.body)
+
+
+@contextmanager
+def demo(source: Path) -> Iterator[ProcessCluster]:
+    """Run one process with two shards, and three replicas in each group."""
+    with layouts.configured(FOUR_GROUPS, source) as cluster:
+        cluster.start_all()
+        wait_until_settled(cluster)
+        layouts.wait_until_ready(cluster)
+        yield cluster
+
+
+LAYOUTS: Final = {**layouts.LAYOUTS, "demo": demo}
+
+
+def index_orders(address: str) -> None:
+    """Have a shard's leader index its orders, as a job does every half minute."""
+    identity = Identity("test", "benchmark", "client")
+    handshake = Handshake("dialer", lambda: identity, "0", (b"",), lambda _: None)
+    with socket.create_connection(split(address)) as peer, peer.makefile("rb") as lines:
+
+        def exchange(line: bytes) -> bytes:
+            peer.sendall(line + b"\n")
+            return lines.readline().rstrip()
+
+        line: bytes | None = handshake.start()
+        while line is not None:
+            line = handshake.receive(exchange(line))
+        request = b'{"id":1,"call":"index_orders"}'
+        while json.decode(exchange(request))["ok"]["has_more"]:
+            pass
+
+
+def measure(
+    cluster: ProcessCluster, strangers: Strangers, count: int
+) -> Iterator[Figure]:
+    """Run one round."""
+    shop = pids(cluster)
+    yield Figure("% of a core, idle", 100 * processes.cores(shop, IDLE_SECONDS))
+    before, began = sum(map(processes.processor_seconds, shop)), time.perf_counter()
+    strangers.buy(count, CONNECTIONS)
+    yield Figure("purchases a second", count / (time.perf_counter() - began))
+    for shard in cluster.groups.keys() - {"lb", "it"}:
+        index_orders(cluster.addresses[cluster.members(shard)[0]])
+    time.sleep(JOBS_SECONDS)
+    processes.wait_until_calm(shop)
+    spent = sum(map(processes.processor_seconds, shop)) - before
+    yield Figure("ms of processor for a purchase", 1e3 * spent / count)
+    alone = strangers.buy(LONE_PURCHASES, 1)
+    yield Figure("ms for a lone purchase", 1e3 * median(alone))
+    yield Figure("MiB of memory", sum(map(processes.mebibytes, shop)))
+
+
+def compare(layout: str, options: argparse.Namespace, table: Table) -> None:
+    with ExitStack() as stack:
+        versions = []
+        for name, source in ("cartnet", HERE), options.against:
+            cluster = stack.enter_context(LAYOUTS[layout](source))
+            items = prepare(cluster, ITEMS, units=1).items
+            strangers = Strangers(cluster.console_port, items)
+            strangers.buy(2 * CONNECTIONS, CONNECTIONS)  # Fill the caches.
+            versions.append((name, cluster, strangers))
+        for _ in range(options.repeats):
+            for name, cluster, strangers in versions:
+                table.add(layout, name, measure(cluster, strangers, options.count))
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(
+        prog="python -m tests.benchmark.purchase", description=__doc__
+    )
+    add_against_option(parser)
+    parser.add_argument("--layout", nargs="+", choices=LAYOUTS, default=list(LAYOUTS))
+    parser.add_argument("--count", type=int, default=1000, help="purchases in a round")
+    parser.add_argument("--repeats", type=int, default=7, help="the number of rounds")
+    options = parser.parse_args()
+    if min(options.count, options.repeats) <= 0:
+        parser.error("--count and --repeats must be more than 0")
+    print(processes.describe_machine(), flush=True)
+    table = Table(["cartnet", options.against[0]])
+    for layout in options.layout:
+        compare(layout, options, table)
+    print(f"\n{table.markdown()}")
+
+
+if __name__ == "__main__":
+    main()
