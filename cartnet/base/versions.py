@@ -270,3 +270,6 @@ OFFER_HISTORY: Final = Capability(V10)
 """The price history follows what customers saw: hidden items have no price, and every
 change of the offer begins a reduction.
 """
+
+FRESH_GUESTS: Final = Capability(V11)
+"""A shard creates a guest without checking that the name and the session are unused."""

@@ -64,13 +64,18 @@ class CreateAccount(Command, frozen=True, tag="create_account"):
 
 
 class CreateGuest(Command, frozen=True, tag="open_guest"):
-    """Create a guest account, which has no password, and open its only session."""
+    """Create a guest account, which has no password, and open its only session.
+
+    :ivar is_fresh: Whether the name and the session are random, and are proposed only
+        this once. A replica then applies the command without reading its database.
+    """
 
     since = versions.V5
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
     session: str
+    is_fresh: Annotated[bool, Since(versions.V11)] = False
 
 
 class SetPassword(Command, frozen=True, tag="set_password"):

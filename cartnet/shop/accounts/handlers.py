@@ -278,9 +278,11 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         letters = [chr(_A + each % 26) for each in self._token_bytes(GUEST_LETTERS)]
         username = GUEST_PREFIX + "".join(letters)
         random_bytes = self._token_bytes(TOKEN_BYTES)
-        token = new_token(self._dispatcher.store.group.name, random_bytes, "")
+        store = self._dispatcher.store
+        token = new_token(store.group.name, random_bytes, "")
+        is_fresh = versions.FRESH_GUESTS.is_available(store.version)
         await self._dispatcher.propose(
-            CreateGuest(username, hash_token(token)), context.deadline
+            CreateGuest(username, hash_token(token), is_fresh), context.deadline
         )
         return GuestSession(token, username)
 

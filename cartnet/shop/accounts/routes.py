@@ -126,9 +126,12 @@ class AccountRoutes:
             await forwarder.shards.open_names(deadline),
             key=lambda _: forwarder.new_key(),  # A random order.
         )
-        probe = forwarder.probe
-        name = await probe.choose(names, deadline) if probe else names[0]
-        shard = await forwarder.shards.assigned(name, deadline)
+        if forwarder.probe is None or len(names) == 1:
+            return await self._create_guest_on(names[0], deadline)
+        return await forwarder.probe.call_any(names, self._create_guest_on, deadline)
+
+    async def _create_guest_on(self, name: str, deadline: float) -> msgspec.Raw:
+        shard = await self._forwarder.shards.assigned(name, deadline)
         # Retrying is safe: an unused session is harmless.
         return await send_raw(
             shard.call, calls.CREATE_GUEST(), resend=True, deadline=deadline

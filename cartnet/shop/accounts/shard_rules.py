@@ -21,9 +21,12 @@ from cartnet.shop.accounts.commands import (
     RevokeResets,
     SetPassword,
 )
-from cartnet.shop.accounts.tables import ResetTokenRow
+from cartnet.shop.accounts.tables import AccountRow, ResetTokenRow
 from cartnet.shop.carts import read_ahead
+from cartnet.shop.carts.tables import CartRow
+from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.results import NoResult
+from cartnet.shop.sessions.tables import SessionRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
@@ -62,10 +65,9 @@ def apply_account_command(
     """Apply a command that concerns an account or its sessions."""
     match command:
         case CreateGuest():
+            # PostgreSQL must look the guest up, because it may repeat a transaction.
             if tables.is_long_lived:
-                # Creating the guest has to read the database anyway. Preload the cart
-                # now, so that the guest's first change to it causes no cache miss.
-                read_ahead.load_user(tables, command.username)
+                _cache_guest(tables, command)
             return accounts.open_guest(tables, index, now, command)
         case OpenSession():
             return accounts.open_session(tables, index, now, command)
@@ -97,6 +99,17 @@ def apply_account_command(
             return NoResult()
         case _:
             assert_never(command)
+
+
+def _cache_guest(tables: Tables, command: CreateGuest) -> None:
+    """Fill the cache, so that a new guest's purchase causes no cache miss."""
+    if not command.is_fresh:
+        read_ahead.load_user(tables, command.username)
+        return
+    tables.cache_absent(SessionRow, command.session)
+    tables.cache_absent(AccountRow, command.username)
+    tables.cache_absent(CartRow, command.username)
+    idempotency.cache_no_keys(tables, command.username)
 
 
 def may_reset(tables: Tables, now: int, username: str, token: str | None) -> bool:

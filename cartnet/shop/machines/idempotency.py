@@ -269,6 +269,12 @@ def read_ahead(tables: Tables, username: str) -> int:
     return len(_key_summary(tables, username)[1]) // _FINGERPRINT_BYTES
 
 
+def cache_no_keys(tables: Tables, username: str) -> None:
+    """Cache the fact that a new user has no idempotency keys."""
+    tables.note(username, (0, b""), tables.keys_used)
+    tables.extra_size += 1
+
+
 def _key_summary(tables: Tables, username: str) -> tuple[int, bytes]:
     """Summarise a user's idempotency keys: the last sequence number, and all hashes.
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, TypeVar
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import RETRY_SECONDS_MIN
@@ -12,7 +12,7 @@ from cartnet.shop.api.sender import send_raw
 from cartnet.shop.shards.calls import GET_GROUP_ID
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Awaitable, Callable, Mapping, Sequence
 
     from twisted.internet.interfaces import IReactorTime
 
@@ -26,6 +26,8 @@ shard. Every wait is also limited to a third of the request's remaining time.
 SILENT_SECONDS: Final = 3.0
 """After a shard fails to respond, the other shards are tried first for this long."""
 
+T = TypeVar("T")
+
 
 class ShardProbe:
     """Tests shards with a linearizable read, which needs a leader and its majority.
@@ -37,6 +39,30 @@ class ShardProbe:
         self._clients = clients
         self._clock = clock
         self._silent_until: dict[str, float] = {}
+
+    async def call_any(
+        self,
+        names: Sequence[str],
+        call: Callable[[str, float], Awaitable[T]],
+        deadline: float,
+    ) -> T:
+        """Make a call at the first of these shards that responds.
+
+        The first attempt needs no probe, but waits only as long as a probe would. After
+        that, a shard that responds to a probe gets all of the remaining time.
+
+        :param call: Takes a shard's name and a deadline. It must be harmless for the
+            call to take effect twice.
+        """
+        first = next((name for name in names if not self._is_silent(name)), None)
+        if first is not None:
+            try:
+                return await call(first, self._shorten(deadline, PROBE_SECONDS_MAX))
+            except ApiError as error:
+                if is_response(error):
+                    raise
+                self._mark_silent(first)
+        return await call(await self.choose(names, deadline), deadline)
 
     async def choose(self, names: Sequence[str], deadline: float) -> str:
         """Return the first of these shards that responds.
@@ -62,18 +88,24 @@ class ShardProbe:
         """Return whether a shard responds. Wait at most a third of the time left."""
         if name not in self._clients:
             return False
-        now = self._clock.seconds()
-        soon = now + min(seconds, (deadline - now) / 3)
+        soon = self._shorten(deadline, seconds)
         try:
             await send_raw(
                 self._clients[name].call, GET_GROUP_ID(), resend=True, deadline=soon
             )
         except ApiError as error:
             if not is_response(error):
-                self._silent_until[name] = self._clock.seconds() + SILENT_SECONDS
+                self._mark_silent(name)
                 return False
         self._silent_until.pop(name, None)
         return True
+
+    def _shorten(self, deadline: float, seconds: float) -> float:
+        now = self._clock.seconds()
+        return now + min(seconds, (deadline - now) / 3)
+
+    def _mark_silent(self, name: str) -> None:
+        self._silent_until[name] = self._clock.seconds() + SILENT_SECONDS
 
     def _is_silent(self, name: str) -> bool:
         return self._silent_until.get(name, 0.0) > self._clock.seconds()
