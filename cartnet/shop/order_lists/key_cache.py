@@ -6,7 +6,7 @@ ones. A cached list is brought up to date before each use, from the order events
 
 from __future__ import annotations
 
-from bisect import bisect_left, bisect_right, insort
+from bisect import bisect_left, insort
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
@@ -121,11 +121,4 @@ class _KeyList:
 
     def select(self, args: calls.OrderKeysArgs) -> queries.OrderKeys:
         """Return the requested keys, as :func:`queries.list_keys` does from SQL."""
-        keys, skipped = self._sorted, 0
-        ranks = range(len(keys))[:: -1 if args.descending else 1]
-        if args.after is not None and args.descending:
-            skipped = len(keys) - bisect_left(keys, args.after)
-        elif args.after is not None:
-            skipped = bisect_right(keys, args.after)
-        wanted = ranks[skipped + args.stride - 1 : skipped + args.count : args.stride]
-        return queries.OrderKeys(len(keys), skipped, [keys[rank] for rank in wanted])
+        return queries.slice_keys(self._sorted, args)

@@ -8,15 +8,17 @@ never leaves a list that a client is paging through.
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import padded
 from cartnet.shop.orders import search
 from cartnet.shop.orders.rules import INDEX_MAX
-from cartnet.shop.orders.statuses import status_sql
+from cartnet.shop.orders.statuses import OPEN_ORDERS, status_sql
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -68,6 +70,9 @@ class OrderKeys(msgspec.Struct, frozen=True):
 
 def list_keys(tables: Tables, args: OrderKeysArgs) -> OrderKeys:
     """Count the matching orders, and return the requested sort keys."""
+    if (among := _find_open_orders(tables, args)) is not None:
+        found = read_keys(tables, args, among) if among else {}
+        return slice_keys(sorted(found.values()), args)
     where, values = _condition(args, group.version(tables))
     counted = walked = "orders WHERE"
     if period := _period(args):
@@ -95,6 +100,43 @@ def list_keys(tables: Tables, args: OrderKeysArgs) -> OrderKeys:
         min(args.count, left),
     )
     return OrderKeys(total, total - left, keys[args.stride - 1 :: args.stride])
+
+
+def _find_open_orders(tables: Tables, args: OrderKeysArgs) -> list[int] | None:
+    """Return the log indexes of the orders that may have the requested open statuses.
+
+    Return None if finished orders can match too, if there are too many open orders to
+    sort, or if another filter leaves fewer orders to examine.
+    """
+    only_open = args.statuses and all(each in OPEN_ORDERS for each in args.statuses)
+    # Earlier format versions have no index of packed orders.
+    if not only_open or args.numbers or group.version(tables) < versions.V11:
+        return None
+    sources = sorted({sql for each in args.statuses for sql in OPEN_ORDERS[each]})
+    tables.cursor.execute(f"{' UNION ALL '.join(sources)} LIMIT ?", (_SORTED_MAX + 1,))
+    indexes = [index for (index,) in tables.cursor.fetchall()]
+    if len(indexes) > _SORTED_MAX:
+        return None
+    if since := max(args.since or 0, args.modified_since or 0):
+        tables.cursor.execute(
+            "SELECT at FROM order_events WHERE at >= ? ORDER BY at LIMIT 1 OFFSET ?",
+            (since, len(indexes)),
+        )
+        if not tables.cursor.fetchall():
+            return None
+    return indexes
+
+
+def slice_keys(keys: Sequence[Key], args: OrderKeysArgs) -> OrderKeys:
+    """Return the requested part of all matching orders' keys, which must be sorted."""
+    skipped = 0
+    ranks = range(len(keys))[:: -1 if args.descending else 1]
+    if args.after is not None and args.descending:
+        skipped = len(keys) - bisect_left(keys, args.after)
+    elif args.after is not None:
+        skipped = bisect_right(keys, args.after)
+    wanted = ranks[skipped + args.stride - 1 : skipped + args.count : args.stride]
+    return OrderKeys(len(keys), skipped, [keys[rank] for rank in wanted])
 
 
 def read_keys(

@@ -44,6 +44,22 @@ WHEN total > 0
     is_refunding = 1 OR {test}))
 THEN 'on-hold' ELSE 'processing' END""".replace("{test}", IS_TEST_PAYMENT)
 
+_UNPAID: Final = "SELECT log_index FROM holds"
+_UNSHIPPED: Final = (
+    "SELECT log_index FROM orders WHERE delivery IS NULL AND status IS NULL",
+    "SELECT log_index FROM orders WHERE delivery = 'packed' AND status IS NULL",
+)
+
+OPEN_ORDERS: Final[dict[Status, tuple[str, ...]]] = {
+    "pending": (_UNPAID,),
+    "on-hold": (_UNPAID, *_UNSHIPPED),
+    "processing": _UNSHIPPED,
+}
+"""For each open status, SQL queries that together find all orders that may have it.
+
+Each query reads a table or a partial index that holds no finished orders.
+"""
+
 
 def status_sql(version: int) -> str:
     """Return the SQL expression for an order's status, in a format version's tables."""

@@ -62,6 +62,11 @@ class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
         "orders_by_time ON orders (placed_at)",
         "orders_to_pack ON orders (placed_at)"
         " WHERE delivery IS NULL AND status IS NULL",
+        (
+            "orders_packed ON orders (log_index)"
+            " WHERE delivery = 'packed' AND status IS NULL",
+            Since(versions.V11),
+        ),
         "orders_outside_books ON orders (log_index)"
         " WHERE invoice_at IS NULL AND placed_at IS NOT NULL",
     ),

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+from types import SimpleNamespace
+from unittest.mock import patch
 
 NUMBERED = ("log_index", "number", "placed_at", "order_index", "at")
 
@@ -34,3 +36,18 @@ def count_buffers(cursor, sql, values):
     cursor.execute(f"EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) {sql}", values)
     plan = json.loads(cursor.fetchall()[0][0])[0]["Plan"]
     return plan["Shared Hit Blocks"] + plan["Shared Read Blocks"]
+
+
+def count_read(cost_of, read, tables):
+    """Return the result of a read, and the cost of all its statements."""
+    cursor, costs = tables.cursor, []
+
+    def execute(sql, values=()):
+        costs.append(cost_of(cursor, sql, values))
+        cursor.execute(sql, values)
+
+    counting = SimpleNamespace(
+        execute=execute, fetchall=cursor.fetchall, fetchone=cursor.fetchone
+    )
+    with patch.object(tables, "cursor", counting):
+        return read(tables), sum(costs)

@@ -25,16 +25,17 @@ COPIES = (range(1, 10_000), range(10_000, 100_000))
 
 
 def measure(cost_of, tables):
-    """Return the cost of each list's query for sort keys."""
+    """Return the cost of each list's queries for sort keys."""
     costs = []
 
     def execute(sql, values):
         if not sql.startswith("SELECT COUNT"):
-            costs.append(cost_of(tables.cursor, sql, values))
+            costs[-1] += cost_of(tables.cursor, sql, values)
         tables.cursor.execute(sql, values)
 
     cursor = SimpleNamespace(execute=execute, fetchall=tables.cursor.fetchall)
     for _, args in LISTS.values():
+        costs.append(0)
         page = list_keys(
             SimpleNamespace(cursor=cursor, get=tables.get),
             OrderKeysArgs(count=100, **args),

@@ -58,4 +58,6 @@ def checked_status(tables, order_id):
         if list_keys(tables, OrderKeysArgs((status,), own)).total
     ]
     assert found == [status_of(order)], order
+    listed = list_keys(tables, OrderKeysArgs(tuple(found), count=100)).keys
+    assert order.number in [number for _, number in listed], order
     return found[0]

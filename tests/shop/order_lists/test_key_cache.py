@@ -78,7 +78,9 @@ def test_cached_lists_follow_every_kind_of_change(shop, monkeypatch):
             checked_keys(shop, **part)
 
 
-def test_later_page_reads_only_the_orders_that_changed(shop, examined):
+def test_later_page_reads_only_the_orders_that_changed(shop, examined, monkeypatch):
+    # Keep the plain query, which checks each response, out of the count.
+    monkeypatch.setattr(queries, "_SORTED_MAX", 0)
     orders = [shop.buy() for _ in range(7)]
     assert checked_keys(shop, statuses=("on-hold",), **DEEP).total == 7
     assert examined == [3, 3, 1]

@@ -77,6 +77,18 @@ def test_sql_and_python_agree_on_statuses():
     shop.stop()
 
 
+@pytest.mark.parametrize("sorted_max", [1, 3])
+@pytest.mark.parametrize("sort", get_args(Sort))
+def test_few_and_many_open_orders_are_paged_alike(shop, monkeypatch, sort, sorted_max):
+    monkeypatch.setattr(queries, "_SORTED_MAX", sorted_max)
+    for delivery in ("packed", "shipped", "open", "packed"):
+        shop.staff("mark_order", order=shop.pay(shop.buy())["id"], delivery=delivery)
+    page = partial(shop.staff, "page_orders", sort=sort, descending=True, offset=1)
+    assert page(statuses=["processing"]) == {"total": 3, "numbers": [3, 1]}
+    assert page(statuses=["processing", "completed"])["numbers"] == [3, 2, 1]
+    assert page(statuses=["pending"]) == {"total": 0, "numbers": []}
+
+
 def test_silent_shard_fails_the_list(shop):
     shop.buy()
     shop.groups["s2"].elect(None)
