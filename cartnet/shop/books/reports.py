@@ -44,6 +44,8 @@ _ASCENDING: Final = (
 _DESCENDING: Final = _ASCENDING.replace(
     "BY day, position", "BY day DESC, position DESC"
 )
+_LATER_IN_DAY: Final = "day = ? AND position > ? ORDER BY position LIMIT ?"
+_EARLIER_IN_DAY: Final = "day = ? AND position < ? ORDER BY position DESC LIMIT ?"
 
 
 def _select(
@@ -63,8 +65,18 @@ def _select(
             low = max(low, (int(day), int(position)))
         else:
             high = min(high, (int(day), int(position)))
+    rows: list[LedgerRow] = []
+    if cursor is not None and low < high and not tables.is_shared:
+        # Unlike PostgreSQL, SQLite seeks only to the day of a pair that ends in the
+        # rowid. Every page would skip that day's earlier pages, row by row.
+        if oldest_first:
+            rows = tables.select(LedgerRow, _LATER_IN_DAY, *low, count)
+            low = (low[0] + 1, 0)
+        else:
+            rows = tables.select(LedgerRow, _EARLIER_IN_DAY, *high, count)
+            high = (high[0] - 1, INDEX_MAX)
     condition = _ASCENDING if oldest_first else _DESCENDING
-    return tables.select(LedgerRow, condition, *low, *high, count)
+    return rows + tables.select(LedgerRow, condition, *low, *high, count - len(rows))
 
 
 def _cursor(row: LedgerRow) -> str:

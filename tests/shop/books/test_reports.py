@@ -56,6 +56,15 @@ def test_pages_change_nothing(two_days, monkeypatch, size):
         assert found == (journal if oldest_first else journal[::-1])
 
 
+def test_cursor_beyond_the_period_finds_nothing(two_days):
+    page = two_days.staff("list_documents", limit=4, oldest_first=True)
+    args = {"until": "2023-11-14", "oldest_first": True, "before": page["next"]}
+    assert two_days.staff("list_documents", **args)["documents"] == []
+    page = two_days.staff("list_documents", limit=3)
+    args = {"since": "2023-11-15", "before": page["next"]}
+    assert two_days.staff("list_documents", **args)["documents"] == []
+
+
 def test_ledger_has_no_personal_data(two_days):
     cursor = two_days.groups["it"].members["it0"].cursor
     stored = repr(cursor.execute("SELECT * FROM ledger").fetchall()).lower()
