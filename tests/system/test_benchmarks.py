@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -9,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.postgres import server
-from tests.released import BEFORE_V9
+from tests.released import BEFORE_V9, LATEST
 
 needs_postgresql = pytest.mark.skipif(server.BIN is None, reason="needs PostgreSQL")
 
@@ -46,6 +47,16 @@ def test_sale_resumes_after_its_leader_is_isolated():
     output = run_benchmark("sale", f"--layout replicas --isolate {sizes} {times}")
     assert "isolated it0" in output
     assert "Exactly 10 units were sold." in output
+
+
+def test_sale_takes_turns_with_a_release():
+    sizes = "--layout one-server --items 1 --regulars 1 --rush 4 --units 2"
+    times = "--warm-up 0 --seconds 0.1 --rush-seconds 0 --repeats 2"
+    output = run_benchmark("sale", f"--against {LATEST} {sizes} {times}")
+    ours, theirs = "one-server", f"one-server of {LATEST}"
+    assert re.findall("after the rush; (.+?):", output) == [ours, theirs, theirs, ours]
+    assert f"| 2 (2 to 2) | 2 (2 to 2) | 1.00 x {theirs} |" in output
+    assert "| pages marked as stale |" in output
 
 
 def test_comparison_measures_both_versions():

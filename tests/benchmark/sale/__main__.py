@@ -14,6 +14,9 @@ pictures and API calls. A page's time is that of its HTML. Guests each hold a We
 on which they watch their cart and the items on the screen, unless you pass
 --no-websockets. Their requests arrive as from the proxy of a public shop, with an
 address for each visit, so all rate limits apply.
+
+With --against, this checkout and another version take turns in each round, and each
+layout gets a table that compares them. Every run starts a new shop.
 """
 
 from __future__ import annotations
@@ -28,6 +31,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
+from pathlib import Path
 from time import perf_counter
 from typing import Final
 
@@ -37,7 +41,7 @@ from tests.benchmark.layouts import LAYOUTS
 from tests.benchmark.sale.browser import Site
 from tests.benchmark.sale.guests import Rush, view_every_page, visit_repeatedly
 from tests.benchmark.sale.shop import count_units, prepare
-from tests.benchmark.shop import pids
+from tests.benchmark.shop import HERE, pids, source_tree
 from tests.benchmark.storefront import Storefront
 from tests.postgres import server
 from tests.system.clusters import ProcessCluster
@@ -48,14 +52,20 @@ RUSH_SECONDS_MAX: Final = 300
 class Sale:
     """One run of the sale on a prepared shop.
 
+    :param column: the name of the table's column for the figures.
     :ivar orders: the ids of the orders that the guests of the rush have received.
     """
 
     def __init__(
-        self, cluster: ProcessCluster, options: argparse.Namespace, layout: str
+        self,
+        cluster: ProcessCluster,
+        options: argparse.Namespace,
+        layout: str,
+        column: str,
     ) -> None:
         self.orders: list[str] = []
         self._cluster, self._options, self._layout = cluster, options, layout
+        self._column = column
         self._site = Site(cluster.console_port, has_websockets=options.websockets)
         self._halfway = asyncio.Event()
 
@@ -98,7 +108,7 @@ class Sale:
             Figure("cores, cartnet's running processes", cores(*pids(self._cluster))),
             Figure("cores, the guests", cores(guests)),
         )
-        table.add(title, self._layout, [*costs, *tally.figures()])
+        table.add(title, self._column, [*costs, *tally.figures()])
 
     async def _sell(self, rush: Rush) -> None:
         is_replicated = self._layout == "replicas"
@@ -144,11 +154,13 @@ def profiling(cluster: ProcessCluster, path: str | None) -> Iterator[None]:
             spy.send_signal(signal.SIGINT)
 
 
-def measure(layout: str, options: argparse.Namespace, table: Table) -> bool:
+def measure(
+    layout: str, source: Path, options: argparse.Namespace, table: Table, column: str
+) -> bool:
     """Run the sale on one layout, and return whether it sold the right units."""
-    with LAYOUTS[layout]() as cluster:
+    with LAYOUTS[layout](source) as cluster:
         storefront = prepare(cluster, options.items, options.units)
-        sale = Sale(cluster, options, layout)
+        sale = Sale(cluster, options, layout, column)
         gc.freeze()
         asyncio.run(sale.run(storefront, table))
         sold, stock = count_units(cluster)
@@ -157,7 +169,7 @@ def measure(layout: str, options: argparse.Namespace, table: Table) -> bool:
         Figure("units confirmed to guests", len(sale.orders)),
         Figure("units left", stock),
     )
-    table.add("after the rush", layout, figures)
+    table.add("after the rush", column, figures)
     is_confirmed = sorted(sold) == sorted(sale.orders)
     return is_confirmed and (len(sold), stock) == (options.units, 0)
 
@@ -170,7 +182,14 @@ def parse() -> argparse.Namespace:
     )
     option = parser.add_argument
     option("--layout", nargs="+", choices=LAYOUTS, default=list(LAYOUTS))
+    option(
+        "--against",
+        type=lambda name: (name, source_tree(name)),
+        metavar="SOURCE",
+        help="compare with a release, or with the checkout in a folder",
+    )
     for name, default, meaning in (
+        ("--repeats", 1, "the number of rounds"),
         ("--items", 1_000, "the size of the catalogue"),
         ("--regulars", 32, "the number of regular guests at any time"),
         ("--warm-up", 3.0, "seconds before the first phase"),
@@ -184,24 +203,52 @@ def parse() -> argparse.Namespace:
     option("--isolate", action="store_true", help="cut the leader off, not kill it")
     option("--profile", metavar="FILE", help="sample arrival and rush with py-spy")
     options = parser.parse_args()
-    if min(options.items, options.seconds, options.units) <= 0:
-        parser.error("--items, --seconds and --units must be more than 0")
+    if min(options.repeats, options.items, options.seconds, options.units) <= 0:
+        parser.error("--repeats, --items, --seconds and --units must be more than 0")
     if options.rush < options.units:
         parser.error("--rush must be at least --units")
     if "postgresql" in options.layout and server.BIN is None:
         parser.error("PostgreSQL is not installed: name the others with --layout")
     if options.profile and (len(options.layout) > 1 or not shutil.which("py-spy")):
         parser.error("--profile needs one --layout, and py-spy on the PATH")
+    if options.profile and (options.against or options.repeats > 1):
+        parser.error("--profile records one run: leave out --against and --repeats")
     return options
+
+
+def compare(
+    columns: dict[str, tuple[str, Path]], options: argparse.Namespace
+) -> list[str]:
+    """Run each column's layout and source in alternating rounds, and print the table.
+
+    Return the names of the runs that sold the wrong units.
+    """
+    table, order, wrong = Table(list(columns)), list(columns), []
+    try:
+        for turn in range(1, options.repeats + 1):
+            print(f"round {turn} of {options.repeats}", flush=True)
+            for column in order:
+                if not measure(*columns[column], options, table, column):
+                    wrong.append(f"{column} in round {turn}")
+            order.reverse()
+    finally:
+        print(f"\n{table.markdown()}\n")
+    return wrong
 
 
 def main() -> None:
     options = parse()
     processes.raise_file_limit()
     print(processes.describe_machine(), flush=True)
-    table = Table(options.layout)
-    wrong = [each for each in options.layout if not measure(each, options, table)]
-    print(f"\n{table.markdown()}\n")
+    if options.against:
+        name, source = options.against
+        tables = [
+            {layout: (layout, HERE), f"{layout} of {name}": (layout, source)}
+            for layout in options.layout
+        ]
+    else:
+        tables = [{layout: (layout, HERE) for layout in options.layout}]
+    wrong = [run for columns in tables for run in compare(columns, options)]
     if wrong:
         sys.exit(f"The units sold are wrong on: {', '.join(wrong)}.")
     print(f"Exactly {options.units} units were sold.")

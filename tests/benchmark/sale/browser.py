@@ -19,7 +19,7 @@ from msgspec import json
 
 from tests.benchmark.layouts import DOMAIN
 from tests.benchmark.sale.connections import Proxy, Response, WebSocket
-from tests.benchmark.sale.contents import HEADERS, Contents
+from tests.benchmark.sale.contents import HEADERS, Contents, text_of
 from tests.benchmark.sale.tally import Tally
 
 TRANSIENT: Final = frozenset(
@@ -185,6 +185,7 @@ class Browser:
                 if 0 < response.status < 500:
                     raise CallFailed
                 await asyncio.sleep(2)
+        self._tally.stale_pages += " data-stale" in text_of(response)
         pictures = self._contents.pages[path]
         self._live.watch_items("view", pictures)
         if not self._has_scripts:

@@ -47,6 +47,7 @@ class Tally:
     """The results of the current phase.
 
     :ivar checkouts: the checkouts that ended with an order or with "sold out".
+    :ivar stale_pages: the pages that fell back on old responses, as during an outage.
     :ivar retried: the errors that the scripts handle by themselves, by step and code.
     :ivar shown: the errors that a guest sees, by step and code.
     """
@@ -59,7 +60,7 @@ class Tally:
         self.began = perf_counter()
         self.pages.begin_phase()
         self.checkouts.begin_phase()
-        self.orders = self.requests = 0
+        self.orders = self.requests = self.stale_pages = 0
         self.retried: Counter[str] = Counter()
         self.shown: Counter[str] = Counter()
 
@@ -75,6 +76,7 @@ class Tally:
                 yield Figure(f"{name}, p50 ms", quantile(times.took, 0.5))
                 yield Figure(f"{name}, p99 ms", quantile(times.took, 0.99))
             yield Figure(f"longest pause in {name}s, ms", 1e3 * times.longest_pause)
+        yield Figure("pages marked as stale", self.stale_pages)
         for name, errors in ("shown", self.shown), ("retried", self.retried):
             yield Figure(f"errors {name}", errors.total())
             for kind, count in sorted(errors.items()):
