@@ -148,6 +148,10 @@ class HttpApp:
         self._in_flight: set[Deferred[bytes]] = set()
         self._idle_waiters: list[Deferred[None]] = []
         self._queue = RequestQueue(environment.clock)
+        # Selling out outdates every cached page just when the queue is longest. Such
+        # pages are cheap to revalidate, so they have a queue of their own. Unlike a
+        # longer head start, that takes no place from a checkout or any other call.
+        self._revalidation_queue = RequestQueue(environment.clock)
         self._calls = calls
         self._files = FileCache(environment.clock)
         self._assets = assets = AssetHandlers(pages, self._files, settings)
@@ -310,7 +314,9 @@ class HttpApp:
                     f"{HTTP_REQUESTS_MAX}); try again later"
                 )
                 raise ApiError("overloaded", message)
-            return await self._queue.run(partial(start, request, params), kind)
+            has_copy = kind == "page" and self._storefront.has_copy(request)
+            queue = self._revalidation_queue if has_copy else self._queue
+            return await queue.run(partial(start, request, params), kind)
 
         return limited
 

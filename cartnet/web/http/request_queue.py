@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 HTTP_ACTIVE_REQUESTS_MAX: Final = 64
 """The most API requests and uncached pages that a web server works on at once. Further
 ones wait in a queue, in which checkouts, the calls of staff and pages get a head start.
+Cached pages that must be checked for changes have a second queue with the same limit.
 """
 
 HTTP_QUEUE_SECONDS_MAX: Final = 9.0

@@ -13,7 +13,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
-from twisted.internet.defer import Deferred
+from twisted.internet.defer import Deferred, race
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import observe, with_timeout
@@ -116,6 +116,8 @@ class PageLease:
         self._generation = Generation(0, 0, -math.inf)
         self._latest: PageRevision | None = None
         self._granted_at = self._retry_at = -math.inf
+        # Fires if the poll in flight grants a lease that has not yet run out.
+        self._granted: Deferred[None] = Deferred()
         self._revocations = 0
         self._is_polling = self._is_failing = False
         self._items = items
@@ -144,7 +146,10 @@ class PageLease:
         if self._is_failing:
             self._renew(now)
             return None
-        polled = self._start_poll(now)
+        # A new poll has to wait for the one in flight, whose lease may be enough.
+        replies = [observe(self._granted)] if self._is_polling and not fresh else []
+        replies.append(observe(self._start_poll(now)))
+        polled = race(replies)
         try:
             await with_timeout(
                 self._clock, PAGE_LEASE_WAIT_SECONDS_MAX, observe(polled), _timed_out
@@ -184,7 +189,7 @@ class PageLease:
 
     async def _poll(self, deadline: float) -> None:
         sent_at, revocations = self._clock.seconds(), self._revocations
-        self._is_polling = True
+        self._is_polling, self._granted = True, Deferred()
         try:
             revision = await send(
                 self._inventory.call,
@@ -203,6 +208,8 @@ class PageLease:
         self._is_failing = False
         if revocations == self._revocations:
             self._granted_at = sent_at
+            if self._clock.seconds() - sent_at < PAGE_LEASE_SECONDS:
+                self._granted.callback(None)
 
     def _apply(self, new: PageRevision) -> None:
         old, self._latest = self._latest, new

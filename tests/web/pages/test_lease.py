@@ -17,6 +17,7 @@ from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.cache import InventoryEvent
 from cartnet.shop.catalogue.results import Item
 from cartnet.shop.search.indexer import Indexer
+from cartnet.web.http.request_queue import HTTP_ACTIVE_REQUESTS_MAX
 from cartnet.web.pages.lease import PAGE_LEASE_SECONDS, PAGE_LEASE_WAIT_SECONDS_MAX
 from cartnet.web.pages.templates import Templates
 from tests.web.pages.documents import Document
@@ -250,6 +251,92 @@ class LeaseTests(CachingTestCase):
         self.console.calls.release()
 
         self.assertIn(b"bulb", self.get("/items/lamp"))
+
+
+class RushTests(CachingTestCase):
+    """Pages that have been cached do not share a queue with calls."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.put("lamp")
+        self.get("/items/lamp")
+        self.console.clock.advance(PAGE_LEASE_SECONDS)
+
+    def fill_queue(self, url: str, call: str) -> None:
+        self.console.calls.holds = call
+        self.addCleanup(self.console.calls.release)
+        for _ in range(2 * HTTP_ACTIVE_REQUESTS_MAX):
+            self.console.connect().send("GET", url)
+
+    def is_answered(self, method: str, url: str) -> bool:
+        wire = self.console.connect()
+        wire.send(method, url)
+        return wire.has_response
+
+    def test_lapsed_lease_is_renewed_while_calls_wait(self) -> None:
+        self.fill_queue("/api/v1/inventory", "get_inventory")
+
+        self.assertTrue(self.is_answered("GET", "/items/lamp"))
+        self.assertFalse(self.is_answered("GET", "/search?q=new"))
+
+    def test_outdated_page_is_rendered_while_calls_wait(self) -> None:
+        self.call("change_item", item="lamp", price=77)
+        self.fill_queue("/api/v1/inventory", "get_inventory")
+
+        self.assertTrue(self.is_answered("GET", "/items/lamp"))
+        self.assertIn(b"0.77", self.get("/items/lamp"))
+
+    def test_outdated_pages_take_no_place_from_a_checkout(self) -> None:
+        self.set_stock("lamp", 0)
+        self.fill_queue("/items/lamp", "get_item")
+
+        self.assertFalse(self.is_answered("GET", "/items/lamp"))
+        self.assertTrue(self.is_answered("POST", "/api/v1/checkout"))
+
+
+class SlowPollTests(CachingTestCase):
+    """A page needs a lease while a poll is already in flight."""
+
+    def start_poll(self, seconds: float) -> None:
+        """Start a renewal, whose reply does not know of the lamp's new price."""
+        self.put("lamp")
+        self.console.refresh_catalogue()
+        self.get("/")
+        self.console.clock.advance(PAGE_LEASE_SECONDS - 0.125)
+        self.poll_seconds = seconds
+        self.get("/")
+        self.poll_seconds = 0.125
+        self.call("change_item", item="lamp", price=77)
+        self.console.clock.advance(seconds - 0.125)
+
+    def assert_waits_for_next_poll(self, **headers: Any) -> None:
+        wire = self.console.connect()
+        wire.send("GET", "/", **headers)
+        self.console.clock.pump([0.125, 0.125])
+        self.assertIn(b"0.77", wire.read_response().body)
+
+    def test_its_lease_is_enough(self) -> None:
+        self.start_poll(0.375)
+        wire = self.console.connect()
+        wire.send("GET", "/")
+        self.assertFalse(wire.has_response)
+
+        self.console.clock.advance(0.125)
+
+        self.assertTrue(wire.has_response)
+
+    def test_reload_needs_a_later_poll(self) -> None:
+        self.start_poll(0.375)
+        self.assert_waits_for_next_poll(Cache_Control="max-age=0")
+
+    def test_revoked_lease_is_not_used(self) -> None:
+        self.start_poll(0.375)
+        self.console.refresh_catalogue()
+        self.assert_waits_for_next_poll()
+
+    def test_lease_that_has_run_out_is_not_used(self) -> None:
+        self.start_poll(PAGE_LEASE_SECONDS)
+        self.assert_waits_for_next_poll()
 
 
 class RateLimitTests(CachingTestCase):
