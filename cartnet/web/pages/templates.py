@@ -15,6 +15,7 @@ from cartnet.base import i18n
 from cartnet.base.currencies import Currency
 from cartnet.base.limits import STOCK_MAX
 from cartnet.base.translations import catalogue_for
+from cartnet.shop.addresses.countries import address_form, country_codes
 from cartnet.shop.catalogue.view import LOW_STOCK_MAX
 from cartnet.shop.pages.routes import render_markdown
 from cartnet.web.pages.catalogue import DisplayItem
@@ -33,6 +34,11 @@ if TYPE_CHECKING:
 CARDS_CACHED_MAX: Final = 1_024
 """The most rendered product cards that a web server keeps. Cards are most of the work
 of rendering a list.
+"""
+
+PAGE_REGIONS_MAX: Final = 64
+"""Pages include the address form of the shop's country if it has at most this many
+regions. Browsers fetch a larger one at the checkout.
 """
 
 
@@ -99,6 +105,7 @@ class Templates:
         environment.globals["theme"] = files.theme
         environment.globals["slots"] = files.theme.slots if files.theme else {}
         environment.filters |= {
+            "address_form": _address_form,
             "content_text": content_text,
             "integer": i18n.format_number,
             "item_url": item_url,
@@ -159,3 +166,11 @@ class Templates:
             msgspec.json.decode(item, type=DisplayItem), money, lazy, level
         )
         return markup
+
+
+def _address_form(country: str | None) -> object:
+    """Return the response of ``get_address_form``, or None if pages leave it out."""
+    if country is None or country not in country_codes():
+        return None
+    form = address_form(country)
+    return msgspec.to_builtins(form) if len(form.regions) <= PAGE_REGIONS_MAX else None

@@ -97,10 +97,18 @@ class LiveUpdates:
         if before := self._watches.get(name):
             if before["args"] == arguments:
                 return
-            cancel = {"call": "cancel", "args": {"id": self._watches.pop(name)["id"]}}
-            self._send({"id": next(self._ids), **cancel})
-        if arguments["ids"]:
+            del self._watches[name]
+            if before not in self._watches.values():
+                cancel = {"call": "cancel", "args": {"id": before["id"]}}
+                self._send({"id": next(self._ids), **cancel})
+        same = [each for each in self._watches.values() if each["args"] == arguments]
+        if same and self._site.contents.has_address_form:
+            self._watches[name] = same[0]
+        elif arguments["ids"]:
             self._watch(name, call="watch_items", args=arguments)
+
+    def _distinct_watches(self) -> Iterable[dict[str, Any]]:
+        return {each["id"]: each for each in self._watches.values()}.values()
 
     def _watch(self, name: str, **request: object) -> None:
         self._watches[name] = {"id": next(self._ids), **request}
@@ -119,7 +127,7 @@ class LiveUpdates:
                 self._socket = WebSocket(
                     connection.transport, self._on_message, self._on_lost
                 )
-                for watch in self._watches.values():
+                for watch in self._distinct_watches():
                     self._send(watch)
                 return True
             connection.transport.close()
@@ -144,7 +152,7 @@ class LiveUpdates:
         if payload.find(b',"error":', 0, 24) < 0:
             return
         message = json.decode(payload)
-        for watch in self._watches.values():
+        for watch in self._distinct_watches():
             if watch["id"] == message["id"]:
                 code, tally = message["error"]["code"], self._site.tally
                 errors = tally.retried if code in TRANSIENT else tally.shown
@@ -166,7 +174,7 @@ class Browser:
         self._site, self._tally, self._contents = site, site.tally, site.contents
         self._headers = f"{HEADERS}X-Forwarded-For: {site.proxy.new_address()}\r\n"
         self._live = LiveUpdates(self, site)
-        self._has_scripts = False
+        self._has_scripts = self._has_retried_checkout = False
         self._cart: list[str] = []
         self._cached_pictures: set[tuple[str, str]] = set()
 
@@ -221,10 +229,13 @@ class Browser:
         country, delays = address["country"], itertools.repeat(2)
         if not self._contents.has_settings:
             await self._call("quote", "/cart/quote", delays, {})
-        await self._call("country", f"/countries/{country}", delays)
+        if not self._contents.has_address_form:
+            await self._call("country", f"/countries/{country}", delays)
         choices = {"address": {"country": country}}
         response = await self._call("quote", "/cart/quote", delays, choices)
         quote = json.decode(response.body)
+        if self._contents.has_address_form:
+            self._live.watch_items("view", self._cart)
         order = await self._check_out(
             {
                 "expected_total": quote["total"],
@@ -240,10 +251,15 @@ class Browser:
     async def view_order(self, order: str) -> None:
         self._live.watch_items("cart", [])
         await self._enter_view(self._cart)
-        await self._call("order", f"/orders/{order}", itertools.repeat(5))
+        if not self._contents.has_address_form or self._has_retried_checkout:
+            await self._call("order", f"/orders/{order}", itertools.repeat(5))
 
     async def _check_out(self, body: dict[str, Any]) -> dict[str, Any]:
-        request, delays = self._encode_call("/checkout", body, key=True), backoff(1, 8)
+        def retries() -> Iterator[float]:
+            self._has_retried_checkout = True
+            yield from backoff(1, 8)
+
+        request, delays = self._encode_call("/checkout", body, key=True), retries()
         with self._tally.checkouts.measure(), suppress(SoldOut):
             while True:
                 response = await self._retry("checkout", request, delays)

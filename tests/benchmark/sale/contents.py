@@ -40,6 +40,9 @@ class Contents:
     :ivar thumbnails: the URL of each item's picture in the cart.
     :ivar has_settings: whether pages include the settings, as they do after 0.7.0. The
         scripts of such releases also make fewer calls.
+    :ivar has_address_form: whether pages include the address form, as they do after
+        0.9.0. The scripts of such releases also share watches of the same items, and
+        show a new order without loading it.
     """
 
     def __init__(self, proxy: Proxy) -> None:
@@ -47,7 +50,7 @@ class Contents:
         self.first_files: list[str] = []
         self.checkout_files: list[str] = []
         self.thumbnails: dict[str, str] = {}
-        self.has_settings = False
+        self.has_settings = self.has_address_form = False
         self._proxy = proxy
         self._files: dict[str, Response] = {}
 
@@ -60,6 +63,7 @@ class Contents:
     async def discover(self, paths: Iterable[str]) -> None:
         home = text_of(await self._get("/"))
         self.has_settings = 'id="shop-settings"' in home
+        self.has_address_form = 'id="shop-address-form"' in home
         self.first_files = await self._fetch_new(LINKED_FILE.findall(home))
         for url in self.first_files:
             imports = self._find_imports(url, CHECKOUT_IMPORT)

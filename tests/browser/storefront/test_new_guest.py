@@ -85,14 +85,30 @@ def test_requests_of_a_purchase(browsers: Browsers, shop: ShopHelper) -> None:
     check_out(open_cart_with_lamp(page))
     page.get_by_label("Email address").fill(EMAIL)
     fill_address(page, BERLIN)
-    page.get_by_role("button", name="Place order for €74.40").click()
+    with page.expect_response("**/api/v1/checkout") as placed:
+        page.get_by_role("button", name="Place order for €74.40").click()
 
     order = shown_order(page, shop)["id"]
+    assert placed.value.json() == page.request.get(f"/api/v1/orders/{order}").json()
     assert sorted(url.split("/api/v1/")[1] for url in urls if "/api/" in url) == [
-        *("cart/items", "cart/quote", "checkout", "countries/DE", f"orders/{order}"),
+        *("cart/items", "cart/quote", "checkout"),
         *("session", "session/guest", "shop"),
     ]
     assert len(sockets) == 1
+
+
+def test_order_is_loaded_after_a_repeated_checkout(browsers: Browsers) -> None:
+    page = open_cart_with_lamp(browsers.page())
+    check_out(page)
+    page.get_by_label("Email address").fill(EMAIL)
+    fill_address(page, BERLIN)
+    pending = {"status": "pending"}
+    page.route("**/api/v1/checkout", lambda route: route.fulfill(json=pending), times=1)
+
+    with page.expect_response("**/api/v1/orders/*"):
+        page.get_by_role("button", name="Place order for €74.40").click()
+
+    expect(page.locator(".receipt")).to_be_visible()
 
 
 def test_cart_is_shared_by_tabs_and_survives_a_login(

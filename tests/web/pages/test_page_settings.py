@@ -41,6 +41,22 @@ class SettingsTests(PagesTestCase):
         for url in ("/", "/items/missing"):
             self.assertEqual(json.dumps(self.embedded(url)), expected)
 
+    def address_forms(self) -> list[Any]:
+        texts = self.page("/").texts("script[@id='shop-address-form']")
+        return [json.loads(each) for each in texts]
+
+    def test_pages_include_the_address_form_of_the_shops_country(self) -> None:
+        self.assertEqual(self.address_forms(), [])
+
+        self.change(country="US")
+
+        expected = self.console.api("GET", "/countries/US").json
+        self.assertEqual(self.address_forms(), [expected])
+
+    def test_address_form_with_many_regions_is_left_out(self) -> None:
+        self.change(country="IT")
+        self.assertEqual(self.address_forms(), [])
+
     def test_large_settings_are_left_out(self) -> None:
         self.patch(storefront, "PAGE_SETTINGS_BYTES_MAX", 100)
         self.assertEqual(self.embedded("/"), [])

@@ -272,7 +272,8 @@ function enter(next, route) {
   document.body.dataset.route = route;
   delete document.documentElement.dataset.scriptView;
   if (current.element.parentElement !== $("view")) setChildren($("view"), current.element);
-  if (!["listing", "item"].includes(current.page?.kind)) inventory.watch("view", []);
+  const isNewOrder = route === "order" && currentRoute().query.has("placed");
+  if (!isNewOrder && !["listing", "item"].includes(current.page?.kind)) inventory.watch("view", []);
   current.enter();
   showTitle();
   drawNavigation();

@@ -14,7 +14,7 @@ const FALLBACK_DELAY_MS = 4000;
 export class Inventory extends Store {
   items = new Map();
   #removed = new Set();
-  #watches = new Map(); // `{ ids, stops }` by the name of the watcher.
+  #watches = new Map(); // `{ ids, stops }` by the name of the watcher. Watchers can share one.
   #groupPictures = new Map();
 
   constructor(socket) {
@@ -38,7 +38,21 @@ export class Inventory extends Store {
     const ids = [...new Set(itemIds)].sort();
     const before = this.#watches.get(watcher);
     if (JSON.stringify(ids) === JSON.stringify(before?.ids ?? [])) return;
-    for (const stop of before?.stops ?? []) stop();
+    this.#watches.delete(watcher);
+    if (before && !this.#find(before.ids)) for (const stop of before.stops) stop();
+    const watch = this.#find(ids) ?? this.#start(ids);
+    this.#watches.set(watcher, watch);
+    this.#forgetUnwatched();
+    this.#fallBackToHttp(watcher, watch);
+  }
+
+  /** Return a watch of exactly these sorted ids, or undefined. */
+  #find(ids) {
+    const wanted = JSON.stringify(ids);
+    return [...this.#watches.values()].find((watch) => JSON.stringify(watch.ids) === wanted);
+  }
+
+  #start(ids) {
     const stops = chunks(ids, ITEM_IDS_MAX).map((part) =>
       this.socket.watch(
         "watch_items",
@@ -46,10 +60,7 @@ export class Inventory extends Store {
         ({ items = [], removed = [] }) => this.#apply(items, removed),
       ),
     );
-    const watch = { ids, stops };
-    this.#watches.set(watcher, watch);
-    this.#forgetUnwatched();
-    this.#fallBackToHttp(watcher, watch);
+    return { ids, stops };
   }
 
   /** Return an item's picture, or else that of another variant, or null. */

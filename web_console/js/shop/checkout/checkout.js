@@ -37,6 +37,7 @@ export class Checkout extends Store {
   pricesAtFailure = new Map(); // The cart's prices by item id when the checkout last failed.
   #timer = 0;
   #user = null;
+  #newOrder = null;
 
   constructor(session, cart) {
     super();
@@ -92,6 +93,13 @@ export class Checkout extends Store {
     if (!this.inProgress) return;
     clearTimeout(this.#timer);
     this.#send();
+  }
+
+  /** Return the order with this id if it has only just been placed, but only once. Otherwise null. */
+  takeNewOrder(id) {
+    const order = this.#newOrder;
+    this.#newOrder = null;
+    return order?.id === id && order.user === this.#user ? order : null;
   }
 
   get #storageKey() {
@@ -150,6 +158,10 @@ export class Checkout extends Store {
     }
     this.#clearRecord();
     this.order = order;
+    // A retry may get an old response, a hidden tab shows the order later, and an invoice follows
+    // within moments. In these cases the order's page has to load the order.
+    const awaitsInvoice = order.documents?.some(({ date }) => !date);
+    this.#newOrder = this.state === "sending" && !document.hidden && !awaitsInvoice ? order : null;
     this.#setState("placed");
   }
 

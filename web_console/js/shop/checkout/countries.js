@@ -30,6 +30,13 @@ export class Countries extends Store {
   hasFailed = false;
   #responses = new Map();
 
+  constructor() {
+    super();
+    // The page usually includes the layout of the shop's own country.
+    const layout = JSON.parse(document.getElementById("shop-address-form")?.textContent ?? "null");
+    if (layout !== null) this.#responses.set(`/countries/${layout.country}`, layout);
+  }
+
   codes() {
     return this.#get("/countries")?.countries.map(({ code }) => code);
   }

@@ -149,6 +149,9 @@ export function checkoutView(shop) {
     // Check the form last, so that its first invalid field gets the focus.
     const isAccepted = review.terms.check();
     if (!form.check() || !isAccepted) return;
+    // The order empties the cart. Keep its items watched, because the order's page shows them next.
+    const items = cart.lines.map((line) => line.item);
+    shop.inventory.watch("view", items);
     const { contact, choices } = form.value;
     checkout.placeOrder(
       offer,

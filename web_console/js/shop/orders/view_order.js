@@ -50,8 +50,9 @@ export function orderView(shop) {
     const [, id] = currentRoute().path;
     const before = order?.id === id ? order.status : null;
     missing = null;
+    const placed = currentRoute().query.has("placed") ? shop.checkout.takeNewOrder(id) : null;
     try {
-      order = await fetchOrder(stale);
+      order = await (placed ?? fetchOrder(stale));
     } catch (error) {
       if (error.code !== "not_found" && error.code !== "bad_request") throw error;
       missing = before === "pending" ? "refused" : "unknown";
