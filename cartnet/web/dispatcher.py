@@ -146,8 +146,13 @@ class ConsoleDispatcher:
         operation continues.
         """
         started_at = self._clock.seconds()
-        result = Deferred.fromCoroutine(self._dispatch(request, caller))
-        if request.call in _ADMIN_CALLS:
+        if request.call in self._methods or request.call in _REPLICA_ONLY_CALLS:
+            result = Deferred.fromCoroutine(self._serve_here(request, caller))
+        else:
+            result = self._router.call(request, caller)
+        if request.call in ("create_guest", "logout"):
+            result.addCallback(self._on_session_changed, request)
+        elif request.call in _ADMIN_CALLS:
             result = self._with_timeout(
                 result.addErrback(self._to_api_error, request.call)
             )
@@ -162,25 +167,25 @@ class ConsoleDispatcher:
         if event is not None:
             await stripe.handle_event(event)
 
-    async def _dispatch(self, request: Request, caller: Caller) -> object:
+    async def _serve_here(self, request: Request, caller: Caller) -> object:
         method = self._methods.get(request.call)
-        if method is not None:
-            call = CONSOLE_CALLS[request.call]
-            args = call.decode(bytes(request.args), trusted=False)
-            deadline = self._clock.seconds() + self._request_timeout
-            return await method(RequestContext(request, caller, call, args, deadline))
-        if request.call in _REPLICA_ONLY_CALLS:
+        if method is None:
             raise ApiError(
                 "bad_request",
                 f"{request.call} is available only on replica ports, not on a console",
             )
-        result = await self._router.call(request, caller)
+        call = CONSOLE_CALLS[request.call]
+        args = call.decode(bytes(request.args), trusted=False)
+        deadline = self._clock.seconds() + self._request_timeout
+        return await method(RequestContext(request, caller, call, args, deadline))
+
+    def _on_session_changed(self, result: object, request: Request) -> object:
         if request.call == "create_guest":
             # Cache the new session's user. Otherwise the rate limiter would have to ask
             # the shard for it when the guest makes further calls.
             guest = msgspec.json.decode(msgspec.json.encode(result), type=Session)
             self._users.put(guest.session, guest.user)
-        elif request.call == "logout":
+        else:
             assert request.session is not None, "a successful logout has a session"
             self._authorizer.forget(request.session)
             for listener in self._logout_listeners:

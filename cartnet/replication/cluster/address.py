@@ -25,6 +25,9 @@ PORT_MAX: Final = 65_535
 _HOSTS_CACHED_MAX: Final = 1024
 """The rate limits classify a client's address at every request, and parsing is slow."""
 
+parse_ip: Final = lru_cache(_HOSTS_CACHED_MAX)(ipaddress.ip_address)
+"""Parses an IP address once for all the checks that a new client passes."""
+
 _HOST_NAME: Final = re.compile(
     r"(?=.{1,253}$)[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?"
     r"(\.[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?)*"
@@ -109,7 +112,7 @@ def normalise_address(host: str, port: int) -> tuple[str, int]:
 def client_network(host: str) -> str:
     """Return the address by which a client is rate-limited: IPv4, or an IPv6 /64."""
     try:
-        address = ipaddress.ip_address(host)
+        address = parse_ip(host)
     except ValueError:
         return host
     if isinstance(address, ipaddress.IPv4Address) or address.is_loopback:
@@ -128,6 +131,6 @@ def is_loopback(host: str) -> bool:
     if host == "localhost":
         return True
     try:
-        return ipaddress.ip_address(host).is_loopback
+        return parse_ip(host).is_loopback
     except ValueError:
         return False

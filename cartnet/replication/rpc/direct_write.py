@@ -13,12 +13,11 @@ batch exceeds this size.
 
 
 class DirectWriter:
-    """Writes straight to a transport's socket, until its send buffer first fills up.
+    """Writes straight to a transport's socket, unless earlier data is still waiting.
 
     For an ordinary write, Twisted registers the socket with the reactor, waits until it
     is writable, and unregisters it. That is three extra system calls for data that the
-    socket could nearly always accept at once. After one partial write, all later data
-    is written through Twisted's transport.
+    socket could nearly always accept at once.
 
     :ivar reactor: the socket's reactor, or None if the transport is not a plain socket.
     """
@@ -33,14 +32,17 @@ class DirectWriter:
         """Write all of ``data``, buffering whatever the socket does not accept."""
         stream = self._stream
         # With TLS, the data must go through the transport to be encrypted.
-        if self._write_some is not None and stream.connected and not stream.TLS:
+        if (
+            self._write_some is not None
+            and stream.connected
+            and not (stream.TLS or stream.dataBuffer or stream._tempDataBuffer)
+        ):
             try:
                 sent = self._write_some(data)
             except OSError:
                 sent = 0  # The socket is full, or the reactor will report the error.
             if sent == len(data):
                 return
-            self._write_some = None
             data = data[sent:]
         stream.write(bytes(data))
 

@@ -92,9 +92,9 @@ class RateLimit:
 
     def count(self, key: str) -> None:
         """Count an event for ``key`` without checking the limit."""
-        self._admitted.setdefault(key, deque(maxlen=self.count_max)).append(
-            self._clock.seconds()
-        )
+        if key not in self._admitted:
+            self._admitted[key] = deque(maxlen=self.count_max)
+        self._admitted[key].append(self._clock.seconds())
         self._admitted.move_to_end(key)
         if len(self._admitted) > self.keys_max:
             self._admitted.popitem(last=False)

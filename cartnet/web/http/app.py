@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Callable, Coroutine, Mapping
 from functools import cache, partial
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 from urllib.parse import quote, unquote, unquote_to_bytes
 
 import msgspec
 from klein import Klein
-from twisted.internet.defer import Deferred, succeed
+from twisted.internet.defer import Deferred, ensureDeferred, fail, succeed
 from twisted.python.failure import Failure
-from twisted.web.resource import Resource
-from twisted.web.server import NOT_DONE_YET
-from typing_extensions import override
 from werkzeug.exceptions import HTTPException, MethodNotAllowed
 
 from cartnet.base.errors import ApiError
@@ -94,28 +91,8 @@ OLD_SESSION_SECONDS_MAX: Final = 0.5
 
 STRIPE_WEBHOOK: Final = "/webhooks/stripe"
 
-_Handler: TypeAlias = "Callable[[HttpRequest, Mapping[str, str]], Awaitable[bytes]]"
-
-
-class _LiteralRoute(Resource):
-    """Serves a route without placeholders, which needs none of Klein's matching."""
-
-    isLeaf = True  # noqa: N815 (Twisted's name)
-
-    def __init__(self, handler: Callable[[HttpRequest], Deferred[bytes]]) -> None:
-        super().__init__()
-        self._handler = handler
-
-    @override
-    def render(self, request: Any) -> int:
-        self._handler(request).addCallback(_finish, request)
-        return NOT_DONE_YET
-
-
-def _finish(body: bytes, request: HttpRequest) -> None:
-    if request.is_connected:
-        request.write(body)
-        request.finish()
+_Response: TypeAlias = "Deferred[bytes] | Coroutine[Any, Any, bytes]"
+_Handler: TypeAlias = "Callable[[HttpRequest, Mapping[str, str]], _Response]"
 
 
 @cache
@@ -153,11 +130,11 @@ class HttpApp:
         # longer head start, that takes no place from a checkout or any other call.
         self._revalidation_queue = RequestQueue(environment.clock)
         self._calls = calls
-        self._files = FileCache(environment.clock)
+        self._files = FileCache()
         self._assets = assets = AssetHandlers(pages, self._files, settings)
         self._clock = environment.clock
         self._logger = logger
-        self._literal_routes: dict[tuple[bytes, bytes], IResource] = {}
+        self._literal_routes: dict[tuple[bytes, bytes], _Handler] = {}
         self._app = app = Klein()
         app.url_map.merge_slashes = False
         for route in ROUTES:
@@ -249,11 +226,19 @@ class HttpApp:
         """Respond with a cached file or page, or return False if there is none."""
         return self._files.send_cached(request) or self._storefront.send_cached(request)
 
+    def serve_literal(self, request: HttpRequest) -> bool:
+        """Serve a route without placeholders, or return False if there is none.
+
+        Such a route needs neither Twisted's tree of resources nor Klein's matching.
+        """
+        handle = self._literal_routes.get((request.method, request.path))
+        if handle is not None:
+            request.route = request.path.decode()
+            self._run(request, handle(request, {}), request.finish_with)
+        return handle is not None
+
     def resource_for(self, request: HttpRequest) -> IResource:
-        """Return the resource that serves a request."""
-        literal = self._literal_routes.get((request.method, request.path))
-        if literal is not None:
-            return literal
+        """Prepare a request for Klein, and return Klein's resource."""
         # Re-encode the segments, so that Klein does not treat an encoded slash as a
         # separator or ignore an extra leading slash.
         path = request.path[1:]
@@ -285,8 +270,7 @@ class HttpApp:
 
         self._app.route(rule, methods=[method], endpoint=f"{method} {path}")(handler)
         if rule == path:
-            key = method.encode(), path.encode()
-            self._literal_routes[key] = _LiteralRoute(handler)
+            self._literal_routes[method.encode(), path.encode()] = handle
 
     def _add_app_routes(self, apps: WooCommerceApi) -> None:
         handle = self._limit_in_flight(apps.handle, "call")
@@ -305,7 +289,7 @@ class HttpApp:
             # response then, and Twisted has discarded the request's body.
             return await handle(request, params) if request.is_connected else b""
 
-        async def limited(request: HttpRequest, params: Mapping[str, str]) -> bytes:
+        def limited(request: HttpRequest, params: Mapping[str, str]) -> _Response:
             downloads = self._pictures.download_count if self._pictures else 0
             downloads += self._assets.download_count
             if len(self._in_flight) - downloads >= HTTP_REQUESTS_MAX:
@@ -313,15 +297,15 @@ class HttpApp:
                     "too many requests in flight (the limit is "
                     f"{HTTP_REQUESTS_MAX}); try again later"
                 )
-                raise ApiError("overloaded", message)
+                return fail(ApiError("overloaded", message))
             has_copy = kind == "page" and self._storefront.has_copy(request)
             queue = self._revalidation_queue if has_copy else self._queue
-            return await queue.run(partial(start, request, params), kind)
+            return queue.run(partial(start, request, params), kind)
 
         return limited
 
     def _run_uncancellable(
-        self, request: HttpRequest, handler: Awaitable[bytes]
+        self, request: HttpRequest, handler: _Response
     ) -> Deferred[bytes]:
         """Run a handler to completion, even if Klein cancels the request.
 
@@ -329,27 +313,29 @@ class HttpApp:
         and the work that must follow it. Cancelling the returned Deferred does not
         affect the handler.
         """
+        # Without a canceller, a cancelled Deferred ignores the late result.
+        response: Deferred[bytes] = Deferred()
+        self._run(request, handler, response.callback)
+        return response
 
-        async def run() -> bytes:
-            try:
-                return await handler
-            except Exception:
-                return self._respond_to_failure(request, Failure())
+    def _run(
+        self, request: HttpRequest, handler: _Response, send: Callable[[bytes], None]
+    ) -> None:
+        """Run a handler, and call ``send`` with its body or that of its error."""
 
-        def on_done(body: bytes) -> None:
+        def on_done(result: bytes | Failure) -> None:
             self._in_flight.discard(task)
-            if not response.called:
-                response.callback(body)
+            if isinstance(result, Failure):
+                result = self._respond_to_failure(request, result)
+            send(result)
             if not self._in_flight:
                 waiting, self._idle_waiters = self._idle_waiters, []
                 for idle in waiting:
                     idle.callback(None)
 
-        response: Deferred[bytes] = Deferred()
-        task = Deferred.fromCoroutine(run())
+        task = ensureDeferred(handler)
         self._in_flight.add(task)
-        task.addCallback(on_done)
-        return response
+        task.addBoth(on_done)
 
     def _no_route(self, request: Any, failure: Failure) -> bytes | Deferred[bytes]:
         error = failure.value

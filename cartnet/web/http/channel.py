@@ -18,11 +18,12 @@ from typing_extensions import override
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import HTTP_BODY_BYTES_MAX
+from cartnet.replication.rpc.direct_write import DirectWriter
 from cartnet.web.http.errors import body_of, status_of
 from cartnet.web.http.origins import ALLOW_ORIGIN, PREFLIGHT_HEADERS, cors_headers
 from cartnet.web.http.responses import (
+    common_headers,
     encode_headers,
-    headers_for,
     raw_error_response,
     respond,
 )
@@ -94,6 +95,9 @@ class SiteServices(Protocol):
 
     def send_cached(self, request: HttpRequest) -> bool:
         """Respond with a cached file or page, or return False if there is none."""
+
+    def serve_literal(self, request: HttpRequest) -> bool:
+        """Serve a route without placeholders, or return False if there is none."""
 
     def new_id(self) -> str:
         """Generate a request id."""
@@ -182,7 +186,7 @@ class HttpRequest(server.Request):
         self.content = BytesIO()
         # Twisted sets `uri` only after the body, but an app's key may be in the query.
         method, self.uri = self.channel.request_line
-        path = _path_of(self.uri)
+        path = self._normal_path = _path_of(self.uri)
         self.cors_headers = cors_headers(self._services.origins, self, path)
         if ALLOW_ORIGIN in self.cors_headers:
             # Handlers treat a listed site like any program that has no cookies.
@@ -250,21 +254,45 @@ class HttpRequest(server.Request):
 
     @override
     def process(self) -> None:
-        self.path = _path_of(self.uri)
+        self.path = self._normal_path
         problem = self._validation_error()
         if problem is not None:
             self.channel.reject(ApiError("bad_request", problem))
             return
         if self._services.send_cached(self):
             return
-        headers = headers_for(self.id, secure=self.isSecure()) | self.cors_headers
-        for name, value in headers.items():
+        for name, value in self.cors_headers.items():
             self.setHeader(name, value)
-        if self.method == b"OPTIONS" and ALLOW_ORIGIN in headers:
-            respond(self, b"", 204, PREFLIGHT_HEADERS)
-            self.finish()
-        else:
+        if self.method == b"OPTIONS" and ALLOW_ORIGIN in self.cors_headers:
+            self.finish_with(respond(self, b"", 204, PREFLIGHT_HEADERS))
+        elif not self._services.serve_literal(self):
             super().process()
+
+    def finish_with(self, body: bytes) -> None:
+        """Send the rest of the response, unless the client has disconnected."""
+        if not self.is_connected:
+            return
+        headers = self.responseHeaders
+        if self.startedWriting or not (body and headers.hasHeader(b"Content-Length")):
+            self.write(body)
+            self.finish()
+            return
+        if self.cookies:
+            headers.setRawHeaders(b"Set-Cookie", self.cookies)
+        self.channel.write_now(self.encode_response(encode_headers(headers), body))
+        self.finish()
+
+    def encode_response(self, headers: bytes, body: bytes = b"") -> bytes:
+        """Serialise the response, or its start, which the caller must then write."""
+        self.startedWriting = 1
+        return b"%s %d %s\r\n%s%s\r\n%s" % (
+            self.clientproto,
+            self.code,
+            self.code_message,
+            headers,
+            common_headers(self.id, self._services.seconds(), secure=self.isSecure()),
+            b"" if self.method == b"HEAD" else body,
+        )
 
     @override
     def setResponseCode(self, code: int, message: bytes | None = None) -> None:
@@ -287,6 +315,7 @@ class HttpRequest(server.Request):
     @override
     def render(self, resrc: IResource) -> None:
         self.responseHeaders.removeHeader(b"Server")  # It names Twisted's version.
+        self.responseHeaders.removeHeader(b"Date")  # `encode_response` adds it.
         super().render(resrc)
 
     @override
@@ -420,9 +449,18 @@ class HttpChannel(http.HTTPChannel):
     def writeHeaders(
         self, version: bytes, code: bytes, reason: bytes, headers: Headers
     ) -> None:
-        self.write(
-            b"%s %s %s\r\n%s\r\n" % (version, code, reason, encode_headers(headers))
-        )
+        self.write(self.requests[0].encode_response(encode_headers(headers)))
+
+    def write_now(self, response: bytes) -> None:
+        """Write a response without waiting for the reactor's next turn."""
+        if self._buffer:  # Pipelined requests must meet the transport's backpressure.
+            self.write(response)
+        else:
+            self._direct_writer.write(response)
+
+    @cached_property
+    def _direct_writer(self) -> DirectWriter:
+        return DirectWriter(self.transport.transport)  # The site wraps the transport.
 
     # --- Invalid requests ---
 
@@ -464,17 +502,17 @@ class HttpChannel(http.HTTPChannel):
 
     @override
     def _maybeChooseTransferDecoder(self, header: bytes, data: bytes) -> bool:
+        if header not in (b"Content-Length", b"Transfer-Encoding"):
+            return True
         problem = None
-        if header in (b"Content-Length", b"Transfer-Encoding"):
-            if header == b"Content-Length" and not data.isdigit():
-                problem = f"Content-Length must be a number, not {quote_value(data)}"
-            elif header != b"Content-Length" and data.lower() not in _ENCODINGS:
-                problem = f"Transfer-Encoding must be chunked, not {quote_value(data)}"
-            elif self._transferDecoder is not None:
-                problem = (
-                    "a request may have only one Content-Length or "
-                    "Transfer-Encoding header"
-                )
+        if header == b"Content-Length" and not data.isdigit():
+            problem = f"Content-Length must be a number, not {quote_value(data)}"
+        elif header != b"Content-Length" and data.lower() not in _ENCODINGS:
+            problem = f"Transfer-Encoding must be chunked, not {quote_value(data)}"
+        elif self._transferDecoder is not None:
+            problem = (
+                "a request may have only one Content-Length or Transfer-Encoding header"
+            )
         if problem is not None:
             self.reject(ApiError("bad_request", problem))
         chosen: bool = super()._maybeChooseTransferDecoder(header, data)

@@ -2,20 +2,15 @@
 
 from __future__ import annotations
 
-from functools import lru_cache
-from http import HTTPStatus
 from typing import TYPE_CHECKING, Final
 
-from twisted.web.http import datetimeToString
 from twisted.web.http_headers import Headers
 
 from cartnet.web.http.requests import header
-from cartnet.web.http.responses import encode_headers, headers_for, respond
+from cartnet.web.http.responses import encode_headers, respond
 from cartnet.web.pages.lru import SegmentedLru
 
 if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.pages.static_files import StaticFile
 
@@ -46,7 +41,7 @@ class CachedResponse:
         self.size = len(file.body) + len(file.zipped or b"") + _HEADS_BYTES
         self._heads: dict[tuple[int, str], bytes] = {}
 
-    def send(self, request: HttpRequest, now: float) -> None:
+    def send(self, request: HttpRequest) -> None:
         """Finish a request with the file. Most headers are serialised only once."""
         status, headers, body = _negotiate(request, self.file)
         key = status, headers["ETag"]
@@ -55,19 +50,15 @@ class CachedResponse:
             headers |= request.cors_headers
             if status != 304:
                 headers["Content-Length"] = str(len(body))
-            head = self._heads[key] = b" %d %s\r\n%s" % (
-                status,
-                HTTPStatus(status).phrase.encode(),
-                encode_headers(Headers({n: [v] for n, v in headers.items()})),
-            )
-        parts = [request.clientproto, head, _date_header(int(now))]
-        for name, value in headers_for(request.id, secure=request.isSecure()).items():
-            parts.append(f"{name}: {value}\r\n".encode())
-        for raw_name, values in request.responseHeaders.getAllRawHeaders():
-            parts.append(b"%s: %s\r\n" % (raw_name, values[-1]))  # Connection: close
-        parts += b"\r\n", b"" if request.method == b"HEAD" else body
-        request.route, request.code, request.startedWriting = self.route, status, 1
-        request.channel.write(b"".join(parts))
+            lists = {name: [value] for name, value in headers.items()}
+            head = self._heads[key] = encode_headers(Headers(lists))
+        for name, values in request.responseHeaders.getAllRawHeaders():
+            head += b"%s: %s\r\n" % (name, values[-1])  # Connection: close
+        request.route = self.route
+        request.setResponseCode(status)
+        # With `write_now`, each turn of a busy reactor would serve twice as many files,
+        # and a checkout, which takes a dozen turns, would be slower.
+        request.channel.write(request.encode_response(head, body))
         request.finish()
 
 
@@ -78,8 +69,7 @@ class FileCache:
     adds the file.
     """
 
-    def __init__(self, clock: IReactorTime) -> None:
-        self._clock = clock
+    def __init__(self) -> None:
         self._by_url: SegmentedLru[CachedResponse] = SegmentedLru(FILE_CACHE_BYTES_MAX)
 
     def add(self, request: HttpRequest, file: StaticFile) -> None:
@@ -93,7 +83,7 @@ class FileCache:
         if request.method not in (b"GET", b"HEAD"):
             return False
         if response := self._by_url.get(request.uri):
-            response.send(request, self._clock.seconds())
+            response.send(request)
         return response is not None
 
 
@@ -109,8 +99,3 @@ def _negotiate(
     return file.render(
         header(request, "Accept-Encoding") or "", header(request, "If-None-Match") or ""
     )
-
-
-@lru_cache(1)
-def _date_header(_second: int) -> bytes:
-    return b"Date: %s\r\n" % datetimeToString()

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from functools import lru_cache
-from ipaddress import ip_address, ip_network
+from ipaddress import ip_network
 from typing import TYPE_CHECKING, Any, Final
 
 from twisted.internet.address import IPv4Address, IPv6Address
+
+from cartnet.replication.cluster.address import parse_ip
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -59,7 +61,7 @@ class TrustedProxies:
 
     def _search_networks(self, host: str) -> bool:
         try:
-            address = ip_address(host)
+            address = parse_ip(host)
         except ValueError:
             return False
         # A dual-stack socket reports IPv4 peers as IPv4-mapped IPv6 addresses.
@@ -70,4 +72,4 @@ class TrustedProxies:
 @lru_cache(_ADDRESSES_CACHED_MAX)
 def _normalise(text: str) -> str:
     """Return an IP address in its standard form, or raise ``ValueError``."""
-    return str(ip_address(text.strip()))
+    return str(parse_ip(text.strip()))

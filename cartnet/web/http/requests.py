@@ -67,8 +67,8 @@ def is_proxied(request: HttpRequest) -> bool:
 
 def header(request: HttpRequest, name: str) -> str | None:
     """Return the last value of a header, decoded as Latin-1."""
-    value: bytes | None = request.getHeader(name.encode())
-    return None if value is None else value.decode("latin-1")
+    values = request.requestHeaders.getRawHeaders(name.encode())
+    return None if values is None else values[-1].decode("latin-1")
 
 
 def bearer(request: HttpRequest) -> str | None:
@@ -173,6 +173,8 @@ def parse_query(
 
 
 def _read_query(route: HttpRoute, request: HttpRequest) -> dict[str, Any]:
+    if b"?" not in request.uri:
+        return {}
     known = (*route.query, *(("stale",) if route.call.is_read else ()))
     parameters: dict[str, Any] = {}
     for name, value in parse_query(request, known, route.lists).items():
@@ -230,6 +232,12 @@ def _floats_to_ints(value: Any) -> Any:
     return value
 
 
+class _IdempotencyKey(msgspec.Struct, array_like=True):
+    """Validates a key. msgspec would analyse the bare type again for each request."""
+
+    key: Key
+
+
 def _read_key(request: HttpRequest) -> str | None:
     given = request.requestHeaders.getRawHeaders(b"Idempotency-Key")
     if given is None:
@@ -238,7 +246,7 @@ def _read_key(request: HttpRequest) -> str | None:
     try:
         if len(given) > 1:
             raise msgspec.ValidationError
-        msgspec.convert(key, Key)
+        msgspec.convert([key], _IdempotencyKey)
     except msgspec.ValidationError:
         raise ApiError(
             "bad_request",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
 from http import HTTPStatus
 from typing import TYPE_CHECKING, Final
 
@@ -37,7 +38,7 @@ _SECURITY_LINES: Final = {
     for name, value in SECURITY_HEADERS.items()
 }
 REQUEST_ID_BYTES: Final = 8
-STRICT_TRANSPORT: Final = "max-age=31536000"
+_STRICT_TRANSPORT_LINE: Final = b"Strict-Transport-Security: max-age=31536000\r\n"
 
 
 def new_request_id(token_bytes: Callable[[int], bytes]) -> str:
@@ -45,12 +46,21 @@ def new_request_id(token_bytes: Callable[[int], bytes]) -> str:
     return token_bytes(REQUEST_ID_BYTES).hex()
 
 
-def headers_for(request_id: str, *, secure: bool) -> dict[str, str]:
-    """Return the headers that depend on the request, but not on its handler."""
-    headers = {"X-Request-Id": request_id}
-    if secure:
-        headers["Strict-Transport-Security"] = STRICT_TRANSPORT
-    return headers
+def common_headers(request_id: str, now: float | None, *, secure: bool) -> bytes:
+    """Serialise the headers that depend on the request, but not on its handler.
+
+    :param now: the reactor's time, if a date from the same second will do.
+    """
+    return b"Date: %s\r\nX-Request-Id: %s\r\n%s" % (
+        http.datetimeToString() if now is None else _date(int(now)),
+        request_id.encode(),
+        _STRICT_TRANSPORT_LINE if secure else b"",
+    )
+
+
+@lru_cache(1)
+def _date(_second: int) -> bytes:
+    return http.datetimeToString()
 
 
 def encode_headers(headers: Headers) -> bytes:
@@ -73,17 +83,16 @@ def raw_error_response(
     status = HTTPStatus(status_of(error))
     headers = {
         **SECURITY_HEADERS,
-        **headers_for(request_id, secure=secure),
         **headers_of(error),
         **(cors_headers or {}),
-        "Date": http.datetimeToString().decode(),
         "Content-Type": "application/json",
         "Content-Length": str(len(body)),
         "Connection": "close",
     }
     lines = [f"HTTP/1.1 {status.value} {status.phrase}"]
     lines += [f"{name}: {value}" for name, value in headers.items()]
-    return "\r\n".join([*lines, "", ""]).encode() + body
+    common = common_headers(request_id, None, secure=secure)
+    return b"\r\n".join([*map(str.encode, lines), common, body])
 
 
 def respond(

@@ -37,8 +37,6 @@ from cartnet.web.monitoring.health_routes import MonitoringEndpoints
 from cartnet.web.pages.static_files import StaticFiles
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
-
     from twisted.internet.interfaces import IAddress
     from twisted.logger import Logger
     from twisted.python.failure import Failure
@@ -81,7 +79,7 @@ class _TwistedSite(server.Site):
         proxies: TrustedProxies,
         origins: tuple[str, ...],
         uploads: UploadLimiter,
-        send_cached: Callable[[HttpRequest], bool],
+        app: HttpApp,
     ) -> None:
         super().__init__(
             resource,
@@ -92,7 +90,8 @@ class _TwistedSite(server.Site):
         )
         self.proxies = proxies
         self.origins = origins
-        self.send_cached = send_cached
+        self.send_cached = app.send_cached
+        self.serve_literal = app.serve_literal
         self.record_request = metrics.record_request
         self.seconds = environment.clock.seconds
         self._token_bytes = environment.token_bytes
@@ -241,7 +240,7 @@ class ConsoleSite(WrappingFactory):
                 proxies,
                 origins,
                 uploads,
-                self._api.send_cached,
+                self._api,
             )
         )
 

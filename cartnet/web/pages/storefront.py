@@ -148,7 +148,7 @@ class Storefront:
             return False
         if not self._admit(request, page, caching.lease.current()):
             return False
-        page.send(request, self._clock.seconds())
+        page.send(request)
         return True
 
     def has_copy(self, request: HttpRequest) -> bool:
