@@ -124,11 +124,10 @@ class HttpApp:
     ) -> None:
         self._in_flight: set[Deferred[bytes]] = set()
         self._idle_waiters: list[Deferred[None]] = []
-        self._queue = RequestQueue(environment.clock)
-        # Selling out outdates every cached page just when the queue is longest. Such
-        # pages are cheap to revalidate, so they have a queue of their own. Unlike a
-        # longer head start, that takes no place from a checkout or any other call.
-        self._revalidation_queue = RequestQueue(environment.clock)
+        self._call_queue = RequestQueue(environment.clock)
+        # Selling out outdates every cached page just when the queue of calls is
+        # longest. Unlike a head start, a second queue takes no place from a checkout.
+        self._page_queue = RequestQueue(environment.clock, beside=self._call_queue)
         self._calls = calls
         self._files = FileCache()
         self._assets = assets = AssetHandlers(pages, self._files, settings)
@@ -298,8 +297,7 @@ class HttpApp:
                     f"{HTTP_REQUESTS_MAX}); try again later"
                 )
                 return fail(ApiError("overloaded", message))
-            has_copy = kind == "page" and self._storefront.has_copy(request)
-            queue = self._revalidation_queue if has_copy else self._queue
+            queue = self._page_queue if kind == "page" else self._call_queue
             return queue.run(partial(start, request, params), kind)
 
         return limited

@@ -28,9 +28,9 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
 
 HTTP_ACTIVE_REQUESTS_MAX: Final = 64
-"""The most API requests and uncached pages that a web server works on at once. Further
-ones wait in a queue, in which checkouts, the calls of staff and pages get a head start.
-Cached pages that must be checked for changes have a second queue with the same limit.
+"""The most API requests that a web server works on at once. Further ones wait in a
+queue, in which checkouts and the calls of staff get a head start. Pages that cannot be
+served from the cache have a second queue with the same limit.
 """
 
 HTTP_QUEUE_SECONDS_MAX: Final = 9.0
@@ -61,20 +61,19 @@ page does not count as a sign of saturation, because it may have waited for a gr
 is down and then used a cached result.
 """
 
-HEAD_START_SECONDS: Final[dict[RequestKind, float]] = {
-    "urgent call": 6.0,
-    "page": 3.0,
-    "call": 0.0,
-}
-"""Each kind of request is queued as if it had arrived this much earlier. Unlike a
-strict priority, a head start cannot starve the other kinds.
+HEAD_START_SECONDS: Final = 6.0
+"""An urgent call is queued as if it had arrived this much earlier. Unlike a strict
+priority, a head start cannot starve the other calls.
 """
 
 
 class RequestQueue:
-    """Limits the active requests, and starts queued ones as active ones finish."""
+    """Limits the active requests, and starts queued ones as active ones finish.
 
-    def __init__(self, clock: IReactorTime) -> None:
+    :param beside: another queue, whose slow calls also show that the shop is saturated.
+    """
+
+    def __init__(self, clock: IReactorTime, beside: RequestQueue | None = None) -> None:
         self._clock = clock
         # The start times of the active requests, oldest first.
         self._active: dict[object, float] = {}
@@ -83,7 +82,11 @@ class RequestQueue:
         self._waiting: list[tuple[float, int, Callable[[], None]]] = []
         self._serials = itertools.count()
         # The times at which the latest slow calls have ended.
-        self._slow_ends = deque([-math.inf] * SLOW_CALLS_MIN, SLOW_CALLS_MIN)
+        self._slow_ends: deque[float] = (
+            deque([-math.inf] * SLOW_CALLS_MIN, SLOW_CALLS_MIN)
+            if beside is None
+            else beside._slow_ends
+        )
         self._busy_seconds = 0.0
         self._timer: IDelayedCall | None = None
 
@@ -104,7 +107,7 @@ class RequestQueue:
             else:
                 self._start(handle, kind).chainDeferred(result)
 
-        place = arrival - HEAD_START_SECONDS[kind]
+        place = arrival - (HEAD_START_SECONDS if kind == "urgent call" else 0)
         heappush(self._waiting, (place, next(self._serials), start))
         self._schedule()
         return result

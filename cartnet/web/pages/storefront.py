@@ -143,21 +143,14 @@ class Storefront:
             or request.path == b"/offers"  # A redirect may have been added since.
         ):
             return False
-        page = self._find_copy(request)
+        base_url = urls.base_url(request, self._settings.config)
+        page = self._rendered.get(address_of(request, base_url))
         if page is None or _wants_fresh_page(request):
             return False
         if not self._admit(request, page, caching.lease.current()):
             return False
         page.send(request)
         return True
-
-    def has_copy(self, request: HttpRequest) -> bool:
-        """Return whether the requested page is in the cache, even if it is outdated."""
-        return self._find_copy(request) is not None
-
-    def _find_copy(self, request: HttpRequest) -> RenderedPage | None:
-        base_url = urls.base_url(request, self._settings.config)
-        return self._rendered.get(address_of(request, base_url))
 
     def _admit(
         self, request: HttpRequest, page: RenderedPage, generation: Generation | None

@@ -107,15 +107,26 @@ def test_slow_pages_and_a_few_long_polls_are_no_sign_of_saturation(kind, count):
     assert len(requests.starts) == len(requests.arrivals)
 
 
-def test_urgent_calls_and_pages_go_first():
+def test_urgent_calls_go_first():
     requests = saturated()
-    for kind in "call", "page", "urgent call":
+    for kind in "call", "urgent call":
         requests.send(1, kind)
-    *_, call, page, urgent = range(len(requests.arrivals))
+    *_, call, urgent = range(len(requests.arrivals))
 
     requests.serve(0.25)
 
-    assert list(requests.starts)[-3:] == [urgent, page, call]
+    assert list(requests.starts)[-2:] == [urgent, call]
+
+
+def test_slow_calls_hold_back_the_queue_beside_theirs():
+    requests, started = saturated(), []
+    pages = RequestQueue(requests.clock, beside=requests.queue)
+    for _ in range(2 * HTTP_ACTIVE_REQUESTS_MAX):
+        pages.run(lambda: started.append(None) or Deferred(), "page")
+
+    requests.serve(2 * ACTIVE_SECONDS_MAX)
+
+    assert len(started) == HTTP_ACTIVE_REQUESTS_MAX
 
 
 def test_late_calls_are_refused_but_late_pages_start():

@@ -254,7 +254,7 @@ class LeaseTests(CachingTestCase):
 
 
 class RushTests(CachingTestCase):
-    """Pages that have been cached do not share a queue with calls."""
+    """Pages do not share a queue with calls."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -277,7 +277,7 @@ class RushTests(CachingTestCase):
         self.fill_queue("/api/v1/inventory", "get_inventory")
 
         self.assertTrue(self.is_answered("GET", "/items/lamp"))
-        self.assertFalse(self.is_answered("GET", "/search?q=new"))
+        self.assertTrue(self.is_answered("GET", "/search?q=new"))
 
     def test_outdated_page_is_rendered_while_calls_wait(self) -> None:
         self.call("change_item", item="lamp", price=77)
