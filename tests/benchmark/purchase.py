@@ -5,8 +5,8 @@ shipping. It arrives over HTTP, as from the proxy of a public shop. This checkou
 another version run on the same interpreter, and take turns in each round.
 
 The processor time is that of all of cartnet's processes, until they are calm again, so
-it includes the background jobs. It leaves out PostgreSQL's own processes, whose work
-shows in the rate. ``tests.benchmark.instructions`` counts the same purchase.
+it includes the background jobs. On PostgreSQL, it leaves out the database's processes,
+and the indexing of orders counts only if it falls within a round.
 """
 
 from __future__ import annotations
@@ -39,6 +39,11 @@ ITEMS: Final = 20
 CONNECTIONS: Final = 32
 LONE_PURCHASES: Final = 15
 IDLE_SECONDS: Final = 2.0
+CHOICES: Final = {
+    "address": ADDRESS,
+    "shipping_method": "de",
+    "payment_method": "bank_transfer",
+}
 
 JOBS_SECONDS: Final = 0.75
 """Long enough for the flushes and reports that follow an order to have started."""
@@ -72,13 +77,8 @@ class Strangers:
         headers += f"Authorization: Bearer {guest['session']}\r\n"
         for item in self._random.sample(self._items, LINES_PER_ORDER):
             await self._post("/cart/items", headers, {"item": item, "quantity": 1})
-        choices = {
-            "contact": {"email": f"guest{int(address)}@example.org"},
-            "address": ADDRESS,
-            "shipping_method": "de",
-            "payment_method": "bank_transfer",
-        }
-        order = await self._post("/checkout", headers, choices)
+        contact = {"email": f"guest{int(address)}@example.org"}
+        order = await self._post("/checkout", headers, {**CHOICES, "contact": contact})
         assert order["status"] == "unpaid", order
         return time.perf_counter() - began
 
@@ -134,8 +134,9 @@ def measure(
     before, began = sum(map(processes.processor_seconds, shop)), time.perf_counter()
     strangers.buy(count, CONNECTIONS)
     yield Figure("purchases a second", count / (time.perf_counter() - began))
-    for shard in cluster.groups.keys() - {"lb", "it"}:
-        index_orders(cluster.addresses[cluster.members(shard)[0]])
+    if "it" in cluster.groups:  # On PostgreSQL, shards have no ports.
+        for shard in cluster.groups.keys() - {"lb", "it"}:
+            index_orders(cluster.addresses[cluster.members(shard)[0]])
     time.sleep(JOBS_SECONDS)
     processes.wait_until_calm(shop)
     spent = sum(map(processes.processor_seconds, shop)) - before
@@ -165,7 +166,7 @@ def main() -> None:
     )
     add_against_option(parser)
     parser.add_argument("--layout", nargs="+", choices=LAYOUTS, default=list(LAYOUTS))
-    parser.add_argument("--count", type=int, default=1000, help="purchases in a round")
+    parser.add_argument("--count", type=int, default=500, help="purchases in a round")
     parser.add_argument("--repeats", type=int, default=7, help="the number of rounds")
     options = parser.parse_args()
     if min(options.count, options.repeats) <= 0:

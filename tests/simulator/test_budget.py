@@ -23,8 +23,11 @@ from cartnet.config.shop import Terms
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.disk import DiskSpeed
 from cartnet.verification.simulator.network import NetworkLink
+from cartnet.verification.simulator.options import OPERATOR_PASSWORD
 from cartnet.web.console import Console
 from cartnet.web.monitoring.observer import ClusterObserver
+from tests.benchmark.purchase import CHOICES
+from tests.benchmark.sale.shop import SETTINGS
 from tests.simulator.shopper import Shopper
 from tests.web.http_harness import HttpConnection
 
@@ -118,6 +121,30 @@ class MeteredShop:
 
         self.cluster.run_until_complete(Deferred.fromCoroutine(visit()))
 
+    def add_tax_and_shipping(self) -> None:
+        login = {"username": "operator", "password": OPERATOR_PASSWORD}
+        session = self._request("POST", "/session", login)["session"]
+        version = self._request("GET", "/settings", None, session)["version"]
+        settings = {**SETTINGS, "currency": "USD", "expected_version": version}
+        self._request("PATCH", "/settings", settings, session)
+        self.cluster.run_for(SETTLE_SECONDS)
+
+    def buy_as_stranger(self) -> None:
+        """Make the purchase of ``tests.benchmark.purchase``."""
+        session = self._request("POST", "/session/guest", {})["session"]
+        for item in ITEMS:
+            self._request("POST", "/cart/items", {"item": item, "quantity": 1}, session)
+        choices = {**CHOICES, "contact": {"email": "ann@example.org"}}
+        assert self._request("POST", "/checkout", choices, session)["tax"]
+
+    def _request(self, method, path, body, session=None):
+        bearer = session and f"Bearer {session}"
+        self._web.send(method, f"/api/v1{path}", body, Authorization=bearer)
+        self.cluster.run_until(lambda: self._web.has_response, seconds_max=5)
+        response = self._web.read_response()
+        assert response.status in (200, 201), response.body
+        return json.loads(response.body)
+
     def view(self, path: str) -> None:
         self._web.send("GET", path)
         self.cluster.run_until(lambda: self._web.has_response, seconds_max=1)
@@ -167,7 +194,7 @@ def measure_all(shop: MeteredShop) -> dict[str, list[int]]:
 
     items = [partial(shop.view, f"/items/{item}") for item in ITEMS]
     searches = [partial(shop.view, f"/search?q={item}") for item in ITEMS]
-    return {
+    counts = {
         "an order of three items": least([partial(shop.order, shop.shoppers[:1])] * 3),
         "eight such orders at once": least([partial(shop.order, shop.shoppers)] * 3),
         "a new guest's first add": least([shop.add_as_new_guest] * 3),
@@ -176,6 +203,8 @@ def measure_all(shop: MeteredShop) -> dict[str, list[int]]:
         "a search page, uncached": least(searches),
         "a search page, cached": least(searches, warm=True),
     }
+    shop.add_tax_and_shipping()
+    return counts | {"a stranger's purchase": least([shop.buy_as_stranger] * 3)}
 
 
 def format_budget(counts: dict[str, list[int]]) -> str:

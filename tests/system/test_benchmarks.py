@@ -68,6 +68,14 @@ def test_comparison_measures_both_versions():
     assert "| messages |" in output
 
 
+@pytest.mark.parametrize(
+    "layout", ["demo", pytest.param("postgresql", marks=needs_postgresql)]
+)
+def test_purchase_measures_both_versions(layout):
+    output = run_benchmark("purchase", f"--layout {layout} --count 2 --repeats 1")
+    assert output.count("ms of processor for a purchase: ") == 2
+
+
 def test_targets_measures_every_row():
     output = run_benchmark("targets", "--items 20 --seconds 0.5 --repeats 1")
     assert output.count("| a second |") == 5

@@ -53,6 +53,18 @@ class DirectWriterTests(TestCase):
         self.assertEqual(other.recv(100), b"a line\n")
         stream.abortConnection()
 
+    async def test_write_does_not_overtake_the_transport(self) -> None:
+        stream, other = await self.connect()
+        writer = DirectWriter(stream)
+
+        stream.write(b"a")
+        writer.write(b"b")
+        self.assertEqual(await deferToThread(other.recv, 100), b"ab")
+
+        writer.write(b"c")
+        self.assertEqual(other.recv(100), b"c")
+        stream.abortConnection()
+
     async def test_close_flushes_and_abort_drops(self) -> None:
         """Batched data is sent before a close, but dropped by an abort."""
         for end, expected in (("loseConnection", b"a\nb\n"), ("abortConnection", b"")):

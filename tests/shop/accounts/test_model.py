@@ -116,10 +116,10 @@ class AccountModel(RuleBasedStateMachine):
         else:
             user.sessions[session] = self.group.time + SESSION_SECONDS_MAX
 
-    @rule()
-    def come_as_guest(self) -> None:
+    @rule(is_fresh=st.booleans())
+    def come_as_guest(self, is_fresh: bool) -> None:
         name, session = self.unique("~guest"), self.unique("session")
-        self.group.do(CreateGuest(name, session))
+        self.group.do(CreateGuest(name, session, is_fresh))
         ends_at = self.group.time + SESSION_SECONDS_MAX
         self.users[name] = ModelAccount("", None, {session: ends_at})
 

@@ -8,7 +8,7 @@ from unittest.mock import patch
 import pytest
 
 from cartnet.web.http import app, file_cache
-from cartnet.web.http.app import HttpApp
+from cartnet.web.http.file_cache import CachedResponse
 from tests.shop.pictures.photos import encode, name_of, noise, small
 from tests.shop.pictures.replicas import PictureGroup
 from tests.web.http_harness import ConsoleHarness, asset_folder
@@ -45,15 +45,15 @@ def asset(console, name="js/a.js"):
 def fetch(console, url, method="GET", **options):
     """Return the response, and whether it was sent without routing the request."""
     with patch.object(
-        HttpApp, "resource_for", autospec=True, side_effect=HttpApp.resource_for
-    ) as route:
+        CachedResponse, "send", autospec=True, side_effect=CachedResponse.send
+    ) as send:
         connection = console.connect(secure=options.pop("secure", False))
         response = connection.request(method, url, **options)
     assert connection.transport.value() == b""
     assert connection.is_open == ("Connection" not in options)
     assert response.headers.pop("date")
     assert response.headers.pop("x-request-id")
-    return response, not route.called
+    return response, send.called
 
 
 def test_cached_responses_equal_the_handlers(console):
