@@ -126,7 +126,7 @@ class AccountRoutes:
             await forwarder.shards.open_names(deadline),
             key=lambda _: forwarder.new_key(),  # A random order.
         )
-        if forwarder.probe is None or len(names) == 1:
+        if forwarder.probe is None:
             return await self._create_guest_on(names[0], deadline)
         return await forwarder.probe.call_any(names, self._create_guest_on, deadline)
 

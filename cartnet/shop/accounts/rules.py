@@ -95,7 +95,10 @@ def create_account(
 def open_guest(
     tables: Tables, index: int, now: int, command: CreateGuest
 ) -> SessionOpened:
-    """Create a guest's account and session. Repeating the command changes nothing."""
+    """Create a guest's account and session, unless the session exists.
+
+    A command with ``is_fresh`` skips that check on replicas, so never repeat it.
+    """
     if tables.get(SessionRow, command.session) is None:
         tables.put(AccountRow(command.username, "", None, now))
         ends_at = now + SESSION_SECONDS_MAX

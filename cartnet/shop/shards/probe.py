@@ -26,6 +26,11 @@ shard. Every wait is also limited to a third of the request's remaining time.
 SILENT_SECONDS: Final = 3.0
 """After a shard fails to respond, the other shards are tried first for this long."""
 
+PROBE_FIRST_SECONDS: Final = 30.0
+"""After a call without a probe gets no response, calls probe first for this long.
+Otherwise shards that are only slow would have to serve every call twice.
+"""
+
 T = TypeVar("T")
 
 
@@ -39,6 +44,7 @@ class ShardProbe:
         self._clients = clients
         self._clock = clock
         self._silent_until: dict[str, float] = {}
+        self._probes_first_until = -math.inf
 
     async def call_any(
         self,
@@ -54,14 +60,15 @@ class ShardProbe:
         :param call: Takes a shard's name and a deadline. It must be harmless for the
             call to take effect twice.
         """
-        first = next((name for name in names if not self._is_silent(name)), None)
-        if first is not None:
+        if names and self._clock.seconds() >= self._probes_first_until:
+            first = min(names, key=self._is_silent)
             try:
                 return await call(first, self._shorten(deadline, PROBE_SECONDS_MAX))
             except ApiError as error:
                 if is_response(error):
                     raise
-                self._mark_silent(first)
+            self._mark_silent(first)
+            self._probes_first_until = self._clock.seconds() + PROBE_FIRST_SECONDS
         return await call(await self.choose(names, deadline), deadline)
 
     async def choose(self, names: Sequence[str], deadline: float) -> str:

@@ -63,7 +63,16 @@ def test_a_silent_shard_delays_only_the_first_call():
     assert shards.call_any() == "s2"
     assert shards.clock.seconds() == PROBE_SECONDS_MAX
     assert shards.call_any() == "s2"
-    assert shards.calls == ["write s1", "probe s2", "write s2", "write s2"]
+    assert shards.clock.seconds() == PROBE_SECONDS_MAX + STEP_SECONDS
+
+
+def test_slow_shards_do_not_get_every_call_twice():
+    shards = Shards(s1=(0, 2), s2=(0, 2))
+
+    for _ in range(4):
+        shards.call_any()
+
+    assert sum(call.startswith("write") for call in shards.calls) == 5
 
 
 def test_a_slow_disk_gets_the_remaining_time():
