@@ -40,7 +40,7 @@ WITNESS_WAIT_SECONDS: Final = 2.0
 """The longest that a new group waits for another group's replicas to start."""
 
 WITNESS_REPLY_SECONDS: Final = 1.0
-"""The wait for a replica's answer. If too few answer in time, they get longer."""
+"""The first wait for a replica's answer. It is extended if too few answer in time."""
 
 WITNESS_POLL_SECONDS: Final = 0.05
 

@@ -67,8 +67,8 @@ def _select(
             high = min(high, (int(day), int(position)))
     rows: list[LedgerRow] = []
     if cursor is not None and low < high and not tables.is_shared:
-        # Unlike PostgreSQL, SQLite seeks only to the day of a pair that ends in the
-        # rowid. Every page would skip that day's earlier pages, row by row.
+        # To seek to a pair `(day, position)`, SQLite uses only the day, because the
+        # position is the rowid. Every page would scan that day's earlier pages.
         if oldest_first:
             rows = tables.select(LedgerRow, _LATER_IN_DAY, *low, count)
             low = (low[0] + 1, 0)

@@ -127,7 +127,9 @@ class HttpApp:
         self._call_queue = RequestQueue(environment.clock)
         # Selling out outdates every cached page just when the queue of calls is
         # longest. Unlike a head start, a second queue takes no place from a checkout.
-        self._page_queue = RequestQueue(environment.clock, beside=self._call_queue)
+        self._page_queue = RequestQueue(
+            environment.clock, saturated_with=self._call_queue
+        )
         self._calls = calls
         self._files = FileCache()
         self._assets = assets = AssetHandlers(pages, self._files, settings)
@@ -325,11 +327,11 @@ class HttpApp:
             self._in_flight.discard(task)
             if isinstance(result, Failure):
                 result = self._respond_to_failure(request, result)
-            send(result)
-            if not self._in_flight:
-                waiting, self._idle_waiters = self._idle_waiters, []
-                for idle in waiting:
-                    idle.callback(None)
+            try:
+                send(result)
+            finally:
+                while self._idle_waiters and not self._in_flight:
+                    self._idle_waiters.pop(0).callback(None)
 
         task = ensureDeferred(handler)
         self._in_flight.add(task)

@@ -142,7 +142,8 @@ class HttpRequest(server.Request):
     def __init__(self, channel: HttpChannel, *args: Any, **kwargs: Any) -> None:
         super().__init__(channel, *args, **kwargs)
         self._services: SiteServices = channel.site
-        self._peer = channel.getPeer()  # Not available after a disconnect.
+        # These two are not available after a disconnect.
+        self._peer, self._is_encrypted = channel.getPeer(), channel.isSecure()
         self.id = self._services.new_id()
         self.route = OTHER
         self.cors_headers: dict[str, str] = {}
@@ -166,7 +167,7 @@ class HttpRequest(server.Request):
         if self._is_secure is None:
             proxies, peer = self._services.proxies, self._peer
             is_forwarded = proxies.is_secure(peer, self.requestHeaders)
-            self._is_secure = is_forwarded or super().isSecure()
+            self._is_secure = is_forwarded or self._is_encrypted
         return self._is_secure
 
     @override
@@ -265,8 +266,12 @@ class HttpRequest(server.Request):
             self.setHeader(name, value)
         if self.method == b"OPTIONS" and ALLOW_ORIGIN in self.cors_headers:
             self.finish_with(respond(self, b"", 204, PREFLIGHT_HEADERS))
-        elif not self._services.serve_literal(self):
-            super().process()
+            return
+        try:
+            if not self._services.serve_literal(self):
+                super().process()
+        except Exception:
+            self.processingFailed(Failure())
 
     def finish_with(self, body: bytes) -> None:
         """Send the rest of the response, unless the client has disconnected."""
@@ -279,11 +284,11 @@ class HttpRequest(server.Request):
             return
         if self.cookies:
             headers.setRawHeaders(b"Set-Cookie", self.cookies)
-        self.channel.write_now(self.encode_response(encode_headers(headers), body))
+        self.channel.write_now(self.start_response(encode_headers(headers), body))
         self.finish()
 
-    def encode_response(self, headers: bytes, body: bytes = b"") -> bytes:
-        """Serialise the response, or its start, which the caller must then write."""
+    def start_response(self, headers: bytes, body: bytes = b"") -> bytes:
+        """Mark the response as started, and return the bytes for the caller to send."""
         self.startedWriting = 1
         return b"%s %d %s\r\n%s%s\r\n%s" % (
             self.clientproto,
@@ -315,7 +320,7 @@ class HttpRequest(server.Request):
     @override
     def render(self, resrc: IResource) -> None:
         self.responseHeaders.removeHeader(b"Server")  # It names Twisted's version.
-        self.responseHeaders.removeHeader(b"Date")  # `encode_response` adds it.
+        self.responseHeaders.removeHeader(b"Date")  # `start_response` adds it.
         super().render(resrc)
 
     @override
@@ -449,7 +454,7 @@ class HttpChannel(http.HTTPChannel):
     def writeHeaders(
         self, version: bytes, code: bytes, reason: bytes, headers: Headers
     ) -> None:
-        self.write(self.requests[0].encode_response(encode_headers(headers)))
+        self.write(self.requests[0].start_response(encode_headers(headers)))
 
     def write_now(self, response: bytes) -> None:
         """Write a response without waiting for the reactor's next turn."""

@@ -58,7 +58,7 @@ class CachedResponse:
         request.setResponseCode(status)
         # With `write_now`, each turn of a busy reactor would serve twice as many files,
         # and a checkout, which takes a dozen turns, would be slower.
-        request.channel.write(request.encode_response(head, body))
+        request.channel.write(request.start_response(head, body))
         request.finish()
 
 

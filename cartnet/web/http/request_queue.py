@@ -29,8 +29,8 @@ if TYPE_CHECKING:
 
 HTTP_ACTIVE_REQUESTS_MAX: Final = 64
 """The most API requests that a web server works on at once. Further ones wait in a
-queue, in which checkouts and the calls of staff get a head start. Pages that cannot be
-served from the cache have a second queue with the same limit.
+queue, in which checkouts and the calls of staff get a head start. PDF files, and pages
+that cannot be served from the cache, have a second queue with the same limit.
 """
 
 HTTP_QUEUE_SECONDS_MAX: Final = 9.0
@@ -70,10 +70,12 @@ priority, a head start cannot starve the other calls.
 class RequestQueue:
     """Limits the active requests, and starts queued ones as active ones finish.
 
-    :param beside: another queue, whose slow calls also show that the shop is saturated.
+    :param saturated_with: another queue, whose slow calls hold this one back too.
     """
 
-    def __init__(self, clock: IReactorTime, beside: RequestQueue | None = None) -> None:
+    def __init__(
+        self, clock: IReactorTime, saturated_with: RequestQueue | None = None
+    ) -> None:
         self._clock = clock
         # The start times of the active requests, oldest first.
         self._active: dict[object, float] = {}
@@ -84,8 +86,8 @@ class RequestQueue:
         # The times at which the latest slow calls have ended.
         self._slow_ends: deque[float] = (
             deque([-math.inf] * SLOW_CALLS_MIN, SLOW_CALLS_MIN)
-            if beside is None
-            else beside._slow_ends
+            if saturated_with is None
+            else saturated_with._slow_ends
         )
         self._busy_seconds = 0.0
         self._timer: IDelayedCall | None = None

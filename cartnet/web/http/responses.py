@@ -49,7 +49,8 @@ def new_request_id(token_bytes: Callable[[int], bytes]) -> str:
 def common_headers(request_id: str, now: float | None, *, secure: bool) -> bytes:
     """Serialise the headers that depend on the request, but not on its handler.
 
-    :param now: the reactor's time, if a date from the same second will do.
+    :param now: the reactor's time, by which the date is cached for a second. None
+        bypasses the cache.
     """
     return b"Date: %s\r\nX-Request-Id: %s\r\n%s" % (
         http.datetimeToString() if now is None else _date(int(now)),
@@ -60,7 +61,8 @@ def common_headers(request_id: str, now: float | None, *, secure: bool) -> bytes
 
 @lru_cache(1)
 def _date(_second: int) -> bytes:
-    return http.datetimeToString()
+    date: bytes = http.datetimeToString()
+    return date
 
 
 def encode_headers(headers: Headers) -> bytes:

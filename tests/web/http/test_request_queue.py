@@ -120,7 +120,7 @@ def test_urgent_calls_go_first():
 
 def test_slow_calls_hold_back_the_queue_beside_theirs():
     requests, started = saturated(), []
-    pages = RequestQueue(requests.clock, beside=requests.queue)
+    pages = RequestQueue(requests.clock, saturated_with=requests.queue)
     for _ in range(2 * HTTP_ACTIVE_REQUESTS_MAX):
         pages.run(lambda: started.append(None) or Deferred(), "page")
 
