@@ -47,9 +47,12 @@ NULL = msgspec.Raw(b"null")
 
 
 def counting_bytes() -> Callable[[int], bytes]:
-    """Return a source of bytes that differ between calls, but not between runs."""
+    """Return a source of bytes that differ between calls, but not between runs.
+
+    Each byte is a decimal digit, so that names made of 26 letters differ too.
+    """
     counter = itertools.count(1)
-    return lambda count: next(counter).to_bytes(count, "big")
+    return lambda count: bytes(map(int, f"{next(counter):0{count}}"))
 
 
 def memory_seams(clock: Clock, token_bytes: Callable[[int], bytes]) -> Environment:

@@ -84,6 +84,8 @@ class Export:
 def export(tmp_path, monkeypatch):
     export = Export(tmp_path, monkeypatch)
     yield export
+    if export.waiting is not None and not export.waiting.called:
+        export.supply(None)  # Or the garbage collector would end it in a later test.
     export.console.stop()
 
 
