@@ -49,8 +49,10 @@ LATEST_IS_STANDARD = pytest.mark.parametrize(
 CHANGED_BY_OPENING = {"machine", "sessions", "receivers", "finished_orders"}
 """Tables with the version, the time of last use, or the progress of background jobs."""
 
-FILLED_BY_OPENING = {"refunds": "failure"}
-"""Empty columns that today's code may fill: it records why a refund is not sent yet."""
+FILLED_BY_OPENING = {"refunds": "failure", "tokens": "used_at"}
+"""Empty columns that today's code may fill: it records why a refund is not sent yet,
+and when an API token was last used.
+"""
 
 
 @pytest.fixture(params=STORED_RELEASES)
