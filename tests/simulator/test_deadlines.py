@@ -14,7 +14,10 @@ from cartnet.shop.notifications.errors import Undelivered
 from cartnet.verification.simulator import stripe as simulated_stripe
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.checks.catalogue import unfinished_import
-from cartnet.verification.simulator.checks.convergence import stripe_tasks
+from cartnet.verification.simulator.checks.convergence import (
+    pending_orders,
+    stripe_tasks,
+)
 from cartnet.verification.simulator.run import (
     CONVERGENCE_SECONDS_MAX,
     SERVING_SECONDS_MAX,
@@ -199,3 +202,25 @@ def test_hung_replica_with_a_full_disk() -> None:
         run.workload.start()
 
     play(script)
+
+
+def test_pending_order_in_the_file_of_a_dead_replica() -> None:
+    """A minority may stay down while orders finish, and its files are then outdated."""
+
+    def script(run: ScriptedRun) -> None:
+        cluster = run.cluster
+        run.open_idle_shop()
+        run.wait("s1r0 leads", lambda: cluster.leader("s1") == "s1r0")
+        for call in ("add_to_cart", "checkout", "add_to_cart"):
+            line = {} if call == "checkout" else {"item": "A", "quantity": 1}
+            assert run.call(call, **line).outcome == "ok"
+        cluster.kill("it0")
+        run.call("checkout")
+        run.wait("the order is in the file", lambda: pending_orders(cluster))
+
+        cluster.kill("s1r0")
+        cluster.start("it0")
+
+        run.wait("the order has finished", lambda: not pending_orders(cluster))
+
+    play(script, sizes={**SINGLE, "s1": 3})

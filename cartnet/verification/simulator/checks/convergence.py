@@ -142,4 +142,5 @@ def _describe_first_nonzero(
 
 def _shards(cluster: SimulatedCluster) -> Iterator[tuple[Any, Any]]:
     for group in cluster.topology.shards:
-        yield group, cluster.plain_cursor(group.names[0])
+        # The first member may belong to a minority that is still down.
+        yield group, cluster.plain_cursor(cluster.leader(group.name) or group.names[0])
