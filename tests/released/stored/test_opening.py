@@ -49,9 +49,9 @@ LATEST_IS_STANDARD = pytest.mark.parametrize(
 CHANGED_BY_OPENING = {"machine", "sessions", "receivers", "finished_orders"}
 """Tables with the version, the time of last use, or the progress of background jobs."""
 
-FILLED_BY_OPENING = {"refunds": "failure", "tokens": "used_at"}
+FILLED_BY_OPENING = {"refunds": ["failure"], "tokens": ["used_at", "refusals"]}
 """Empty columns that today's code may fill: it records why a refund is not sent yet,
-and when an API token was last used.
+and when an API token was last used, with an empty list of refusals.
 """
 
 
@@ -157,8 +157,9 @@ def test_replica_files_keep_their_rows(
         if place[1] not in CHANGED_BY_OPENING:
             today = [row.items() for row in rows["today"][place]]
             for row in untouched:
-                if (column := FILLED_BY_OPENING.get(place[1])) and row[column] is None:
-                    del row[column]
+                for column in FILLED_BY_OPENING.get(place[1], ()):
+                    if column in row and row[column] is None:
+                        del row[column]
                 if place[1] == "recent_mails":
                     del row["sent_at"]  # A slow run lasts until a mail's next attempt.
                 if place[1] == "catalogue_reload" and release == BEFORE_V10:
