@@ -1,7 +1,7 @@
 """Preloads carts and their users' idempotency keys into a shard's row cache.
 
-This is done for recent sessions when a replica starts, and for each new guest, because
-a cache miss costs a database transaction, and delays all later log entries.
+This is done for recent sessions when a replica starts, and for new guests before format
+version 11. A cache miss costs a database transaction, and delays all later log entries.
 """
 
 from __future__ import annotations
