@@ -38,7 +38,7 @@ from tests.system.clusters import FOUR_GROUPS, ProcessCluster
 ITEMS: Final = 20
 CONNECTIONS: Final = 32
 LONE_PURCHASES: Final = 15
-IDLE_SECONDS: Final = 2.0
+IDLE_SECONDS: Final = 5.0
 CHOICES: Final = {
     "address": ADDRESS,
     "shipping_method": "de",
@@ -108,7 +108,7 @@ LAYOUTS: Final = {**layouts.LAYOUTS, "demo": demo}
 
 
 def index_orders(address: str) -> None:
-    """Have a shard's leader index its orders, as a job does every half minute."""
+    """Index the orders of the shard leader at ``address``, ahead of its own job."""
     identity = Identity("test", "benchmark", "client")
     handshake = Handshake("dialer", lambda: identity, "0", (b"",), lambda _: None)
     with socket.create_connection(split(address)) as peer, peer.makefile("rb") as lines:
@@ -158,6 +158,7 @@ def compare(layout: str, options: argparse.Namespace, table: Table) -> None:
         for _ in range(options.repeats):
             for name, cluster, strangers in versions:
                 table.add(layout, name, measure(cluster, strangers, options.count))
+            versions.reverse()
 
 
 def main() -> None:
