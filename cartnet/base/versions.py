@@ -273,3 +273,9 @@ change of the offer begins a reduction.
 
 FRESH_GUESTS: Final = Capability(V11)
 """A shard creates a guest without checking that the name and the session are unused."""
+
+LISTED_COPIES: Final = Capability(V11)
+"""An order lists its copies, which can replace it or exchange some of its units."""
+
+STAFF_DISCOUNTS: Final = Capability(V11)
+"""Staff can give a discount without a code."""

@@ -94,8 +94,9 @@ class ShardAssigner:
             )
         if found is not None:
             return found
-        shard = await self._choose(self._candidates(None)[0], deadline)
-        result = await self._dispatcher.propose(AssignShard(guest, shard), deadline)
+        names, preferred = self._candidates(context.args.preferred_shard)
+        command = AssignShard(guest, await self._choose(names, deadline), preferred)
+        result = await self._dispatcher.propose(command, deadline)
         assert isinstance(result, ShardAssigned)
         return result
 

@@ -232,6 +232,7 @@ class AssignGuestArgs(Arguments, frozen=True):
     """Assigns a shard to the guest of an order that staff enter, if she has none."""
 
     guest: SingleLine
+    preferred_shard: Annotated[GroupName, Omittable(versions.V11)] | None = None
 
 
 class RevokeResetsArgs(Arguments, frozen=True):

@@ -132,6 +132,7 @@ from cartnet.shop.shards.handlers import ShardMapHandlers
 from cartnet.shop.staff_orders import calls as staff_orders_calls
 from cartnet.shop.staff_orders import machine as staff_orders_machine
 from cartnet.shop.staff_orders.handlers import StaffOrderHandlers
+from cartnet.shop.staff_orders.job import PaymentMoveJob
 from cartnet.shop.staff_orders.routes import StaffOrderRoutes
 from cartnet.shop.tax_table import calls as tax_table_calls
 from cartnet.shop.tax_table import machine as tax_table_machine
@@ -317,7 +318,15 @@ FEATURES: Final = (
         in_shard=lambda s: StaffOrderHandlers(
             s.dispatcher, s.coordinator, s.settings, s.currency, mail=bool(s.mail_link)
         ),
-        in_router=lambda r: StaffOrderRoutes(r.routes, r.settings, mail=r.mail),
+        in_router=lambda r: StaffOrderRoutes(
+            r.routes,
+            r.shard_ids,
+            r.settings,
+            r.currency,
+            r.environment.clock,
+            mail=r.mail,
+        ),
+        jobs=[PaymentMoveJob],
     ),
     Feature(
         "orders",

@@ -288,7 +288,7 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
     if command.expected_total is not None and command.expected_total != total:
         return PriceChanged(total, lines)
     # This comes last, so that nobody can test an address without placing an order.
-    use = command.code_use if breakdown.discount_code else None
+    use = command.code_use if breakdown.discount_code and choice.applied_code else None
     if use is not None and (reason := once.check(tables, use)):
         return Declined(reason)
     allocated = Allocated(
@@ -322,7 +322,9 @@ def _store_allocation(
     code = None if allocated.breakdown is None else allocated.breakdown.discount_code
     if code is not None:
         discounts.count_use(tables, code, 1)
-        if digest := command.code_use and command.code_use.digest:
+        digest = command.code_use and command.code_use.digest
+        # A successor's code is not checked, so its buyer may already have used it.
+        if digest and tables.get(CodeUseRow, digest) is None:
             tables.add(CodeUseRow(digest, code, command.group_id, command.index))
     tables.add(
         AllocationRow(

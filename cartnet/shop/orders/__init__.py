@@ -8,6 +8,7 @@ Read in this order::
     results.py            orders and events as the API returns them
     rules.py              creates and reads orders in the state machine
     responses.py          builds the API's view of an order from its rows
+    copies.py             finds the orders that staff have copied from an order
     fulfilment.py         payment, shipping, cancellation and refund
     app_holds.py          lets apps and other programs hold an order, and release it
     deadlines.py          reads and moves an unpaid order's deadline

@@ -237,6 +237,9 @@ class ConfirmPaymentArgs(Arguments, frozen=True):
         Annotated[Trusted[SingleLine], Needs(versions.V7, "the provider")] | None
     ) = None
     livemode: Annotated[Trusted[Flag], Omittable(versions.V8)] | None = None
+    another_payment: Annotated[Flag, Needs(versions.V11, "another_payment")] | None = (
+        None
+    )
 
 
 class ExtendPaymentArgs(Arguments, frozen=True):
@@ -468,7 +471,7 @@ CONFIRM_PAYMENT: Final = Call(
     "staff",
     "Record a payment. An order that was waiting for payment becomes placed. If the"
     " order was cancelled, a refund becomes due. The response is the order as it was"
-    " just after the payment",
+    " just after the payment. On a replaced order, staff must send `another_payment`",
     PlacedOrder,
     http="POST /orders/{id=order}/payment",
     errors=("not_found", "conflict"),

@@ -187,6 +187,8 @@ class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
 
     :ivar provider: ``stripe`` if Stripe took the payment; since format version 7.
     :ivar livemode: False if Stripe took it in test mode; since format version 8.
+    :ivar another_payment: Whether staff confirm that this is not the payment for the
+        order's successor.
     """
 
     since = versions.V4
@@ -199,6 +201,7 @@ class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
     by: str | None = None
     provider: str | None = None
     livemode: bool | None = None
+    another_payment: Annotated[bool | None, Since(versions.V11)] = None
 
 
 class ExtendPayment(KeyedCommand, frozen=True, tag="extend_payment"):

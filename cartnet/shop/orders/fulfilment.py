@@ -14,17 +14,18 @@ from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.config.shop import PAYMENT_MINUTES_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.machines.callers import CallerId, names_of
+from cartnet.shop.machines.callers import OPERATOR, CallerId, names_of
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import deadlines
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.copies import check_not_replaced, successors_of
 from cartnet.shop.orders.events import history, record, tracking_numbers
 from cartnet.shop.orders.references import normalise_tracking
 from cartnet.shop.orders.statuses import status_of
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
 from cartnet.shop.payments.sessions import CLEARING, grace_seconds, is_clearing
+from cartnet.shop.refunds import moves, shipping_hold
 from cartnet.shop.refunds import rules as refunds
-from cartnet.shop.refunds import shipping_hold
 from cartnet.shop.refunds.history import CANCELLATION
 
 if TYPE_CHECKING:
@@ -314,6 +315,8 @@ def confirm_payment(
         event = tables.get(OrderEventRow, paid.event)
         assert event is not None, "events are never deleted"
         return orders.order_at_event(tables, event)
+    if (rejection := _check_late_payment(tables, order, command)) is not None:
+        return rejection
     placed, kind = order, "paid"
     if order.status is None:
         kind = "settled"  # The order was placed without waiting for payment.
@@ -342,6 +345,19 @@ def confirm_payment(
     return orders.order_at_event(tables, event)
 
 
+def _check_late_payment(
+    tables: Tables, order: OrderRow, command: ConfirmPayment
+) -> CommandRejected | None:
+    """Keep staff from recording one transfer on both an order and its successor.
+
+    A program is never refused, because it reports money that has really arrived.
+    """
+    is_by_hand = command.by_kind == "account" or command.by == OPERATOR
+    if order.status == "cancelled" and is_by_hand and not command.another_payment:
+        return check_not_replaced(successors_of(tables, order))
+    return None
+
+
 def confirm_refund(
     tables: Tables, now: int, order: OrderRow, command: ConfirmRefund
 ) -> CommandRejected | None:
@@ -356,6 +372,8 @@ def confirm_refund(
     paid = tables.get(PaymentRow, order.log_index)
     if paid is None or order.status != "cancelled":
         return NOTHING_DUE
+    if moves.recipient_of(tables, paid) is not None:
+        return moves.ALREADY_MOVED
     if not paid.due:
         return refunds.NAME_THE_REFUND if refunds.has_open(tables, order) else None
     tables.put(replace(paid, due=0))

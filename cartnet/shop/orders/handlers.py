@@ -17,6 +17,7 @@ from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.orders import calls, contact_arguments, contacts, search
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import ConfirmPayment, CorrectOrder
+from cartnet.shop.orders.copies import with_copies
 from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.private_links import new_access_key
@@ -99,15 +100,12 @@ class OrderHandlers:
         user, order = self._customer_query(context), context.args.order
 
         def query(tables: Tables) -> PlacedOrder:
-            customer = user(tables)
-            found = orders.find(tables, customer, order)
-            if found is None and customer is None:
-                UNKNOWN.raise_()
-            if found is None:
+            if (customer := user(tables)) is None:
+                row = orders.by_id(tables, order) or UNKNOWN.raise_()
+                return as_placed(for_staff(with_copies(tables, row)))
+            if (found := orders.find(tables, customer, order)) is None:
                 raise ApiError("not_found", "You have no such order.")
-            return as_placed(
-                for_staff(found) if customer is None else for_customer(found)
-            )
+            return as_placed(for_customer(found))
 
         return await self._dispatcher.read_response(context, query)
 

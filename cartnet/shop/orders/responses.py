@@ -61,7 +61,7 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
     :param through: The number of the last event to include in its history.
     """
     lines = [ShownLine(ln.item, ln.name, ln.quantity, ln.price) for ln in order.lines]
-    status = order.status or ("pending" if order.placed_at is None else "placed")
+    status = order.shown_status
     code, decimals = stored_currency(tables, order)
     contact = contacts.decode_stored(order.contact)
     events = order_events.history(tables, order, through)

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import Final, cast
+from typing import Annotated, Final, cast
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.base.contact import Contact
 from cartnet.base.currencies import Currency
 from cartnet.base.stripe_api import PaymentAction
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.addresses.model import PostalAddress
+from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.documents.results import DocumentSummary
 from cartnet.shop.pricing.results import ShippingOption, Tax
 from cartnet.shop.refunds.results import Dispute, Refund
@@ -109,6 +112,8 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar shipping_price: The shipping cost, if staff changed it.
     :ivar copied_from: The id of the order that it was copied from.
     :ivar reference: The payment's reference, only while the order is pending.
+    :ivar replaces: Whether it succeeds the cancelled order in ``copied_from``.
+    :ivar returned: The units of that order for which it is an exchange.
     """
 
     by: str
@@ -119,6 +124,22 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
     shipping_price: int | None = None
     copied_from: str | None = None
     reference: str | None = None
+    replaces: Annotated[bool, Since(versions.V11)] = False
+    returned: Annotated[tuple[RequestedLine, ...], Since(versions.V11)] = ()
+
+
+class ListedCopy(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An order that staff have copied from another.
+
+    :ivar replaces: Whether it succeeds the original, which is cancelled.
+    :ivar returned: The units of the original for which it is an exchange.
+    """
+
+    id: str
+    number: int | None
+    status: str
+    replaces: bool
+    returned: tuple[RequestedLine, ...] = ()
 
 
 class Order(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -168,6 +189,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar held_by: The apps, API tokens and staff that have put it on hold. It cannot be
         packed or shipped until all are released. Only staff see them.
     :ivar staff_entry: How staff entered it; null if a customer ordered it.
+    :ivar copies: The orders that were copied from it, oldest first. Only ``get_order``
+        lists them, and only for staff.
     """
 
     id: str
@@ -214,6 +237,7 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     meta_keys: tuple[str, ...] = ()
     held_by: tuple[str, ...] = ()
     staff_entry: StaffEntry | None = None
+    copies: tuple[ListedCopy, ...] = ()
 
     def paid_at(self) -> int | None:
         """Return the time at which its payment was recorded, if it has been."""

@@ -67,6 +67,11 @@ class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
             " WHERE delivery = 'packed' AND status IS NULL",
             Since(versions.V11),
         ),
+        (
+            "orders_copied ON orders (copied_from, is_follow_up, log_index)"
+            " WHERE copied_from IS NOT NULL",
+            Since(versions.V11),
+        ),
         "orders_outside_books ON orders (log_index)"
         " WHERE invoice_at IS NULL AND placed_at IS NOT NULL",
     ),
@@ -106,6 +111,8 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar staff_entry: Its ``StaffEntry`` as JSON, if staff entered it.
     :ivar buyer_email: The email address in lower case, once the order is indexed.
     :ivar lookup_revision: See :data:`NOT_INDEXED`.
+    :ivar copied_from: The log index of its original, if that is on the same shard.
+    :ivar is_follow_up: 1 if it replaces its original, or exchanges units of it.
     """
 
     log_index: int
@@ -141,7 +148,13 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     staff_entry: Annotated[str | None, Since(versions.V10)] = None
     buyer_email: Annotated[str | None, Since(versions.V10)] = None
     lookup_revision: Annotated[int, Since(versions.V10)] = 0
+    copied_from: Annotated[int | None, Since(versions.V11)] = None
+    is_follow_up: Annotated[int, Since(versions.V11)] = 0
     lines: tuple[OrderLineRow, ...] = ()
+
+    @property
+    def shown_status(self) -> str:
+        return self.status or ("pending" if self.placed_at is None else "placed")
 
     @property
     def holders(self) -> list[CallerId]:
@@ -233,6 +246,8 @@ class PaymentRow(msgspec.Struct, frozen=True, gc=False):
         null for other providers, and before format version 8.
     :ivar is_refunding: 1 while the order is unshipped, and a refund from Stripe's
         dashboard of all that is left of the payment is pending.
+    :ivar moves_to: The log index of the successor that the payment is promised to. The
+        promise is void if that order has been rejected, and so no longer exists.
     """
 
     log_index: int
@@ -243,6 +258,7 @@ class PaymentRow(msgspec.Struct, frozen=True, gc=False):
     provider: Annotated[str | None, Since(7)] = None
     livemode: Annotated[int | None, Since(8)] = None
     is_refunding: Annotated[int, Since(versions.V9)] = 0
+    moves_to: Annotated[int | None, Since(versions.V11)] = None
 
 
 @stored("order_counts", "id", kept=True)

@@ -27,6 +27,8 @@ def for_customer(order: Order) -> Order:
     if entry := order.staff_entry:
         masked = StaffEntry(STAFF, entry.paid_by, entry.handed_over)
         order = replace(order, staff_entry=masked)
+    if order.copies:
+        order = replace(order, copies=())
     if not order.changes:
         return order
     order = remove_disputes(order)

@@ -38,6 +38,7 @@ Reason = (
     _FirstReason
     | Annotated[_RuleReason, Since(versions.V9)]
     | Annotated[_BuyerReason, Since(versions.V10)]
+    | Annotated[Literal["discount_too_large"], Since(versions.V11)]
 )
 
 _ERRORS: Final[dict[Reason, tuple[Code, str | None, str]]] = {
@@ -102,6 +103,11 @@ _ERRORS: Final[dict[Reason, tuple[Code, str | None, str]]] = {
         "bad_request",
         "contact.email",
         "This discount code needs an email address.",
+    ),
+    "discount_too_large": (
+        "bad_request",
+        "lines",
+        "A line's discount is more than the line costs. Lower the discount.",
     ),
     "payment_missing": (
         "bad_request",

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.base.arithmetic import percent_of, spread
 from cartnet.shop.pricing.declines import Declined
-from cartnet.shop.pricing.results import Charge, Choice, Tax
+from cartnet.shop.pricing.results import Charge, Choice, StaffDiscount, Tax
 from cartnet.shop.pricing.shipping import (
     Parcel,
     Shipping,
@@ -103,7 +103,10 @@ def quote(
     :param home: The tax table's rates for the shop's own address, for a pickup.
     """
     amounts = [item.price * quantity for item, quantity in lines]
-    shares = _discount_shares(amounts, discount, selected)
+    if choice.staff_discount is None:
+        shares = _discount_shares(amounts, discount, selected)
+    else:
+        shares = _staff_shares(amounts, choice.staff_discount)
     if isinstance(shares, Declined):
         return shares
 
@@ -178,6 +181,16 @@ def _discount_shares(
     if discount.percent is not None:
         return spread(percent_of(sum(amounts), discount.percent), amounts)
     return spread(min(discount.amount or 0, sum(amounts)), amounts)
+
+
+def _staff_shares(amounts: Sequence[int], given: StaffDiscount) -> list[int] | Declined:
+    """Return each line's share of a discount that staff give."""
+    if given.percent is not None:
+        return spread(percent_of(sum(amounts), given.percent), amounts)
+    shares = list(given.amounts) or [0] * len(amounts)
+    if any(share > amount for share, amount in zip(shares, amounts, strict=True)):
+        return Declined("discount_too_large")
+    return shares
 
 
 def _customer_rates(

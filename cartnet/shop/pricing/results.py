@@ -29,6 +29,13 @@ class StaffChoice(msgspec.Struct, frozen=True, array_like=True):
     is_mailed: bool
 
 
+class StaffDiscount(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A discount that staff give: an amount off each line, a percentage, or nothing."""
+
+    amounts: tuple[int, ...] = ()
+    percent: str | None = None
+
+
 class Choice(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
 ):
@@ -37,6 +44,9 @@ class Choice(
     They include the country and region, but not the rest of the address. That is
     because the inventory group stores these choices, and does not erase them when the
     customer's account is deleted.
+
+    :ivar staff_discount: Takes the place of the code's terms. The order still records
+        ``discount_code``, and counts as a use of it, unless it has been removed.
     """
 
     country: str | None = None
@@ -45,6 +55,12 @@ class Choice(
     discount_code: str | None = None
     payment_method: str | None = None
     staff: Annotated[StaffChoice | None, Since(versions.V10)] = None
+    staff_discount: Annotated[StaffDiscount | None, Since(versions.V11)] = None
+
+    @property
+    def applied_code(self) -> str | None:
+        """The discount code whose terms are to be checked and applied."""
+        return self.discount_code if self.staff_discount is None else None
 
 
 class Tax(msgspec.Struct, frozen=True, gc=False):

@@ -279,7 +279,7 @@ def _price(
     choice: Choice,
     place: PlaceRates | None,
 ) -> Prices | Declined:
-    code = choice.discount_code
+    code = choice.applied_code
     discount = None if code is None else discounts.find_valid(tables, now, code)
     if isinstance(discount, str):
         return Declined(discount)
@@ -298,6 +298,9 @@ def _price(
     )
     if isinstance(prices, Declined):
         return prices
+    if not code and choice.discount_code:  # A successor inherits its original's code.
+        exists = discounts.find(tables, choice.discount_code) is not None
+        prices = prices._replace(uses_code=exists)
     # Decline a total that is too large. Shards on older releases cannot decode that
     # result, but the prices that they allow cannot reach this limit.
     subtotal = sum([item.price * quantity for item, quantity in lines])

@@ -1,29 +1,65 @@
-"""Closes a cancelled order's refund, because its payment now pays for another order."""
+"""Closes a cancelled order's refund, because its payment now pays for another order.
+
+Staff can do that by hand. If the order is replaced, its payment is promised to the
+successor when that begins, and is moved once the successor is placed. The move needs a
+command of its own, because a PostgreSQL transaction records only one order event.
+"""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.events import changes, record
+from cartnet.shop.orders.responses import decode_entry
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
+from cartnet.shop.refunds.commands import MovePayment
 from cartnet.shop.refunds.history import MOVED
 from cartnet.shop.refunds.rules import STRIPE
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.refunds.commands import MovePayment
+
+ALREADY_MOVED: Final = stored_rejection(
+    "conflict",
+    "This payment now pays for a copy of its order. Look at that copy first.",
+    {"reason": "payment_moved"},
+)
+
+
+def recipient_of(tables: Tables, payment: PaymentRow) -> OrderRow | None:
+    """Return the successor to which a payment is promised or has been moved."""
+    return None if payment.moves_to is None else tables.get(OrderRow, payment.moves_to)
+
+
+def find_unfinished(tables: Tables) -> list[MovePayment]:
+    """Return a command for each promised payment whose successor has been placed."""
+    commands = []
+    promised = "due = 1 AND moves_to IS NOT NULL ORDER BY log_index"
+    for payment in tables.select(PaymentRow, promised):
+        successor = recipient_of(tables, payment)
+        if successor and successor.number and successor.staff_entry:
+            entry = decode_entry(successor.staff_entry)
+            assert entry.copied_from is not None, "a successor names its original"
+            commands.append(
+                MovePayment(None, None, entry.copied_from, successor.number, entry.by)
+            )
+    return commands
 
 
 def move(
     tables: Tables, now: int, order: OrderRow, command: MovePayment
 ) -> CommandRejected | None:
-    """Record the move once. The other order, perhaps on another shard, is not read."""
+    """Record the move once. The number is checked only if the payment is promised."""
     number, payment = str(command.to), tables.get(PaymentRow, order.log_index)
     if any((c.what, c.note) == (MOVED, number) for c in changes(tables, order, None)):
         return None
+    successor = None if payment is None else recipient_of(tables, payment)
+    if successor is not None and successor.number != command.to:
+        return ALREADY_MOVED
     if payment is not None and payment.provider == STRIPE:
         problem = "A payment through Stripe cannot be moved. Refund it instead."
     elif payment is None or not payment.due or order.refunds:

@@ -86,6 +86,12 @@ class ShopCurrency:
             self._currency = configured_currency(self._shop, created_before_v7=is_old)
         return self._currency
 
+    async def of_settings(self, settings: Settings, deadline: float) -> Currency:
+        """Return the saved settings' currency, or else the configured one."""
+        if settings.version:
+            return Currency(settings.currency, settings.decimals)
+        return await self.get(deadline)
+
     async def add_decimals(self, from_file: Settings, deadline: float) -> Settings:
         """Return a configuration file's settings with the currency's decimals."""
         return replace(from_file, decimals=(await self.get(deadline)).decimals)

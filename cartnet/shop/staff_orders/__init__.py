@@ -5,8 +5,12 @@ Once it has begun, such an order takes the same steps as a customer's checkout.
 
 Read in this order::
 
-    calls.py     the API calls and their arguments
-    routes.py    checks the rights, and finds the guest's shard
-    handlers.py  begins the order in that shard, and waits for its saga
-    machine.py   the command that begins the order, and its rule
+    calls.py       the API calls and their arguments
+    routes.py      checks the rights, and finds the guest's shard
+    handlers.py    begins the order in that shard, and waits for its saga
+    machine.py     the commands that begin the order, and their rule
+    follow_ups.py  decides whether an order can be replaced, or its units exchanged
+    drafts.py      drafts a copy or an exchange from its original
+    results.py     those drafts as the API returns them
+    job.py         moves a replaced order's payment if the handler was interrupted
 """

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from hashlib import sha256
 from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
 from cartnet.shop.checkout.commands import RequestedLine
@@ -20,9 +22,15 @@ from cartnet.shop.orders.results import PlacedOrder, StaffEntry, as_placed
 from cartnet.shop.orders.views import for_staff
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.results import Choice, StaffChoice
+from cartnet.shop.refunds import moves
 from cartnet.shop.sessions.users import GUEST_PREFIX
-from cartnet.shop.staff_orders.calls import CREATE_ORDER, StaffOrderArgs
-from cartnet.shop.staff_orders.machine import BeginStaffOrder
+from cartnet.shop.staff_orders.calls import (
+    CREATE_ORDER,
+    FINISH_PAYMENT_MOVES,
+    StaffOrderArgs,
+    to_requested,
+)
+from cartnet.shop.staff_orders.machine import BeginFollowUp, BeginStaffOrder
 
 if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
@@ -59,7 +67,8 @@ def staff_choice_from(args: StaffOrderArgs, language: str, *, mail: bool) -> Cho
                 mail and args.notify and args.contact and args.contact.email
             ),
         )
-    return replace(choice_from(args, args.payment_method), staff=staff)
+    choice = choice_from(args, args.payment_method)
+    return replace(choice, staff=staff, staff_discount=args.staff_discount)
 
 
 class StaffOrderHandlers:
@@ -80,6 +89,7 @@ class StaffOrderHandlers:
         self._settings = settings
         self._currency = currency
         dispatcher.serve(CREATE_ORDER, self._create)
+        dispatcher.serve(FINISH_PAYMENT_MOVES, self._finish_moves)
 
     async def _create(self, context: RequestContext[StaffOrderArgs]) -> PlacedOrder:
         command = await self._build_command(context)
@@ -88,7 +98,19 @@ class StaffOrderHandlers:
             saga = self._coordinator.run_saga(result)
             result = await wait_for_saga(self._dispatcher, saga, context.deadline)
         # If another leader finished the order, the balancer's retry gets the outcome.
-        return as_placed(for_staff(require_order(result)))
+        order = require_order(result)
+        if context.args.replaces:
+            with suppress(ApiError):  # The order stands, and the job will try again.
+                await self._finish_moves(context)
+        return as_placed(for_staff(order))
+
+    async def _finish_moves(self, context: RequestContext) -> object:
+        dispatcher = self._dispatcher
+        if versions.LISTED_COPIES.is_available(dispatcher.store.version):
+            found = await dispatcher.read_linearizable(context, moves.find_unfinished)
+            for command in found:
+                await dispatcher.propose(command, context.deadline)
+        return {}
 
     async def _build_command(
         self, context: RequestContext[StaffOrderArgs]
@@ -97,9 +119,10 @@ class StaffOrderHandlers:
         caller = CallerId(args.by or "", context.by_kind)
         contact = contact_arguments.merge(contacts.NO_CONTACT, args)
         has_contact = contact != contacts.NO_CONTACT
-        currency = await self._currency.get(context.deadline)
-        settings = await self._settings.get()
-        return BeginStaffOrder(
+        settings = await self._settings.get(context.deadline)
+        currency = await self._currency.of_settings(settings, context.deadline)
+        kind = BeginFollowUp if args.is_follow_up else BeginStaffOrder
+        return kind(
             session=None,
             key=key,
             expected_total=args.expected_total,
@@ -121,6 +144,8 @@ class StaffOrderHandlers:
                 args.shipping_price,
                 args.copied_from,
                 args.paid.reference if args.paid else None,
+                args.replaces,
+                to_requested(args.returned),
             ),
             arguments=sha256(msgspec.json.encode(args)).hexdigest(),
         )

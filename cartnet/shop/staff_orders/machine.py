@@ -1,22 +1,32 @@
-"""The command that begins an order for staff, and its rule in a shard."""
+"""The commands that begin an order for staff, and their rule in a shard."""
 
 from __future__ import annotations
 
 from typing import Final
 
+from msgspec.structs import replace
 from typing_extensions import override
 
 from cartnet.base import versions
+from cartnet.base.currencies import Currency
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.checkout.commands import BeginCheckout, RequestedLine
 from cartnet.shop.checkout.machine import stored_result
 from cartnet.shop.machines import idempotency
+from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.copies import check_not_replaced, successors_of, with_copies
 from cartnet.shop.orders.results import StaffEntry
+from cartnet.shop.orders.tables import OrderRow, PaymentRow
+from cartnet.shop.pricing.results import StaffDiscount
+from cartnet.shop.pricing.sale import decode_breakdown
+from cartnet.shop.refunds import moves
+from cartnet.shop.staff_orders import follow_ups
 
 
 class BeginStaffOrder(
@@ -42,8 +52,20 @@ class BeginStaffOrder(
         return [self.arguments]
 
 
+class BeginFollowUp(BeginStaffOrder, frozen=True, kw_only=True, tag="begin_follow_up"):
+    """Begin a successor or an exchange, if the state of its original allows that."""
+
+    since = versions.LISTED_COPIES.since
+    locks = (Lock.ORDER,)  # type: ignore[assignment]
+
+    @property
+    def order(self) -> str | None:
+        """The id of the original, which is the order to lock."""
+        return self.entry.copied_from
+
+
 def _begin(
-    tables: Tables, index: int, now: int, command: BeginStaffOrder
+    tables: Tables, index: int, now: int, command: BeginStaffOrder | BeginFollowUp
 ) -> CommandResult:
     keyed = idempotency.keyed_call(command.username, command)
     assert keyed is not None, "the handler requires a key"
@@ -54,13 +76,67 @@ def _begin(
         return stored
     if (group_id := group.group_id(tables)) is None:
         return group.NOT_BOOTSTRAPPED
+    original = _find_original(tables, command.entry)
+    is_follow_up = isinstance(command, BeginFollowUp)
+    if is_follow_up and (rejection := _check_follow_up(tables, original, command)):
+        idempotency.store_outcome(tables, index, now, keyed, rejection)
+        return rejection
+    if original is not None and command.entry.replaces:
+        command = _with_code_of(original, command)
+        if (payment := tables.get(PaymentRow, original.log_index)) is not None:
+            tables.put(replace(payment, moves_to=index))
     lines = [
         CartLineRow(ln.item, at, ln.quantity) for at, ln in enumerate(command.lines)
     ]
     cart = CartRow(command.username, lines=tuple(lines))
     order = orders.begin(tables, index, group_id, cart, command, command.entry)
+    if original is not None:
+        link = original.log_index
+        tables.put(replace(order, copied_from=link, is_follow_up=int(is_follow_up)))
     idempotency.store_outcome(tables, index, now, keyed, index)
     return orders.to_checkout_begun(order)
+
+
+def _find_original(tables: Tables, entry: StaffEntry) -> OrderRow | None:
+    if entry.copied_from and versions.LISTED_COPIES.is_available(group.version(tables)):
+        return orders.by_id(tables, entry.copied_from)
+    return None
+
+
+def _check_follow_up(
+    tables: Tables, original: OrderRow | None, command: BeginStaffOrder
+) -> CommandRejected | None:
+    if original is None:
+        return follow_ups.NO_ORIGINAL
+    order, entry = with_copies(tables, original), command.entry
+    if not entry.replaces:
+        return follow_ups.check_exchange(order, entry.returned)
+    if rejection := check_not_replaced(successors_of(tables, original)):
+        return rejection
+    assert command.decimals is not None, "the handler sets the currency"
+    currency = Currency(command.currency, command.decimals)
+    if rejection := follow_ups.check_replacement(order, currency):
+        return rejection
+    if (payment := tables.get(PaymentRow, original.log_index)) is None:
+        return None
+    if moves.recipient_of(tables, payment) is not None:
+        return moves.ALREADY_MOVED  # That successor was cancelled ahead of the move.
+    if entry.paid_by is None or command.expected_total != payment.amount:
+        return follow_ups.PAYMENT_DIFFERS
+    return None
+
+
+def _with_code_of(original: OrderRow, command: BeginStaffOrder) -> BeginStaffOrder:
+    """Make a successor record its original's discount code, unless it applies one."""
+    breakdown, choice = decode_breakdown(original.breakdown), command.choice
+    if breakdown is None or choice is None or choice.discount_code is not None:
+        return command
+    choice = replace(
+        choice,
+        discount_code=breakdown.discount_code,
+        staff_discount=choice.staff_discount or StaffDiscount(),
+    )
+    return replace(command, choice=choice)
 
 
 SHARD: Final = Part(rules=(_begin,))

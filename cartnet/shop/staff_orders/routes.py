@@ -2,33 +2,60 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import TYPE_CHECKING, NoReturn
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.calls import ASSIGN_GUEST
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.catalogue.calls import GET_ITEMS
+from cartnet.shop.orders.calls import GET_ORDER
+from cartnet.shop.orders.fulfilment import PENDING
 from cartnet.shop.pricing.handlers import bind_price_lines
-from cartnet.shop.staff_orders.calls import CREATE_ORDER, QUOTE_ORDER, StaffOrderArgs
+from cartnet.shop.shards.probe import PROBE_SECONDS_MAX
+from cartnet.shop.staff_orders import calls
+from cartnet.shop.staff_orders.calls import StaffOrderArgs, to_requested
+from cartnet.shop.staff_orders.drafts import Drafter
 from cartnet.shop.staff_orders.handlers import guest_name, staff_choice_from
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from msgspec import Raw
+    from twisted.internet.interfaces import IReactorTime
 
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.orders.shard_ids import ShardIds
     from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
+    from cartnet.shop.settings.shop_currency import ShopCurrency
+    from cartnet.shop.staff_orders.results import ExchangeQuote, OrderCopy
 
 
 class StaffOrderRoutes:
-    """Sends a new order to its guest's shard, and a quote to the inventory."""
+    """Sends a new order to its guest's shard, prices it, and drafts copies."""
 
-    def __init__(self, routes: Routes, settings: SettingsCache, *, mail: bool) -> None:
+    def __init__(
+        self,
+        routes: Routes,
+        ids: ShardIds,
+        settings: SettingsCache,
+        currency: ShopCurrency,
+        clock: IReactorTime,
+        *,
+        mail: bool,
+    ) -> None:
         self._routes = routes
+        self._ids = ids
+        self._currency = currency
+        self._clock = clock
         self._settings = settings
         self._mail = mail
-        routes.add(CREATE_ORDER, self._create)
-        routes.add(QUOTE_ORDER, self._quote)
+        routes.add(calls.CREATE_ORDER, self._create)
+        routes.add(calls.QUOTE_ORDER, self._quote)
+        routes.add(calls.GET_ORDER_COPY, self._get_copy)
+        routes.add(calls.QUOTE_EXCHANGE, self._quote_exchange)
 
     async def _create(self, context: RequestContext[StaffOrderArgs]) -> Raw:
         forwarder, deadline = self._routes.forwarder, context.deadline
@@ -36,10 +63,31 @@ class StaffOrderRoutes:
         if context.args.paid and context.args.expected_total is None:
             _refuse("expected_total", "is missing: send the amount that was paid")
         guest = guest_name(forwarder.identify(context.request, by), context.request.key)
-        call, directory = ASSIGN_GUEST(guest=guest), forwarder.balancers
+        preferred = await self._shard_of_original(context.args, deadline)
+        call = ASSIGN_GUEST(guest=guest, preferred_shard=preferred)
+        directory = forwarder.balancers
         home = await send(directory.call, call, resend=True, deadline=deadline)
         shard = await forwarder.shards.assigned(home.shard, deadline)
         return await forwarder.forward_as_staff(context, shard, by)
+
+    async def _shard_of_original(
+        self, args: StaffOrderArgs, deadline: float
+    ) -> str | None:
+        """Return the name of the shard that a copy belongs on, or None for any shard.
+
+        A plain copy does not wait for a shard that is silent.
+        """
+        if args.copied_from is None:
+            return None
+        if args.is_follow_up:
+            return (await self._ids.of_order(args.copied_from, deadline)).group.name
+        now, probe = self._clock.seconds(), self._routes.forwarder.probe
+        soon = now + min(PROBE_SECONDS_MAX, (deadline - now) / 3)
+        with suppress(ApiError):
+            name = (await self._ids.of_order(args.copied_from, soon)).group.name
+            if probe is None or await probe.responds(name, deadline):
+                return name
+        return None
 
     async def _quote(self, context: RequestContext[StaffOrderArgs]) -> Raw:
         await self._check(context)
@@ -58,23 +106,81 @@ class StaffOrderRoutes:
                 raise still_upgrading("the inventory", "try again later") from None
             raise
 
+    async def _get_copy(
+        self, context: RequestContext[calls.OrderCopyArgs]
+    ) -> OrderCopy:
+        return (await self._load_drafter(context, context.args.order)).draft_copy()
+
+    async def _quote_exchange(
+        self, context: RequestContext[calls.ExchangeArgs]
+    ) -> ExchangeQuote:
+        args = context.args
+        new_ids = [line.item for line in args.lines]
+        drafter = await self._load_drafter(context, args.order, new_ids)
+        _refuse_repeats(args)
+        return drafter.draft_exchange(
+            to_requested(args.returned), to_requested(args.lines)
+        )
+
+    async def _load_drafter(
+        self, context: RequestContext, order: str, new_ids: Sequence[str] = ()
+    ) -> Drafter:
+        staff, deadline = await self._routes.require_right(context), context.deadline
+        shard = await self._ids.of_order(order, deadline)
+        original = await send(
+            shard.call, GET_ORDER(order=order), resend=True, deadline=deadline
+        )
+        if original.status == "pending":
+            PENDING.raise_()
+        ids = sorted({line.item for line in original.lines}.union(new_ids))
+        lookup = GET_ITEMS(ids=tuple(ids), all=True)
+        inventory = self._routes.forwarder.inventory
+        found = await send(inventory.call, lookup, resend=True, deadline=deadline)
+        settings = await self._settings.get(deadline)
+        return Drafter(
+            original,
+            {item.id: item for item in found.items},
+            settings,
+            await self._currency.of_settings(settings, deadline),
+            may_charge="payments" in staff.rights,
+        )
+
     async def _check(self, context: RequestContext[StaffOrderArgs]) -> str:
         """Check the rights and the combination of arguments. Return the caller."""
         args, staff = context.args, await self._routes.require_right(context)
-        sets_money = args.prices or args.paid or args.shipping_price is not None
+        sets_prices = args.prices or args.shipping_price is not None
+        sets_money = sets_prices or args.staff_discount or args.paid
         if sets_money and "payments" not in staff.rights:
             raise ApiError(
                 "forbidden",
                 "Changing a price or recording a payment needs the right `payments`.",
             )
-        if len({line.item for line in args.lines}) != len(args.lines):
-            _refuse("lines", "must not repeat an item: add up its quantities")
-        if args.paid and args.payment_method:
-            _refuse("payment_method", "is for a later payment: omit it, or omit paid")
-        for name in ("shipping_method", "shipping_price") if args.handed_over else ():
-            if getattr(args, name) is not None:
-                _refuse(name, "is for a shipment: omit it, or omit handed_over")
+        _refuse_repeats(args)
+        _refuse_contradictions(args)
         return staff.user
+
+
+def _refuse_repeats(args: StaffOrderArgs | calls.ExchangeArgs) -> None:
+    for name, lines in ("lines", args.lines), ("returned", args.returned):
+        if len({line.item for line in lines}) != len(lines):
+            _refuse(name, "must not repeat an item: add up its quantities")
+
+
+def _refuse_contradictions(args: StaffOrderArgs) -> None:
+    if args.paid and args.payment_method:
+        _refuse("payment_method", "is for a later payment: omit it, or omit paid")
+    for name in ("shipping_method", "shipping_price") if args.handed_over else ():
+        if getattr(args, name) is not None:
+            _refuse(name, "is for a shipment: omit it, or omit handed_over")
+    if (discount := args.staff_discount) is not None:
+        if args.discount_code is not None:
+            _refuse("discount_code", "cannot be added to another discount: omit one")
+        if discount.amounts and discount.percent:
+            _refuse("discount_percent", "cannot be added to another discount: omit one")
+    if args.is_follow_up and args.copied_from is None:
+        _refuse("copied_from", "is missing: send the id of the original order")
+    if args.replaces and args.returned:
+        _refuse("returned", "is for an exchange: omit it, or omit replaces")
 
 
 def _refuse(field: str, problem: str) -> NoReturn:

@@ -1,0 +1,81 @@
+"""Finds the orders that staff have copied from an order.
+
+A *successor* is a copy that replaces a cancelled order, and an *exchange* is a copy for
+which the buyer has returned some units. Both are *follow-ups*: they depend on their
+original's state, and so are always on its shard. Any other copy is *plain*.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.base import versions
+from cartnet.replication.objects import group
+from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.orders.responses import decode_entry, to_response
+from cartnet.shop.orders.results import ListedCopy
+from cartnet.shop.orders.tables import OrderRow
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+    from cartnet.replication.objects.commands import CommandRejected
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.results import Order
+
+COPIES_LISTED_MAX: Final = 100
+"""The most copies that an order lists. The oldest plain copies are left out first."""
+
+
+def _find_rows(tables: Tables, original: OrderRow) -> list[OrderRow]:
+    """Return an order's copies on its own shard, oldest first."""
+    if not versions.LISTED_COPIES.is_available(group.version(tables)):
+        return []
+    rows = tables.select(
+        OrderRow,
+        "copied_from = ? ORDER BY is_follow_up DESC, log_index DESC LIMIT ?",
+        original.log_index,
+        COPIES_LISTED_MAX,
+    )
+    return sorted(rows, key=lambda row: row.log_index)
+
+
+def _describe(copy: OrderRow) -> ListedCopy:
+    assert copy.staff_entry is not None, "only staff make copies"
+    entry = decode_entry(copy.staff_entry)
+    return ListedCopy(
+        copy.order_id, copy.number, copy.shown_status, entry.replaces, entry.returned
+    )
+
+
+def with_copies(tables: Tables, order: OrderRow) -> Order:
+    """Convert an order row to a response that lists the order's copies."""
+    copies = tuple(map(_describe, _find_rows(tables, order)))
+    return replace(to_response(tables, order), copies=copies)
+
+
+def successors_of(tables: Tables, order: OrderRow) -> Iterator[ListedCopy]:
+    """Yield an order's successors, then theirs, and so on."""
+    originals = deque([order])
+    while originals:
+        for row in _find_rows(tables, originals.popleft()):
+            if (copy := _describe(row)).replaces:
+                yield copy
+                originals.append(row)
+
+
+def check_not_replaced(copies: Iterable[ListedCopy]) -> CommandRejected | None:
+    """Return a rejection that names an order's uncancelled successor, if it has one."""
+    for copy in copies:
+        if copy.replaces and copy.status != "cancelled":
+            name = "a new order" if copy.number is None else f"order {copy.number}"
+            details = {"successor": copy.id, "number": copy.number}
+            return stored_rejection(
+                "conflict",
+                f"This order has been replaced by {name}. Look at that one first.",
+                {"reason": "already_replaced", **details},
+            )
+    return None

@@ -1,0 +1,137 @@
+"""Drafts the arguments of ``create_order`` for a copy or an exchange."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.staff_orders import follow_ups
+from cartnet.shop.staff_orders.results import (
+    ExchangeQuote,
+    MissingItem,
+    Obstacle,
+    OrderCopy,
+)
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from cartnet.base.currencies import Currency
+    from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.checkout.commands import RequestedLine
+    from cartnet.shop.orders.results import Order
+    from cartnet.shop.settings.model import Settings
+
+_NEEDS_PAYMENTS: Final = Obstacle(
+    "needs_payments",
+    "The original order holds a payment, and moving it needs the Payments permission.",
+)
+
+
+@dataclass(frozen=True)
+class Drafter:
+    """Derives new orders from ``original``, under the shop's present terms.
+
+    :ivar items: The original's items and any new ones, as far as they exist, by id.
+    :ivar may_charge: Whether the caller may set prices and record payments.
+    """
+
+    original: Order
+    items: Mapping[str, Item]
+    settings: Settings
+    currency: Currency
+    may_charge: bool
+
+    def draft_copy(self) -> OrderCopy:
+        """Repeat the original, and replace it if it is cancelled."""
+        original = self.original
+        kept = [line for line in original.lines if line.item in self.items]
+        lines: list[dict[str, Any]] = [
+            {"item": line.item, "quantity": line.quantity} for line in kept
+        ]
+        arguments = self._plain_arguments(lines)
+        if self.may_charge and follow_ups.is_in_currency(original, self.currency):
+            for line, old in zip(lines, kept, strict=True):
+                line.update(price=old.price, discount=old.discount)
+            self._set_shipping_price(arguments, original.shipping or 0)
+        elif original.discount_code is not None:
+            arguments["discount_code"] = original.discount_code
+        obstacle = None
+        if original.status == "cancelled" and not (obstacle := self._find_obstacle()):
+            arguments |= self._successor_arguments()
+        missing = [
+            MissingItem(line.item, line.name)
+            for line in original.lines
+            if line.item not in self.items
+        ]
+        return OrderCopy(
+            arguments, original.total, tuple(missing), original.copies, obstacle
+        )
+
+    def draft_exchange(
+        self, returned: Sequence[RequestedLine], wanted: Sequence[RequestedLine]
+    ) -> ExchangeQuote:
+        """Compare the units at today's prices, and draft the order for the new ones."""
+        if rejection := follow_ups.check_exchange(self.original, returned):
+            rejection.raise_()
+        if unknown := [line.item for line in wanted if line.item not in self.items]:
+            message = f'There is no item "{unknown[0]}". Choose another.'
+            raise ApiError("not_found", message, {"item": unknown[0]})
+        # A returned item that has left the catalogue counts at its price in the order.
+        prices = {line.item: line.price or 0 for line in self.original.lines}
+        prices |= {item.id: item.price for item in self.items.values()}
+        returned_value = sum([prices[line.item] * line.quantity for line in returned])
+        new_value = sum([prices[line.item] * line.quantity for line in wanted])
+        lines = [msgspec.to_builtins(line) for line in wanted]
+        arguments = self._plain_arguments(lines)
+        if is_even := returned_value == new_value:
+            for line in lines:
+                line["price"] = 0
+            self._set_shipping_price(arguments, 0)
+            arguments |= {"returned": returned, "expected_total": 0}
+        return ExchangeQuote(is_even, returned_value, new_value, arguments)
+
+    def _plain_arguments(self, lines: list[dict[str, Any]]) -> dict[str, Any]:
+        """Return the arguments that deliver some lines to the original's buyer."""
+        original, entry = self.original, self.original.staff_entry
+        contact = msgspec.to_builtins(original.contact) or {}
+        if original.address is not None:
+            contact["address"] = None  # This is only the label of that address.
+        method = original.shipping_method and original.shipping_method.id
+        is_offered = any(each.id == method for each in self.settings.shipping_methods)
+        arguments = {
+            "contact": {name: text for name, text in contact.items() if text},
+            "address": original.address,
+            "billing_address": original.billing_address,
+            "vat_id": original.vat_id,
+            "shipping_method": is_offered and method,
+            "handed_over": self.may_charge and entry and entry.handed_over,
+        }
+        given = {name: value for name, value in arguments.items() if value}
+        return {"lines": lines, **given, "copied_from": original.id}
+
+    def _set_shipping_price(self, arguments: dict[str, Any], price: int) -> None:
+        """Fix the cost of shipping, unless the new order has no such cost."""
+        items = [self.items[line["item"]] for line in arguments["lines"]]
+        is_needed = any(item.requires_shipping for item in items)
+        is_charged = price or self.settings.shipping_methods or self.settings.shipping
+        if is_needed and is_charged and "handed_over" not in arguments:
+            arguments["shipping_price"] = price
+
+    def _find_obstacle(self) -> Obstacle | None:
+        if rejection := follow_ups.check_replacement(self.original, self.currency):
+            return Obstacle(rejection.details["reason"], rejection.message)
+        if self.original.payment is not None and not self.may_charge:
+            return _NEEDS_PAYMENTS
+        return None
+
+    def _successor_arguments(self) -> dict[str, Any]:
+        if (payment := self.original.payment) is None:
+            return {"replaces": True}
+        entry, method = self.original.staff_entry, self.original.payment_method
+        by = "transfer" if method and method.id == "bank_transfer" else "other"
+        paid = {"by": (entry and entry.paid_by) or by, "reference": payment.reference}
+        return {"replaces": True, "paid": paid, "expected_total": payment.amount}

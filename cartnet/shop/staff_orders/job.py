@@ -1,0 +1,35 @@
+"""The background job that moves the payments of replaced orders to their successors.
+
+``create_order`` normally does that itself. The job takes over if it was interrupted.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from typing_extensions import override
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import pause
+from cartnet.shop.jobs.base import ShardJob
+from cartnet.shop.staff_orders.calls import FINISH_PAYMENT_MOVES
+
+if TYPE_CHECKING:
+    from cartnet.replication.client.interfaces import Client
+
+PAYMENT_MOVE_SECONDS: Final = 10.0
+"""The pause between searches for payments that still have to move to a successor."""
+
+
+class PaymentMoveJob(ShardJob):
+    action = "move the replaced orders' payments"
+
+    @override
+    async def serve(self, shard: Client) -> bool:
+        await pause(self._clock, PAYMENT_MOVE_SECONDS)
+        try:
+            await self.send(shard, FINISH_PAYMENT_MOVES())
+        except ApiError as error:
+            if error.code != "bad_request":  # An older release leads the shard.
+                raise
+        return True
