@@ -23,3 +23,9 @@ def code_of(call, *args, **kwargs):
     with pytest.raises(ApiError) as raised:
         call(*args, **kwargs)
     return raised.value.code
+
+
+def reason_of(call, *args, **kwargs):
+    with pytest.raises(ApiError) as raised:
+        call(*args, **kwargs)
+    return raised.value.details.get("reason")

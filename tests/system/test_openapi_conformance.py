@@ -42,7 +42,7 @@ CONFIGURATION = """
 [[operations]]
 include-operation-id = [
     "create_account", "change_account", "checkout", "quote", "put_sale",
-    "preview_sale", "create_order", "quote_order", "rename_category",
+    "preview_sale", "create_order", "quote_order", "rename_category", "quote_exchange",
     "refund_order", "put_discount", "change_settings", "find_items", "create_shard",
     "send_test_mail", "mark_order", "import_redirects", "confirm_refund",
     "import_tax_table", "import_shipments", "export_shipments", "annotate_order",

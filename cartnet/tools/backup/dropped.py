@@ -76,8 +76,11 @@ def _in_shard(old: BackupReader, new: BackupReader, shard: str) -> Iterator[Loss
         name = f"{order.number or '-'} ({order.order_id})"
         if order.placed_at and order.log_index not in placed:
             yield order.placed_at, "order", f"{name}, {_total(order)}"
-            if order.staff_entry and (by := decode_entry(order.staff_entry).paid_by):
-                text = f"of order {name}, {_total(order)}, {by}"
+            entry = decode_entry(order.staff_entry) if order.staff_entry else None
+            if entry is not None and entry.paid_by:
+                text = f"of order {name}, {_total(order)}, {entry.paid_by}"
+                if entry.replaces:  # The original may hold this same payment again.
+                    text += f"; enter it by copying order {entry.copied_from}"
                 yield order.placed_at, "payment", text
         for event in events.get(order.log_index, ()):
             kind, text = _KINDS[event.what], f"of order {name}"

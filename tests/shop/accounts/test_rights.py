@@ -75,6 +75,8 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "set_next_order_number": {"number": 1000},
     "create_order": {"lines": [{"item": "A", "quantity": 1}]},
     "quote_order": {"lines": [{"item": "A", "quantity": 1}]},
+    "get_order_copy": {"order": "s1-1"},
+    "quote_exchange": {"order": "s1-1", "returned": [{"item": "A", "quantity": 1}], "lines": [{"item": "A", "quantity": 1}]},
     "issue_invoice": {"order": "s1-1"},
     "start_invoice_series": {"prefix": "R-", "first": 1},
 }

@@ -57,3 +57,15 @@ def begin_cash_sale(key: str, item: str = "A") -> BeginStaffOrder:
         entry=StaffEntry("operator", "cash", True, prices={item: 500}),
         arguments="hash",
     )
+
+
+def draft(shop: Any, order: Any, session: str | None = None) -> Any:
+    return shop.ask("get_order_copy", session or shop.operator, order=order["id"])
+
+
+def reread(shop: Any, order: Any) -> Any:
+    return shop.staff("get_order", order=order["id"])
+
+
+def cancel(shop: Any, order: Any) -> Any:
+    return shop.staff("cancel_order", order=order["id"])

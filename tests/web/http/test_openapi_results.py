@@ -192,7 +192,11 @@ def fulfil_order(call: Client, shop: Bookshop) -> None:
     call("start_invoice_series", prefix="R-", first=1)
     sale = {"lines": [{"item": "mug", "quantity": 1, "price": 5}], "handed_over": True}
     total = call("quote_order", **sale)["total"]
-    call("create_order", **sale, paid={"by": "cash"}, expected_total=total)
+    sold = call("create_order", **sale, paid={"by": "cash"}, expected_total=total)["id"]
+    mug = [{"item": "mug", "quantity": 1}]
+    exchange = call("quote_exchange", id=sold, returned=mug, lines=mug)
+    call("create_order", **exchange["arguments"])
+    call("get_order_copy", id=sold)
     placed = shop.buy()
     order = placed["id"]
     call("extend_payment", id=order, pay_by=placed["pay_by"] + 3600)

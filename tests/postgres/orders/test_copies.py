@@ -1,0 +1,97 @@
+"""Copies and successors, with two processes on one database."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+
+from cartnet.base.errors import ApiError
+from tests.postgres.two_processes import concurrently
+from tests.postgres.whole_process import (
+    DatabaseTestCase,
+    Process,
+    is_reactor_idle,
+    until,
+)
+from tests.shop.books.bookshop import GERMANY
+from tests.shop.staff_orders.random_copies import copy_random_orders
+
+
+async def outcome(call):
+    try:
+        await call
+    except ApiError as error:
+        return error.details["reason"]
+    return "ok"
+
+
+class CopyTests(DatabaseTestCase):
+    async def open(self, **settings):
+        self.addCleanup(until, is_reactor_idle)
+        self.processes = [Process(self.engine, self.folder, []) for _ in range(2)]
+        for process in self.processes:
+            self.addCleanup(process.groups.stop)
+            await process.open()
+        self.shop = self.processes[0]
+        await self.shop.staff(
+            "change_settings", expected_version=0, **GERMANY, **settings
+        )
+
+        async def is_known_to_all():
+            shops = [await each.ask("get_shop", None) for each in self.processes]
+            return all(each["currency"] == "EUR" for each in shops)
+
+        await until(is_known_to_all)
+
+    async def pay_late(self):
+        """Return a cancelled order that holds a payment, and a successor's draft."""
+        order = await self.shop.buy()
+        await self.shop.staff("cancel_order", order=order["id"])
+        await self.shop.pay(order)
+        draft = await self.shop.staff("get_order_copy", order=order["id"])
+        return order["id"], draft["arguments"]
+
+    async def endings(self, order):
+        changes = (await self.shop.staff("get_order", order=order))["changes"]
+        return [each["what"] for each in changes[2:]]
+
+    async def test_random_copies_with_tax_included(self):
+        await self.open()
+        shop = self.shop
+        await copy_random_orders(shop.staff, shop.ask, 20, 30, int(time.time()))
+
+    async def test_random_copies_with_tax_added(self):
+        await self.open(prices_include_tax=False)
+        shop = self.shop
+        await copy_random_orders(shop.staff, shop.ask, 21, 30, int(time.time()))
+
+    async def test_one_of_twenty_replaces_the_order(self):
+        await self.open()
+        order, arguments = await self.pay_late()
+
+        outcomes = await concurrently(
+            outcome(each.staff("create_order", **arguments))
+            for each in self.processes * 10
+        )
+
+        self.assertEqual(Counter(outcomes), {"ok": 1, "already_replaced": 19})
+        self.assertEqual(await self.endings(order), ["refund_moved"])
+
+    async def test_payment_is_either_refunded_or_moved(self):
+        await self.open()
+        for _ in range(10):
+            order, arguments = await self.pay_late()
+            calls = (
+                self.processes[0].staff("create_order", **arguments),
+                self.processes[1].staff("confirm_refund", order=order),
+            )
+
+            outcomes = await concurrently(map(outcome, calls))
+
+            self.assertIn(
+                outcomes + await self.endings(order),
+                (
+                    ["ok", "payment_moved", "refund_moved"],
+                    ["payment_refunded", "ok", "refunded"],
+                ),
+            )

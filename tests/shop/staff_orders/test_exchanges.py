@@ -1,0 +1,75 @@
+"""An even exchange is a free order, and each unit is exchanged at most once."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.shop.refusals import code_of, reason_of
+from tests.shop.staff_orders.entries import MUG, cancel, draft, enter, reread
+
+CUP = {"item": "cup", "quantity": 1}
+
+
+@pytest.fixture
+def shipped(shop):
+    """Return an order for two mugs at a discount. A cup costs as much as a mug."""
+    shop.staff("put_item", item="cup", name="Cup", price=1990, stock=9)
+    shop.staff("put_discount", code="TEN", percent="10")
+    order = shop.pay(shop.buy(units={"mug": 2}, discount_code="TEN"))
+    return shop.staff("mark_order", order=order["id"], delivery="shipped")
+
+
+def quote(shop, order, new=CUP):
+    return shop.staff("quote_exchange", order=order["id"], returned=[MUG], lines=[new])
+
+
+def test_even_exchange_moves_no_money(shop, shipped):
+    quoted = quote(shop, shipped)
+
+    exchange = enter(shop, quoted["arguments"])
+
+    assert quoted["is_even"]
+    assert (exchange["total"], exchange["status"]) == (0, "placed")
+    assert exchange["address"] == shipped["address"]
+    original = reread(shop, shipped)
+    assert "payment" not in exchange
+    assert "refunds" not in original
+    assert [each["returned"] for each in original["copies"]] == [[MUG]]
+    assert (shop.stock("cup"), shop.stock("mug")) == (8, 9_998)
+
+
+def test_todays_prices_decide(shop, shipped):
+    shop.staff("change_item", item="mug", price=2500)
+    uneven = quote(shop, shipped)
+    assert (uneven["returned_value"], uneven["new_value"]) == (2500, 1990)
+    assert enter(shop, uneven["arguments"])["total"] == 1990 + 490
+
+    shop.staff("change_item", item="cup", price=2500)
+    assert quote(shop, shipped)["is_even"]
+
+
+def test_removed_item_can_be_returned_but_not_ordered(shop, shipped):
+    shop.staff("remove_item", item="mug")
+
+    assert quote(shop, shipped)["is_even"]
+    assert code_of(quote, shop, shipped, MUG) == "not_found"
+
+
+def test_refunded_and_exchanged_units_are_gone(shop, shipped):
+    arguments = quote(shop, shipped)["arguments"]
+    shop.refund(shipped, lines=[MUG])
+    first = enter(shop, arguments)
+
+    assert reason_of(quote, shop, shipped) == "too_many_returned"
+    assert reason_of(enter, shop, arguments) == "too_many_returned"
+    cancel(shop, first)
+    assert draft(shop, first)["cannot_replace"]["reason"] == "is_exchange"
+    assert enter(shop, arguments)["total"] == 0
+
+
+def test_buyer_must_have_the_goods(shop, shipped):
+    arguments = quote(shop, shipped)["arguments"]
+    cancel(shop, shipped)
+
+    assert reason_of(enter, shop, arguments) == "not_shipped"
+    assert reason_of(quote, shop, shop.pay(shop.buy())) == "not_shipped"
