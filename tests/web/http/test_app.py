@@ -10,6 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import HTTP_BODY_BYTES_MAX
 from cartnet.web.http.app import OLD_SESSION_SECONDS_MAX
+from cartnet.web.http.request_queue import RequestQueue
 from tests.web.http_harness import (
     HOST,
     OPERATOR_PASSWORD,
@@ -667,6 +668,14 @@ class BadRequestTests(ApiTestCase):
         self.assertNotIn(b"tiny", response.body)
         self.assertNotIn("tiny", self.console.logged())
         self.assertNotIn(OPERATOR_PASSWORD, self.console.logged())
+
+    def test_internal_error_before_the_handler_starts(self) -> None:
+        self.patch(RequestQueue, "run", lambda *_: 1 / 0)
+
+        response = self.post({"item": "A", "quantity": 1})
+
+        self.assertEqual(response.status_and_code, (500, "internal"))
+        self.assertIn("ZeroDivisionError", self.console.logged())
 
     def test_internal_error(self) -> None:
         """An internal error reveals only a request id, and the log has the details."""
