@@ -90,6 +90,7 @@ _LOCK_WITHDRAWALS: Final = (
     f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetW')})"
 )
 _LOCK_REDIRECTS: Final = f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetA')})"
+_LOCK_FOLLOW_UPS: Final = f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetF')})"
 
 _BY_SESSION = "username = (SELECT username FROM sessions WHERE session = ?)"
 _SESSION_COLUMNS = """
@@ -190,6 +191,8 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
             cursor.execute("SELECT id FROM recorded_currency FOR UPDATE")
         case Lock.BOOKS:
             cursor.execute(LOCK_BOOKS)
+        case Lock.FOLLOW_UPS:
+            cursor.execute(_LOCK_FOLLOW_UPS)
         case Lock.WITHDRAWALS:
             cursor.execute(_LOCK_WITHDRAWALS)
         case Lock.REDIRECTS:

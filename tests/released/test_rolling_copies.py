@@ -35,6 +35,7 @@ def copy_during_upgrade(cluster):
     plain = ask(cluster, 0, staff, "get_order_copy", order=order)["arguments"]
     copy = ask(cluster, 0, staff, "create_order", "plain", **plain)
 
+    assert ask(cluster, 1, staff, "create_order", "plain", **plain)["id"] == copy["id"]
     assert ask(cluster, 1, staff, "cancel_order", order=copy["id"])["total"] == total
     ask(cluster, 1, staff, "cancel_order", order=order)
     ask(cluster, 0, staff, "confirm_payment", order=order, amount=total, reference="r")

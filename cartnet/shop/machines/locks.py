@@ -28,6 +28,9 @@ class Lock(IntEnum):
     holds it may then wait for the lock of an order.
     """
 
+    FOLLOW_UPS = auto()
+    """Make other successors and exchanges wait, whichever order they follow."""
+
     NAMED_ACCOUNT = auto()
     """Lock the account named in the command's ``username``."""
 

@@ -58,7 +58,14 @@ def with_copies(tables: Tables, order: OrderRow) -> Order:
 
 
 def successors_of(tables: Tables, order: OrderRow) -> Iterator[ListedCopy]:
-    """Yield an order's successors, then theirs, and so on."""
+    """Yield all successors of the first order that ``order`` descends from.
+
+    Each of them stands for the same purchase, so at most one may be uncancelled.
+    """
+    while order.is_follow_up and _describe(order).replaces:
+        original = tables.get(OrderRow, order.copied_from)
+        assert original is not None, "a cancelled order is never deleted"
+        order = original
     originals = deque([order])
     while originals:
         for row in _find_rows(tables, originals.popleft()):

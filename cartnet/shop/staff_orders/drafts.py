@@ -35,7 +35,7 @@ _NEEDS_PAYMENTS: Final = Obstacle(
 class Drafter:
     """Derives new orders from ``original``, under the shop's present terms.
 
-    :ivar items: The original's items and any new ones, as far as they exist, by id.
+    :ivar items: The original's and the new items that are in the catalogue, by id.
     :ivar may_charge: Whether the caller may set prices and record payments.
     """
 
@@ -55,7 +55,9 @@ class Drafter:
         arguments = self._plain_arguments(lines)
         if self.may_charge and follow_ups.is_in_currency(original, self.currency):
             for line, old in zip(lines, kept, strict=True):
-                line.update(price=old.price, discount=old.discount)
+                line["price"] = old.price
+                if old.discount:
+                    line["discount"] = old.discount
             self._set_shipping_price(arguments, original.shipping or 0)
         elif original.discount_code is not None:
             arguments["discount_code"] = original.discount_code
@@ -92,6 +94,13 @@ class Drafter:
                 line["price"] = 0
             self._set_shipping_price(arguments, 0)
             arguments |= {"returned": returned, "expected_total": 0}
+        elif self.original.staff_entry and self.original.staff_entry.returned:
+            raise ApiError(
+                "conflict",
+                "The prices differ, but this order is an exchange, and holds no money"
+                " to refund. Refund the first order instead, and enter a new one.",
+                {"reason": "is_exchange"},
+            )
         return ExchangeQuote(is_even, returned_value, new_value, arguments)
 
     def _plain_arguments(self, lines: list[dict[str, Any]]) -> dict[str, Any]:
@@ -100,18 +109,26 @@ class Drafter:
         contact = msgspec.to_builtins(original.contact) or {}
         if original.address is not None:
             contact["address"] = None  # This is only the label of that address.
-        method = original.shipping_method and original.shipping_method.id
-        is_offered = any(each.id == method for each in self.settings.shipping_methods)
+        handed_over = self.may_charge and entry is not None and entry.handed_over
         arguments = {
             "contact": {name: text for name, text in contact.items() if text},
             "address": original.address,
             "billing_address": original.billing_address,
             "vat_id": original.vat_id,
-            "shipping_method": is_offered and method,
-            "handed_over": self.may_charge and entry and entry.handed_over,
+            "shipping_method": None if handed_over else self._choose_shipping(),
+            "handed_over": handed_over,
         }
         given = {name: value for name, value in arguments.items() if value}
         return {"lines": lines, **given, "copied_from": original.id}
+
+    def _choose_shipping(self) -> str | None:
+        """Return the original's method. If that was a pickup, any pickup will do."""
+        if (old := self.original.shipping_method) is None:
+            return None
+        offered = self.settings.shipping_methods
+        if any(each.id == old.id for each in offered):
+            return old.id
+        return next((each.id for each in offered if each.pickup and old.pickup), None)
 
     def _set_shipping_price(self, arguments: dict[str, Any], price: int) -> None:
         """Fix the cost of shipping, unless the new order has no such cost."""

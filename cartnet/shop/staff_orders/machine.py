@@ -56,7 +56,7 @@ class BeginFollowUp(BeginStaffOrder, frozen=True, kw_only=True, tag="begin_follo
     """Begin a successor or an exchange, if the state of its original allows that."""
 
     since = versions.LISTED_COPIES.since
-    locks = (Lock.ORDER,)  # type: ignore[assignment]
+    locks = (Lock.FOLLOW_UPS, Lock.ORDER)  # type: ignore[assignment]
 
     @property
     def order(self) -> str | None:
@@ -111,11 +111,11 @@ def _check_follow_up(
     order, entry = with_copies(tables, original), command.entry
     if not entry.replaces:
         return follow_ups.check_exchange(order, entry.returned)
-    if rejection := check_not_replaced(successors_of(tables, original)):
-        return rejection
     assert command.decimals is not None, "the handler sets the currency"
     currency = Currency(command.currency, command.decimals)
     if rejection := follow_ups.check_replacement(order, currency):
+        return rejection
+    if rejection := check_not_replaced(successors_of(tables, original)):
         return rejection
     if (payment := tables.get(PaymentRow, original.log_index)) is None:
         return None

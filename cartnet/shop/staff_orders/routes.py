@@ -153,7 +153,8 @@ class StaffOrderRoutes:
         if sets_money and "payments" not in staff.rights:
             raise ApiError(
                 "forbidden",
-                "Changing a price or recording a payment needs the right `payments`.",
+                "Changing a price, giving a discount or recording a payment needs the"
+                " right `payments`.",
             )
         _refuse_repeats(args)
         _refuse_contradictions(args)

@@ -77,6 +77,22 @@ class CopyTests(DatabaseTestCase):
         self.assertEqual(Counter(outcomes), {"ok": 1, "already_replaced": 19})
         self.assertEqual(await self.endings(order), ["refund_moved"])
 
+    async def test_order_races_with_its_cancelled_successor(self):
+        await self.open()
+        staff, drafts = self.shop.staff, []
+        order = (await self.shop.buy())["id"]
+        for _ in range(4):
+            await staff("cancel_order", order=order)
+            drafts.append((await staff("get_order_copy", order=order))["arguments"])
+            order = (await staff("create_order", **drafts[-1]))["id"]
+        await staff("cancel_order", order=order)
+
+        outcomes = await concurrently(
+            outcome(staff("create_order", **each)) for each in drafts
+        )
+
+        self.assertEqual(Counter(outcomes), {"ok": 1, "already_replaced": 3})
+
     async def test_payment_is_either_refunded_or_moved(self):
         await self.open()
         for _ in range(10):

@@ -12,6 +12,7 @@ from tests.shop.books.bookshop import Bookshop
 from tests.shop.memory import EPOCH
 from tests.shop.refusals import code_of, reason_of, refusal
 from tests.shop.staff_orders.entries import (
+    CASH_SALE,
     MUG,
     PHONE_ORDER,
     cancel,
@@ -93,6 +94,14 @@ def test_staff_without_payments_get_todays_prices_and_the_code(shop):
 
     assert drafted["original_total"] == 1791 + 490
     assert enter(shop, drafted["arguments"], packer)["total"] == 2700 + 490
+
+
+def test_staff_without_payments_copy_a_counter_sale_as_a_pickup(shop):
+    packer = token(shop, "packer", "orders")
+
+    arguments = draft(shop, enter(shop, CASH_SALE), packer)["arguments"]
+
+    assert enter(shop, arguments, packer)["shipping_method"]["id"] == "pickup"
 
 
 def test_draft_leaves_out_what_the_shop_no_longer_has(shop):

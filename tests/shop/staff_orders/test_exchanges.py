@@ -73,3 +73,11 @@ def test_buyer_must_have_the_goods(shop, shipped):
 
     assert reason_of(enter, shop, arguments) == "not_shipped"
     assert reason_of(quote, shop, shop.pay(shop.buy())) == "not_shipped"
+
+
+def test_second_exchange_must_be_even(shop, shipped):
+    free = enter(shop, quote(shop, shipped, MUG)["arguments"])
+    shop.staff("mark_order", order=free["id"], delivery="shipped")
+
+    assert quote(shop, free)["is_even"]
+    assert reason_of(quote, shop, free, {**CUP, "quantity": 2}) == "is_exchange"

@@ -157,6 +157,14 @@ def test_successor_of_a_successor_counts(shop, unpaid):
     assert replace(shop, unpaid)["status"] == "unpaid"
 
 
+def test_cancelled_successor_is_replaced_by_a_later_one(shop, unpaid):
+    first = cancel(shop, replace(shop, unpaid))
+    replace(shop, unpaid)
+
+    assert reason_of(replace, shop, first) == "already_replaced"
+    assert reason_of(shop.pay, first) == "already_replaced"
+
+
 def test_closed_shard_takes_a_successor(shop, paid):
     directory = shop.groups["lb"].members["lb0"]
     shop.wait(directory.propose(AdoptShards({"s1": "s1:1", "s2": "s2:1"})))
