@@ -10,6 +10,7 @@ from twisted.internet.defer import Deferred, ensureDeferred, fail
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
+from cartnet.shop.accounts.calls import CREATE_GUEST
 from cartnet.shop.api.audit import Audit
 from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.identity import WHOAMI
@@ -123,6 +124,7 @@ class Router:
             if feature.in_router is not None:
                 feature.in_router(shared)
         self.users = SessionUserCache(self._session_user)
+        self._create_guest = routes.replace(CREATE_GUEST, self._create_known_guest)
         gate = ReleaseGate(topology, groups, clock, shard_map)
         audit = Audit(self.users, clock, logger)
         limits = CallRateLimits(settings.config, self.users, routes.rights, clock)
@@ -156,6 +158,13 @@ class Router:
     async def find_shard(self, context: RequestContext) -> Client:
         """Return the shard that issued the request's session."""
         return await self._forwarder.find_shard(context)
+
+    async def _create_known_guest(self, context: RequestContext) -> Any:
+        """Create a guest, and cache her name for the limits per account."""
+        response: Any = await self._create_guest(context)
+        guest = CREATE_GUEST.decode_response(response)
+        self.users.put(guest.session, guest.user)
+        return response
 
     async def _session_user(self, context: RequestContext) -> str:
         request = context.request

@@ -54,6 +54,11 @@ class RateTests(SynchronousTestCase):
         self.assertEqual(self.admitted("whoami", "192.0.2.1", bob), 1 + 3)
         self.assertEqual(self.admitted("whoami", "192.0.2.1", self.market.operator), 10)
 
+    def test_new_guest_is_counted_without_a_lookup(self) -> None:
+        self.open(account_limit="whoami=3")
+        guest = self.market.ask("create_guest")["session"]
+        self.assertEqual(self.admitted("whoami", "192.0.2.1", guest), 3)
+
     def test_invalid_limits_are_reported(self) -> None:
         for text in ("600", "all=0", "all=99999", "all=1 all=2", "all = 1"):
             self.assertRaises(ConfigurationError, shop, address_limit=text)
