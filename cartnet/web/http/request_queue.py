@@ -61,7 +61,7 @@ page does not count as a sign of saturation, because it may have waited for a gr
 is down and then used a cached result.
 """
 
-HEAD_START_SECONDS: Final = 6.0
+HEAD_START_SECONDS: Final = HTTP_QUEUE_SECONDS_MAX - 0.5
 """An urgent call is queued as if it had arrived this much earlier. Unlike a strict
 priority, a head start cannot starve the other calls.
 """

@@ -118,6 +118,19 @@ def test_urgent_calls_go_first():
     assert list(requests.starts)[-2:] == [urgent, call]
 
 
+def test_urgent_call_waits_under_a_second_behind_the_longest_queue():
+    requests = saturated()
+    for _ in range(round(2 * HTTP_QUEUE_SECONDS_MAX)):
+        requests.send(100)
+        requests.serve(1)
+    urgent = len(requests.arrivals)
+    requests.send(1, "urgent call")
+
+    requests.serve(0.875)
+
+    assert urgent in requests.starts
+
+
 def test_slow_calls_hold_back_the_queue_beside_theirs():
     requests, started = saturated(), []
     pages = RequestQueue(requests.clock, saturated_with=requests.queue)
