@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -42,6 +42,13 @@ _KEEP_ALIVE_STALE: Final = b'{"stale":true}'
 """The keep-alive event that is sent while this replica knows no leader."""
 
 
+class CartChanges(NamedTuple):
+    """The cart state of each valid session, and the changed carts by username."""
+
+    states: dict[str, carts.CartState]
+    changed: dict[str, Cart]
+
+
 class _CartSubscription(FeedSubscription):
     """A subscription to one session's cart, with the cart state that was last sent."""
 
@@ -72,12 +79,22 @@ class CartFeed(StoreFeed[_CartSubscription]):
         self._arguments_at = checkout_arguments
         self._checkout_arguments: tuple[str, ...] = ()
 
-    def subscribe(self, session: str, sink: Sink) -> FeedSubscription:
+    def subscribe(
+        self, session: str, sink: Sink, first: CartChanges
+    ) -> FeedSubscription:
         """Start sending a session's cart to ``sink``.
 
         :param session: The SHA-256 of a session token that this replica has verified.
+        :param first: A recent read that may have the session's cart. In a rush, a new
+            subscriber would time out and retry if it had to wait for the next poll.
         """
-        return self._add(_CartSubscription(self, sink, session))
+        subscription = _CartSubscription(self, sink, session)
+        state = first.states.get(session)
+        if state is not None and sink.writable and not self._stopped:
+            cart = first.changed[state.username]
+            if cart.checkout_takes == self._checkout_arguments:
+                self._send(subscription, state, {state.username: _encode(cart)})
+        return self._add(subscription)
 
     @override
     async def _poll(self) -> float:
@@ -91,7 +108,9 @@ class CartFeed(StoreFeed[_CartSubscription]):
         subscriptions = [each for each in self.subscriptions if each.sink.writable]
         started_at = self._clock.seconds()
         try:
-            states, changed = await self._read_carts(subscriptions)
+            states, changed = await self.read_changes(
+                [(each.session, each.state) for each in subscriptions]
+            )
         except ApiError:
             self._poller.due = True
             return FEED_RETRY_SECONDS
@@ -104,20 +123,15 @@ class CartFeed(StoreFeed[_CartSubscription]):
             max(FEED_SECONDS_MIN, duration / FEED_SHARE_OF_TIME), FEED_RETRY_SECONDS
         )
 
-    def _read_carts(
-        self, subscriptions: list[_CartSubscription]
-    ) -> Deferred[tuple[dict[str, carts.CartState], dict[str, Cart]]]:
-        """Read each session's cart state, and the changed carts by username."""
-        sent = [
-            (subscription.session, subscription.state) for subscription in subscriptions
-        ]
+    def read_changes(
+        self, sent: list[tuple[str, carts.CartState | None]]
+    ) -> Deferred[CartChanges]:
+        """Read the carts that differ from the states that some sessions last got."""
         sessions = list(dict.fromkeys(session for session, _ in sent))
         now = self._store.now()
-        accepted = self._checkout_arguments
+        accepted = self._arguments_at(self._store.version)
 
-        def query(
-            tables: Tables,
-        ) -> tuple[dict[str, carts.CartState], dict[str, Cart]]:
+        def query(tables: Tables) -> CartChanges:
             states = carts.states(tables, sessions, time_at(tables, now))
             usernames = [
                 latest.username
@@ -129,7 +143,7 @@ class CartFeed(StoreFeed[_CartSubscription]):
                 username: replace(carts.read(tables, username), checkout_takes=accepted)
                 for username in usernames
             }
-            return states, changed
+            return CartChanges(states, changed)
 
         return self._read(query)
 

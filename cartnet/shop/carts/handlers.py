@@ -10,7 +10,6 @@ from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.replication.objects.group import time_at
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.dispatcher import Listener
 from cartnet.shop.api.request_context import Response
@@ -18,7 +17,7 @@ from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.carts import calls
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart, MergeCart, SetQuantity
-from cartnet.shop.carts.feed import CartFeed
+from cartnet.shop.carts.feed import CartChanges, CartFeed
 from cartnet.shop.carts.machine import known_result
 from cartnet.shop.carts.results import Cart, CartFrozen
 from cartnet.shop.carts.tables import CartRow
@@ -98,25 +97,22 @@ class CartHandlers(Listener):
     async def _watch_cart(self, context: RequestContext) -> object:
         session = self._dispatcher.session_hash(context)
         self._unchecked_sessions.append(session)
-        if session not in await self._session_checks.get(context.deadline):
+        first = await self._session_checks.get(context.deadline)
+        if session not in first.states:
             if not self._store.is_leader:
                 # This follower may not have applied the login yet.
                 raise _session_not_replicated()
             user = self._dispatcher.user_query(context)
             await self._dispatcher.read_linearizable(context, user)
-        return WatchResult(lambda sink: self._feed.subscribe(session, sink))
+        return WatchResult(lambda sink: self._feed.subscribe(session, sink, first))
 
-    def _check_sessions(self, deadline: float) -> Deferred[dict[str, carts.CartState]]:
+    def _check_sessions(self, deadline: float) -> Deferred[CartChanges]:
         """Check the sessions of all new ``watch_cart`` calls in one read.
 
         Return the cart of each valid session.
         """
         sessions, self._unchecked_sessions = self._unchecked_sessions, []
-        now = self._store.now()
-        reading = self._store.read(
-            lambda tables: carts.states(tables, sessions, time_at(tables, now)),
-            stale=True,
-        )
+        reading = self._feed.read_changes([(session, None) for session in sessions])
         return self._dispatcher.wait_until(deadline, reading, _session_not_replicated)
 
     def _change_cart(
