@@ -15,6 +15,8 @@ from cartnet.base import versions
 from cartnet.postgres import backlog
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command, InitGroup, RecordClockSkew
+from cartnet.shop.accounts.commands import CreateGuest
+from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.books.commands import FinishDocuments
 from cartnet.shop.carts.machine import CartCommand
 from cartnet.shop.carts.tables import CartLineRow, CartRow
@@ -300,6 +302,8 @@ def prefetch(tables: TransactionObjects, command: Command) -> None:
             fetches += _queue_order(tables, order)
     elif isinstance(command, FinishDocuments):
         fetches += _queue_documents(tables, command)
+    elif isinstance(command, CreateGuest):
+        tables.expect((SessionRow, command.session), (AccountRow, command.username))
     _prefetch_session(tables, command)
     for fetch in fetches:
         fetch()

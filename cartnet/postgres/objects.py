@@ -132,6 +132,12 @@ class TransactionObjects(Tables):
         return fetch
 
     @override
+    def expect(self, *objects: tuple[type[msgspec.Struct], Any]) -> None:
+        missing = [(kind, key) for kind, key in objects if key not in self._cache[kind]]
+        for fetch in [self.queue_get(kind, key) for kind, key in missing]:
+            fetch()
+
+    @override
     def load(self, kind: type[msgspec.Struct], keys: Sequence[Any]) -> None:
         layout, known = LAYOUTS[kind], self._cache[kind]
         if len(layout.table.key) == 1:

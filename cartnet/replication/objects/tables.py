@@ -113,6 +113,12 @@ class Tables:
             for key in chunk:
                 known.setdefault(key, None)
 
+    def expect(self, *objects: tuple[type[msgspec.Struct], Any]) -> None:
+        """Announce the kinds and keys of objects that are about to be read.
+
+        This does nothing here. A remote database fetches them in one round trip.
+        """
+
     def put(self, new: msgspec.Struct) -> None:
         """Insert an object, or replace the one with the same key."""
         kind = type(new)

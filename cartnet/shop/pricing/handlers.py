@@ -7,7 +7,7 @@ checkout therefore agree even if the hosts' configuration files differ.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -16,11 +16,15 @@ from cartnet.replication.objects.group import time_at
 from cartnet.shop.addresses.countries import valid_postcode
 from cartnet.shop.api.sender import send_raw
 from cartnet.shop.carts import rules as carts
+from cartnet.shop.carts.tables import CartRow
+from cartnet.shop.catalogue.tables import CatalogueRow, ItemRow, SalesRow
 from cartnet.shop.pricing import calls
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.sale import flat_settings, quote_cart
 from cartnet.shop.settings import rules as settings
+from cartnet.shop.settings.tables import SettingsRow
+from cartnet.shop.tax_table.tables import TaxTableRow
 
 if TYPE_CHECKING:
     from cartnet.config.shop import Terms
@@ -32,6 +36,9 @@ if TYPE_CHECKING:
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.discounts.guess_limit import GuessLimit
     from cartnet.shop.pricing.results import Choice, Quote
+
+_TERMS: Final = (SettingsRow, 1), (CatalogueRow, 1), (SalesRow, 1), (TaxTableRow, 1)
+"""The rows that a quote reads besides its items."""
 
 
 def explain_old_release(error: ApiError) -> ApiError:
@@ -79,9 +86,13 @@ class QuoteHandlers:
 
     async def _quote(self, context: RequestContext[calls.QuoteArgs]) -> msgspec.Raw:
         user, args = self._dispatcher.user_query(context), context.args
-        cart = await self._dispatcher.read_linearizable(
-            context, lambda tables: carts.find(tables, user(tables))
-        )
+
+        def query(tables: Tables) -> CartRow:
+            username = user(tables)
+            tables.expect((CartRow, username))  # Its lines then arrive with it.
+            return carts.find(tables, username)
+
+        cart = await self._dispatcher.read_linearizable(context, query)
         lines = [(line.item, line.quantity) for line in cart.lines]
         call = bind_price_lines(
             cart.version, lines, choice_from(args), args.address, self._terms
@@ -109,6 +120,7 @@ class PricingHandlers:
         from_file = flat_settings(args.shipping, args.shipping_free_from, args.tax)
 
         def query(tables: Tables) -> Quote | Declined:
+            tables.expect(*_TERMS, *[(ItemRow, item) for item, _ in args.lines])
             current = settings.saved(tables) or from_file
             time = time_at(tables, now)
             return quote_cart(
