@@ -76,7 +76,11 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "create_order": {"lines": [{"item": "A", "quantity": 1}]},
     "quote_order": {"lines": [{"item": "A", "quantity": 1}]},
     "get_order_copy": {"order": "s1-1"},
-    "quote_exchange": {"order": "s1-1", "returned": [{"item": "A", "quantity": 1}], "lines": [{"item": "A", "quantity": 1}]},
+    "quote_exchange": {
+        "order": "s1-1",
+        "returned": [{"item": "A", "quantity": 1}],
+        "lines": [{"item": "A", "quantity": 1}],
+    },
     "issue_invoice": {"order": "s1-1"},
     "start_invoice_series": {"prefix": "R-", "first": 1},
 }

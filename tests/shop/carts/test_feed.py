@@ -107,6 +107,16 @@ class CartFeedTests(ShardTestCase):
                 [(version + 1, {"A": 2, "B": 1}, None), (version + 2, {"A": 2}, None)],
             )
 
+    def test_new_subscriber_does_not_wait_for_the_next_poll(self) -> None:
+        self.add("A")
+        earlier, _ = self.watch()
+
+        watcher, _ = self.watch()
+
+        self.assertEqual(watcher.events, earlier.events)
+        self.settle()
+        self.assertEqual(watcher.carts, [(1, {"A": 1}, None)])
+
     def test_unused_cart_is_empty_with_version_zero(self) -> None:
         watcher, _ = self.watch()
 

@@ -75,7 +75,10 @@ BODIES: dict[str, Any] = {
     "set_next_order_number": {"number": 1000},
     "create_order": {"lines": [{"item": "A", "quantity": 1}]},
     "quote_order": {"lines": [{"item": "A", "quantity": 1}]},
-    "quote_exchange": {"returned": [{"item": "A", "quantity": 1}], "lines": [{"item": "A", "quantity": 1}]},
+    "quote_exchange": {
+        "returned": [{"item": "A", "quantity": 1}],
+        "lines": [{"item": "A", "quantity": 1}],
+    },
     "move_payment": {"to": 2},
     "refund_order": {"amount": 1},
     "start_invoice_series": {"prefix": "R-", "first": 1},
