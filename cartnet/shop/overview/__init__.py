@@ -1,9 +1,10 @@
-"""The owner's overview: sales by day, orders that need attention, and low stock.
+"""The owner's overview: sales, takings, orders that need attention, and low stock.
 
 Read in this order::
 
     calls.py    the API calls and their arguments
     results.py  the API's response, and each shard's part of it
     queries.py  counts a shard's orders and users, and adds up its sales
+    takings.py  adds up a shard's payments by method, and its units sold
     routes.py   combines the shards' figures at a balancer
 """

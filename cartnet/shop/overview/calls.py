@@ -14,8 +14,15 @@ from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.field_types import Timestamp
-from cartnet.shop.overview import queries
-from cartnet.shop.overview.results import OrderCounts, Overview, SalesPart, UserCount
+from cartnet.shop.overview import queries, takings
+from cartnet.shop.overview.results import (
+    OrderCounts,
+    Overview,
+    SalesPart,
+    Takings,
+    TakingsPart,
+    UserCount,
+)
 
 OVERVIEW_DAYS_MAX: Final = 184
 """The most days for which the overview lists sales: enough to compare two quarters."""
@@ -45,6 +52,17 @@ class SumSalesArgs(Arguments, frozen=True):
     after: tuple[Timestamp, Index] | None = None
 
 
+class SumTakingsArgs(Arguments, frozen=True):
+    """Asks a shard for the next part of its takings.
+
+    :ivar today: The start of the present day.
+    :ivar after: The time, order and number of the last event that was added up.
+    """
+
+    today: Timestamp
+    after: tuple[Timestamp, Index, Index]
+
+
 def shard_upgrading() -> ApiError:
     return still_upgrading(
         "a shard", "the overview will be available when the upgrade has finished"
@@ -63,6 +81,17 @@ GET_OVERVIEW: Final = Call(
     group="router",
 )
 
+GET_TAKINGS: Final = Call(
+    "get_takings",
+    GetOverviewArgs,
+    "staff",
+    "Get the money received and refunded by each payment method, today and in the last"
+    " `days` days, and the best sellers of those days",
+    Takings,
+    http="GET /takings",
+    right="orders",
+    group="router",
+)
 
 COUNT_ORDERS: Final = Call(
     "count_orders",
@@ -98,4 +127,19 @@ SUM_SALES: Final = Call(
     too_early=shard_upgrading,
 )
 
-CALLS: Final = (GET_OVERVIEW, COUNT_ORDERS, COUNT_USERS, SUM_SALES)
+SUM_TAKINGS: Final = Call(
+    "sum_takings",
+    SumTakingsArgs,
+    "replica",
+    response=TakingsPart,
+    is_read=True,
+    group="shard",
+    query=lambda tables, args: takings.sum_takings(tables, args.today, args.after),
+    since=versions.V11,
+    too_early=shard_upgrading,
+)
+
+CALLS: Final = (
+    *(GET_OVERVIEW, GET_TAKINGS),
+    *(COUNT_ORDERS, COUNT_USERS, SUM_SALES, SUM_TAKINGS),
+)

@@ -104,6 +104,58 @@ class SalesPart(msgspec.Struct, frozen=True):
     next: tuple[int, int] | None
 
 
+class MethodTakings(msgspec.Struct):
+    """The money received and paid back by one payment method, in one currency.
+
+    :ivar method: ``cash``, ``card`` (a terminal), ``bank_transfer``, ``stripe``,
+        ``on_delivery``, ``outside`` or ``other``.
+    :ivar received: The payments recorded in the period, which includes today.
+    :ivar refunded: The refunds completed in the period.
+    """
+
+    currency: str | None
+    decimals: int | None
+    method: str
+    received: int
+    refunded: int
+    received_today: int
+    refunded_today: int
+
+
+class BestSeller(msgspec.Struct, frozen=True):
+    """An item, with its units in a period's paid orders, less the refunded ones."""
+
+    id: str
+    name: str
+    units: int
+
+
+class Takings(msgspec.Struct, frozen=True):
+    """A period's money by payment method, and the items that sold the most units."""
+
+    methods: tuple[MethodTakings, ...]
+    best_sellers: tuple[BestSeller, ...]
+
+
+class MethodSubtotal(NamedTuple):
+    """A part of one method's takings, either today's or those of earlier days."""
+
+    currency: str | None
+    decimals: int | None
+    method: str
+    is_today: bool
+    received: int
+    refunded: int
+
+
+class TakingsPart(msgspec.Struct, frozen=True):
+    """A part of one shard's takings. ``next`` is null in the last part."""
+
+    subtotals: tuple[MethodSubtotal, ...]
+    items: tuple[BestSeller, ...]
+    next: tuple[int, int, int] | None
+
+
 class UserCount(msgspec.Struct, frozen=True):
     """The number of a shard's users."""
 

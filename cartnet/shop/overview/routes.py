@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import heapq
-from collections import defaultdict
+from collections import Counter, defaultdict
 from datetime import datetime, time, timedelta
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final, TypeVar
 from zoneinfo import ZoneInfo
 
 import msgspec
@@ -17,13 +17,16 @@ from cartnet.shop.overview import calls
 from cartnet.shop.overview.calls import shard_upgrading
 from cartnet.shop.overview.queries import ORDERS_COUNTED_MAX
 from cartnet.shop.overview.results import (
+    BestSeller,
     DaySales,
     LowItem,
     LowStock,
+    MethodTakings,
     OrderCounts,
     Overview,
     Sales,
     Subtotal,
+    Takings,
 )
 from cartnet.shop.search.calls import GET_STOCK_SUMMARY
 
@@ -33,6 +36,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.catalogue.cache import CatalogueCache
     from cartnet.shop.catalogue.results import Item
@@ -43,6 +47,11 @@ LOW_ITEMS_LISTED_MAX: Final = 20
 """The most items that the overview lists as low on stock. Its count of such items has
 no limit.
 """
+
+BEST_SELLERS_MAX: Final = 5
+"""The most items that the overview lists as best sellers."""
+
+T = TypeVar("T")
 
 
 class OverviewRoutes:
@@ -61,6 +70,7 @@ class OverviewRoutes:
         self._settings = settings
         self._environment = environment
         routes.add(calls.GET_OVERVIEW, self._get_overview)
+        routes.add(calls.GET_TAKINGS, self._get_takings)
 
     async def _get_overview(
         self, context: RequestContext[calls.GetOverviewArgs]
@@ -72,15 +82,7 @@ class OverviewRoutes:
         ):
             raise ApiError("unavailable", "the catalogue is still loading: try again")
         settings = self._settings.current
-        zone = ZoneInfo(settings.timezone)
-        today = datetime.fromtimestamp(self._environment.wall(), zone).date()
-        dates = [
-            today + timedelta(offset) for offset in range(1 - context.args.days, 2)
-        ]
-        midnights = [
-            max(0, int(datetime.combine(day, time(), zone).timestamp()))
-            for day in dates
-        ]
+        dates, midnights = self._last_days(context.args.days, settings.timezone)
         shards = await gather(
             _read_shard(shard, midnights, deadline)
             for shard in await self._forwarder.shards.all(deadline)
@@ -95,9 +97,31 @@ class OverviewRoutes:
             unpaid,
             refunds_due,
             settings.timezone,
-            _sales_by_currency(subtotals, dates[:-1], midnights),
+            _sales_by_currency(subtotals, dates, midnights),
             await self._read_low_stock(settings.low_stock, deadline),
         )
+
+    async def _get_takings(
+        self, context: RequestContext[calls.GetOverviewArgs]
+    ) -> Takings:
+        deadline = context.deadline
+        await self._rights.require(context.request.session, "orders", deadline)
+        settings = await self._settings.get()
+        _, midnights = self._last_days(context.args.days, settings.timezone)
+        totals = _TakingsTotals()
+        await gather(
+            totals.add_shard(shard, midnights[0], midnights[-2], deadline)
+            for shard in await self._forwarder.shards.all(deadline)
+        )
+        return totals.to_response()
+
+    def _last_days(self, days: int, timezone: str) -> tuple[list[date], list[int]]:
+        """Return the dates up to today, and their starts followed by today's end."""
+        zone = ZoneInfo(timezone)
+        today = datetime.fromtimestamp(self._environment.wall(), zone).date()
+        dates = [today + timedelta(offset) for offset in range(1 - days, 2)]
+        starts = [datetime.combine(day, time(), zone).timestamp() for day in dates]
+        return dates[:-1], [max(0, int(start)) for start in starts]
 
     async def _read_low_stock(self, threshold: int, deadline: float) -> LowStock:
         if self._catalogue.complete:
@@ -109,24 +133,62 @@ class OverviewRoutes:
         return LowStock(threshold, summary.low, _listed(low))
 
 
+class _TakingsTotals:
+    """Adds up each part of the takings as it arrives, so that no step takes long."""
+
+    def __init__(self) -> None:
+        self._methods: dict[tuple[str | None, int | None, str], MethodTakings] = {}
+        self._units: Counter[str] = Counter()
+        self._names: dict[str, str] = {}
+
+    async def add_shard(
+        self, shard: Client, since: int, today: int, deadline: float
+    ) -> None:
+        after: tuple[int, int, int] | None = (since, 0, 0)
+        while after is not None:
+            part = await _ask(shard, calls.SUM_TAKINGS(today, after), deadline)
+            for each in part.subtotals:
+                key = each.currency, each.decimals, each.method
+                total = self._methods.setdefault(key, MethodTakings(*key, 0, 0, 0, 0))
+                total.received += each.received
+                total.refunded += each.refunded
+                if each.is_today:
+                    total.received_today += each.received
+                    total.refunded_today += each.refunded
+            for item in part.items:
+                self._units[item.id] += item.units
+                self._names[item.id] = item.name
+            after = part.next
+
+    def to_response(self) -> Takings:
+        methods = sorted(
+            self._methods.values(), key=lambda each: (each.currency or "", each.method)
+        )
+        best = heapq.nsmallest(
+            BEST_SELLERS_MAX, self._units.items(), key=lambda sold: (-sold[1], sold[0])
+        )
+        sellers = [BestSeller(item, self._names[item], n) for item, n in best if n]
+        return Takings(tuple(methods), tuple(sellers))
+
+
+async def _ask(shard: Client, call: BoundCall[T], deadline: float) -> T:
+    try:
+        return await send(shard.call, call, resend=True, deadline=deadline)
+    except ApiError as error:
+        if error.code == "bad_request":  # An older release does not know the call.
+            raise shard_upgrading() from None
+        raise
+
+
 async def _read_shard(
     shard: Client, midnights: Sequence[int], deadline: float
 ) -> tuple[OrderCounts, list[Subtotal]]:
     """Read a shard's figures in parts, so that its other reads run in between."""
-
-    async def call_shard(name: str, args: dict[str, Any]) -> msgspec.Raw:
-        try:
-            return await shard.call(name, args, resend=True, deadline=deadline)
-        except ApiError as error:
-            if error.code == "bad_request":  # An older release does not know the call.
-                raise shard_upgrading() from None
-            raise
-
-    counts = await send(call_shard, calls.COUNT_ORDERS())
+    counts = await _ask(shard, calls.COUNT_ORDERS(), deadline)
     subtotals: list[Subtotal] = []
     after = None
     while True:
-        part = await send(call_shard, calls.SUM_SALES(tuple(midnights), after))
+        part = await _ask(shard, calls.SUM_SALES(tuple(midnights), after), deadline)
         subtotals += part.subtotals
         if (after := part.next) is None:
             return counts, subtotals

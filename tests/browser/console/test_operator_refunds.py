@@ -340,3 +340,38 @@ def test_overview(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.get_by_role("link", name="Show all dates")).to_be_visible()
     page.goto("/operator#orders?show=all&since=0&until=86400")
     expect(page.get_by_text("No orders in this period.")).to_be_visible()
+
+
+@both_engines
+def test_counter_sale_in_the_overview(browsers: Browsers, shop: ShopHelper) -> None:
+    call = shop.operator.call
+    for number in range(7):
+        shop.put_item(f"FEW-{number}", f"Bowl {number}", stock=2)
+    shop.put_item("CARD", "Postcard", 100, 500)
+    sale = {"lines": [{"item": "CARD", "quantity": 90}], "handed_over": True}
+    sale |= {"paid": {"by": "cash"}, "discount_percent": "10", "expected_total": 8100}
+    order = call("create_order", sale)
+    units = {"order": order["id"], "lines": [{"item": "CARD", "quantity": 2}]}
+    [refund] = call("refund_order", units)["refunds"]
+    call("confirm_refund", {"order": order["id"], "refund": refund["id"]})
+    place_order(shop)
+
+    page = open_page(browsers, shop, "sales")
+    cash = card(page, "Takings").get_by_role("row", name="Cash").get_by_role("cell")
+    expect(cash).to_have_text(["€79.20after €1.80 refunded"] * 2)
+    expect(card(page, "Takings")).to_contain_text("Bank transfer")
+    expect(card(page, "Best sellers")).to_contain_text("Postcard88")
+    expect(card(page, "Low stock").locator("tbody tr")).to_have_count(5)
+    expect(card(page, "Low stock").get_by_role("link", name="more")).to_be_visible()
+    assert violations(page) == []
+
+    browsers.allow_error("504")
+    page.route("**/takings?days=30", lambda route: route.fulfill(status=504))
+    page.reload()
+    expect(cash).to_have_text(["€79.20after €1.80 refunded"])
+
+    browsers.allow_error("404")  # As from a web server of release 0.9.0.
+    page.route("**/takings?*", lambda route: route.fulfill(status=404))
+    page.reload()
+    expect(card(page, "Takings")).to_contain_text("cannot be loaded")
+    expect(card(page, "Revenue")).to_be_visible()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import dataclasses
 from collections.abc import Iterator
 from datetime import datetime
 from itertools import count
@@ -76,14 +75,7 @@ class BerlinShop(Market):
 
 
 @pytest.fixture
-def shop(monkeypatch: pytest.MonkeyPatch) -> Iterator[BerlinShop]:
-    def with_true_wall_clock(clock: Any, token_bytes: Any) -> Any:
-        environment = memory.memory_seams(clock, token_bytes)
-        return dataclasses.replace(
-            environment, wall=lambda: memory.EPOCH + clock.seconds()
-        )
-
-    monkeypatch.setattr(market_module, "memory_seams", with_true_wall_clock)
+def shop(true_wall_clock: None) -> Iterator[BerlinShop]:
     started = BerlinShop()
     yield started
     started.stop()

@@ -36,6 +36,23 @@ def test_the_mark_outlasts_the_key(shop):
     assert "test" not in shop.get(real)["payment"]
 
 
+def test_takings_count_only_real_money(shop):
+    shop.paid_order()
+    assert shop.staff("get_takings") == {"methods": [], "best_sellers": []}
+
+    shop.use_key(LIVE_KEY)
+    real, _ = shop.paid_order()
+    shop.staff("cancel_order", order=real)
+    shop.run(6)
+    by_hand, _ = shop.start()
+    shop.staff("confirm_payment", order=by_hand, amount=1000, reference="cash")
+
+    assert [
+        (each["method"], each["received"], each["refunded"])
+        for each in shop.staff("get_takings")["methods"]
+    ] == [("other", 1000, 0), ("stripe", 1000, 1000)]
+
+
 def test_a_payment_is_marked_even_if_the_shop_has_forgotten_its_session(shop):
     _, page = shop.start()
     order = shop.order(shop.ada)["id"]

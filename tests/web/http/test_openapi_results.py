@@ -290,6 +290,7 @@ def pay_by_card(call: Client, shop: RecoveredShop) -> None:
     call("get_stripe_status")
     shop.run(2)
     assert call("get_overview")["sales"]
+    assert call("get_takings")["methods"]
 
     with pytest.raises(ApiError):
         shop.staff("confirm_payment", order=order, amount=1, reference="twice")

@@ -1,4 +1,4 @@
-// The owner's overview: orders that need attention, paid sales by day, and low stock.
+// The owner's overview: orders that need attention, takings, sales, and low stock.
 
 import { ORDERS_COUNTED_MAX } from "../../generated/constants.js";
 import { ApiError, api } from "../lib/api.js";
@@ -17,6 +17,16 @@ const PERIODS = [7, 30, 90];
 const DEFAULT_PERIOD = 30;
 const HELD_ORDERS_COUNTED = 20;
 const LOW_STOCK_URL = "#items?show=low";
+const LOW_STOCK_ROWS = 5;
+const METHOD_NAMES = {
+  cash: "Cash",
+  card: "Card terminal",
+  bank_transfer: "Bank transfer",
+  stripe: "Stripe",
+  on_delivery: "On delivery or pickup",
+  outside: "Outside provider",
+  other: "Other",
+};
 
 // A date without a time is parsed as midnight UTC.
 const dayFormat = new Intl.DateTimeFormat(undefined, {
@@ -103,9 +113,11 @@ export class SalesOverview {
         listUnmatchedPayments(this.account),
         describeHeldOrders(),
       ]);
+      // A shard runs one read at a time, so asking earlier could make the overview time out.
+      const takings = await loadTakings(this.#days);
       if (loadId !== this.#loadId) return;
       this.problem.replaceChildren();
-      this.#show(overview, unmatched.length, held);
+      this.#show({ ...overview, takings }, unmatched.length, held);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       setChildren(this.problem, errorNotice(error, { read: true }));
@@ -117,7 +129,7 @@ export class SalesOverview {
     const signature = JSON.stringify([overview, unmatchedCount, held, this.#days]);
     if (signature === this.#shownSignature) return;
     this.#shownSignature = signature;
-    const { sales, low_stock: lowStock, timezone } = overview;
+    const { sales, takings, low_stock: lowStock, timezone } = overview;
     const canEditItems = this.account.hasPermission("catalogue");
     const refundCount = overview.refunds_due + unmatchedCount;
     setChildren(
@@ -142,6 +154,7 @@ export class SalesOverview {
         h(
           "div",
           { class: "stack" },
+          takingsCard(takings),
           sales.map((each, index) => salesCard(each, index, sales.length > 1, timezone)),
           sales.length === 0 &&
             section(
@@ -151,9 +164,27 @@ export class SalesOverview {
               h("p", { class: "card-pad muted" }, "No paid orders in this period."),
             ),
         ),
-        lowStockCard(lowStock, canEditItems),
+        h(
+          "div",
+          { class: "stack" },
+          bestSellersCard(takings),
+          lowStockCard(lowStock, canEditItems),
+        ),
       ),
     );
+  }
+}
+
+/**
+ * Resolve to the takings and their `days`. If the period has too many orders to add up in time, they
+ * are only today's. During an upgrade, they are null.
+ */
+async function loadTakings(days) {
+  try {
+    return { ...(await api("GET", `/takings?days=${days}`)), days };
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    return days > 1 ? loadTakings(1) : null;
   }
 }
 
@@ -285,19 +316,54 @@ function chart(days, before, money) {
   );
 }
 
+function takingsCard(takings) {
+  const hasPeriod = takings?.days > 1;
+  const net = (received, refunded, currency) => [
+    formatMoney(received - refunded, currency),
+    refunded > 0 &&
+      h("p", { class: "muted small" }, `after ${formatMoney(refunded, currency)} refunded`),
+  ];
+  const rows = (takings?.methods ?? []).map((each) => [
+    METHOD_NAMES[each.method] ?? each.method,
+    net(each.received_today, each.refunded_today, each),
+    ...(hasPeriod ? [net(each.received, each.refunded, each)] : []),
+  ]);
+  const none = hasPeriod ? "No payments in this period." : "No payments today.";
+  const empty = takings ? none : "The takings cannot be loaded now.";
+  return section(
+    "takings",
+    "Takings",
+    "By the day of payment, less the refunds that have been paid.",
+    rows.length > 0
+      ? figuresTable(["Paid by", "Today", ...(hasPeriod ? [`${takings.days} days`] : [])], rows)
+      : h("p", { class: "card-pad muted" }, empty),
+  );
+}
+
+function bestSellersCard(takings) {
+  const items = takings?.best_sellers ?? [];
+  if (items.length === 0) return null;
+  const rows = items.map(({ name, units }) => [h("bdi", {}, name), formatInteger(units)]);
+  const table = figuresTable(["Product", "Sold"], rows);
+  const period = takings.days > 1 ? `The last ${takings.days} days` : "Today";
+  return section("best-sellers", "Best sellers", `${period}, less refunds.`, table);
+}
+
 function lowStockCard({ threshold, count, items }, canEditItems) {
   const link = (href, ...text) =>
     h(canEditItems ? "a" : "span", canEditItems ? { href } : {}, text);
-  const rows = items.map(({ id, name, stock }) => [
-    link(`#items/${encodeURIComponent(id)}`, h("bdi", {}, name)),
-    stock === 0 ? h("span", { class: "badge bad" }, "Sold out") : formatInteger(stock),
-  ]);
+  const rows = items
+    .slice(0, LOW_STOCK_ROWS)
+    .map(({ id, name, stock }) => [
+      link(`#items/${encodeURIComponent(id)}`, h("bdi", {}, name)),
+      stock === 0 ? h("span", { class: "badge bad" }, "Sold out") : formatInteger(stock),
+    ]);
   return section("low-stock", "Low stock", `Products with ${threshold} or fewer in stock.`, [
     count > 0
       ? figuresTable(["Product", "Stock"], rows)
       : h("p", { class: "card-pad muted" }, "No product is low on stock."),
-    count > items.length &&
-      h("p", { class: "card-pad" }, link(LOW_STOCK_URL, `${count - items.length} more`)),
+    count > rows.length &&
+      h("p", { class: "card-pad" }, link(LOW_STOCK_URL, `${count - rows.length} more`)),
   ]);
 }
 
