@@ -55,7 +55,8 @@ from cartnet.shop.orders.results import (
     OrdersPage,
     PlacedOrder,
 )
-from cartnet.shop.settings.field_types import ShippingMethodId, VatId, at_most
+from cartnet.shop.pricing.shipping import HANDED_OVER
+from cartnet.shop.settings.field_types import VatId, at_most
 
 ORDERS_PER_PAGE_DEFAULT: Final = 100
 """The default number of orders in one page of results."""
@@ -68,6 +69,13 @@ _Removals = Annotated[
 ]
 _States = Annotated[tuple[Literal["shipped", "paid"], ...], at_most(2, "states")]
 _Metadata = Annotated[tuple[tuple[SingleLine, Note], ...], at_most(50, "pairs")]
+_ShippingOptionId = Annotated[
+    str,
+    msgspec.Meta(
+        pattern=rf"\A([A-Za-z0-9_-]{{1,32}}|{HANDED_OVER})\Z",
+        description=f'1 to 32 characters of A-Z a-z 0-9 _ -, or "{HANDED_OVER}"',
+    ),
+]
 
 OrderNumbers = Annotated[tuple[Total, ...], at_most(100, "order numbers")]
 
@@ -106,7 +114,7 @@ class FindOrders(Arguments, frozen=True):
     before: PageCursor | None = None
     partial: Flag = False
     numbers: OrderNumbers = ()
-    shipping_method: ShippingMethodId | None = None
+    shipping_method: _ShippingOptionId | None = None
     on_hold: Annotated[Flag, Needs(versions.V10, "on_hold")] | None = None
     exact: Flag = False
     buyer: Email | None = None
