@@ -11,11 +11,12 @@ from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.orders.calls import FIND_ORDERS
-from cartnet.web.files.order_rows import OrderCsvFormat
+from cartnet.web.files.order_rows import OrderCsvFormat, payment_moved_to
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Mapping
 
+    from cartnet.shop.orders.results import Orders
     from cartnet.web.files.csv_format import CsvFormat
     from cartnet.web.files.shop_client import ShopClient
 
@@ -36,19 +37,32 @@ async def generate_orders(
 ) -> AsyncGenerator[bytes, None]:
     """Yield orders as CSV, holding at most one page of them in memory."""
     info = await shop.send_once(GET_SHOP().decoded_as(ShopLocale), first=True)
+    search = search_arguments(query, ZoneInfo(info.timezone))
+    page = await shop.send_once(FIND_ORDERS(**search), first=True)
     csv_format = OrderCsvFormat(
         chosen.separator,
         chosen.decimal,
         ZoneInfo(info.timezone),
         info.decimals,
         info.currency,
+        await _has_moved_payment(shop, search, page),
     )
-    search = search_arguments(query, csv_format.timezone)
-    page = await shop.send_once(FIND_ORDERS(**search), first=True)
     yield csv_format.rows(page.orders, with_header=True)
     while page.next is not None:
         page = await shop.send(FIND_ORDERS(**search, before=page.next))
         yield csv_format.rows(page.orders)
+
+
+async def _has_moved_payment(
+    shop: ShopClient, search: Mapping[str, Any], page: Orders
+) -> bool:
+    """Look for a moved payment in the first page, and the cancelled orders after it."""
+    cancelled = {"status": "cancelled", **search}
+    while not any(map(payment_moved_to, page.orders)):
+        if page.next is None or cancelled["status"] != "cancelled":
+            return False
+        page = await shop.send(FIND_ORDERS(**cancelled, before=page.next))
+    return True
 
 
 def search_arguments(query: Mapping[str, str], timezone: ZoneInfo) -> dict[str, Any]:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base.contact import Contact, labelled_values
 from cartnet.base.currencies import Currency, format_amount
+from cartnet.shop.refunds.history import MOVED
 from cartnet.shop.sessions.users import is_guest
 from cartnet.web.files.csv_format import CsvFormat, escape_cell
 
@@ -42,6 +43,11 @@ Add new columns at the end, because other programs read the file.
 """
 
 
+def payment_moved_to(order: Order) -> str:
+    """Return the number of the order that has got an order's payment, or ``""``."""
+    return next((c.note or "" for c in order.changes or () if c.what == MOVED), "")
+
+
 @dataclass(frozen=True)
 class OrderCsvFormat(CsvFormat):
     """The format of the CSV export of orders.
@@ -49,15 +55,19 @@ class OrderCsvFormat(CsvFormat):
     :ivar timezone: the time zone for order dates and times.
     :ivar decimals: the number of decimals for orders that did not record their own.
     :ivar currency: the currency code for orders that did not record their own.
+    :ivar has_moves: whether the file ends with the column for moved payments.
     """
 
     timezone: ZoneInfo
     decimals: int = 2
     currency: str | None = None
+    has_moves: bool = False
 
     def rows(self, orders: Iterable[Order], *, with_header: bool = False) -> bytes:
         """Return one row per order, after a header row if ``with_header`` is set."""
         header = [*COLUMNS, *(label for label, _ in labelled_values(None))]
+        if self.has_moves:
+            header.append("Payment moved to")
         return self.encode(map(self._row, orders), header if with_header else None)
 
     def _row(self, order: Order) -> tuple[str, ...]:
@@ -98,6 +108,7 @@ class OrderCsvFormat(CsvFormat):
             *self._rate_cells(order, money),
             "yes" if paid and paid.test else "",
             *(escape_cell(value) for _, value in labelled_values(contact)),
+            *([payment_moved_to(order)] if self.has_moves else []),
         )
 
     def _rate_cells(self, order: Order, money: _MoneyFormat) -> list[str]:

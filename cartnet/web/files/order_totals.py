@@ -103,10 +103,13 @@ class TotalsFile(NamedTuple):
 
 
 def _is_paid(order: Order) -> bool:
-    """Apply the rule of the sales overview, but leave out test payments."""
+    """Apply the rule of the overview, but without test payments and free exchanges."""
     if order.status != "placed":
         return False
-    return not order.payment.test if order.payment else order.payment_method is None
+    if order.payment:
+        return not order.payment.test
+    is_exchange = order.staff_entry and order.staff_entry.returned
+    return not is_exchange and order.payment_method is None
 
 
 def _by_product(order: Order) -> Iterator[tuple[str, _Total]]:

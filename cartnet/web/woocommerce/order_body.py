@@ -11,6 +11,7 @@ from cartnet.base.currencies import format_amount
 from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.documents.pdf.content import payment_method_name
 from cartnet.shop.orders.statuses import status_of
+from cartnet.web.files.order_rows import payment_moved_to
 from cartnet.web.woocommerce.amounts import Amounts, part_id
 from cartnet.web.woocommerce.order_meta import meta_data
 from cartnet.web.woocommerce.wire import WOOCOMMERCE_VERSION, dates, links
@@ -60,6 +61,7 @@ def order_body(
     if paid_by := order.staff_entry and order.staff_entry.paid_by:
         gateway = "bacs" if paid_by == "transfer" else paid_by
         title = _PAID_BY.get(paid_by, "Other")
+    reference = order.payment.reference if order.payment else ""
     return {
         "id": number,
         "created_via": "admin" if order.staff_entry else "checkout",
@@ -78,7 +80,8 @@ def order_body(
         "shipping": _address(order, order.address),
         "payment_method": gateway,
         "payment_method_title": title or "",
-        "transaction_id": order.payment.reference if order.payment else "",
+        # If staff gave no reference, the method's name was stored in its place.
+        "transaction_id": "" if reference == paid_by else reference,
         "needs_payment": status == "pending",
         "customer_note": contact.note or "",
         "meta_data": meta_data(order),
@@ -124,6 +127,8 @@ def refund_body(
 
 
 def _reason(order: Order, refund: Refund) -> str:
+    if number := payment_moved_to(order):
+        return f"Payment moved to order {number}"
     notes = (c.note for c in order.changes or () if c.refund == refund.id)
     return next(notes, None) or ""
 

@@ -61,6 +61,7 @@ function deriveDocuments(order, shop) {
     kind: "invoice",
     order: order.id,
     order_number: order.number,
+    ordered_at: order.placed_at,
     series: "legacy",
     number: String(order.number ?? order.id),
     date: days.format(order.placed_at * 1000),

@@ -74,16 +74,17 @@ export function paymentReference({ number, id }) {
  * the total. The list is empty if the total is simply the sum of the lines.
  */
 export function totalParts(order) {
-  const { lines, discount = 0, discount_code: code, shipping, taxes = [] } = order;
+  const { lines, discount = 0, discount_code: code, taxes = [] } = order;
+  const shipping = order.staff_entry?.handed_over ? null : order.shipping;
   const parts = [];
-  if (discount > 0 || code) {
+  // A code that takes nothing off the lines may still explain the free shipping.
+  if (discount > 0 || (code && shipping === 0)) {
     const label = code
       ? interpolate(gettext("Discount (%(code)s)"), { code })
       : gettext("Discount");
     parts.push([label, -discount]);
   }
-  if (Number.isInteger(shipping) && !order.staff_entry?.handed_over)
-    parts.push([gettext("Shipping"), shipping]);
+  if (Number.isInteger(shipping)) parts.push([gettext("Shipping"), shipping]);
   if (order.prices_include_tax === false) {
     for (const { rate, tax } of taxes) {
       parts.push([interpolate(gettext("Tax %(rate)s"), { rate: formatPercent(rate) }), tax]);
@@ -202,7 +203,9 @@ function invoiceLines(doc) {
   const taxes = doc.taxes.filter(({ rate }) => rate !== null);
   const hasRates = taxes.length > 0;
   const discount = sum(doc.lines.map((line) => line.discount ?? 0));
-  const parts = totalParts({ ...doc, discount, shipping: doc.shipping_price, taxes });
+  const isHandedOver = doc.shipping_price === 0 && doc.supplied_at === doc.ordered_at;
+  const shipping = isHandedOver ? null : doc.shipping_price;
+  const parts = totalParts({ ...doc, discount, shipping, taxes });
   return table(
     "invoice-lines",
     [
@@ -232,7 +235,7 @@ function creditLines(doc) {
   return table(
     "invoice-lines",
     [
-      doc.cancellation ? gettext("Product") : gettext("Refunded"),
+      gettext("Product"),
       gettext("Quantity"),
       hasRates && gettext("Tax rate"),
       taxes.some(({ tax }) => tax) ? gettext("Amount with tax") : gettext("Amount"),

@@ -283,10 +283,14 @@ def _steps_to_total(document: Document) -> list[tuple[str, int]]:
     """
     steps = []
     discount = sum(line.discount for line in document.lines)
-    if discount or document.discount_code:
+    shipping = document.shipping_price
+    if shipping == 0 and document.supplied_at == document.ordered_at:
+        shipping = None  # The goods were handed over at once.
+    # A code that takes nothing off the lines may still explain the free shipping.
+    if discount or (document.discount_code and shipping == 0):
         steps.append((discount_label(document), -discount))
-    if document.shipping_price is not None:
-        steps.append((_("Shipping"), document.shipping_price))
+    if shipping is not None:
+        steps.append((_("Shipping"), shipping))
     for each in () if document.prices_include_tax else document.taxes:
         if each.rate is not None:
             label = _("Tax %(rate)s") % {"rate": format_percent(each.rate)}
@@ -316,8 +320,7 @@ def _credit_lines(document: Document) -> Table:
             figures = ["", *_rate_column(document, ""), _money(document, amount)]
             rows.append(Row(label, figures))
     total = _("Total credited"), _money(document, document.total)
-    subject = _("Product") if document.cancellation else _("Refunded")
-    return Table(Row(subject, headings), rows, [total])
+    return Table(Row(_("Product"), headings), rows, [total])
 
 
 def _tax_table(document: Document) -> Table | None:

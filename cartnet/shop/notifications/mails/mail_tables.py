@@ -27,9 +27,11 @@ def order_rows(order: Order, currency: Currency) -> list[Row]:
     ]
     parts = []
     if order.discount:
-        code = isolate_bidi(order.discount_code or "")
-        parts.append((_("Discount (%(code)s)") % {"code": code}, -order.discount))
-    if order.shipping is not None:
+        code = order.discount_code and isolate_bidi(order.discount_code)
+        label = _("Discount (%(code)s)") % {"code": code} if code else _("Discount")
+        parts.append((label, -order.discount))
+    is_handed_over = order.staff_entry and order.staff_entry.handed_over
+    if order.shipping is not None and not is_handed_over:
         parts.append((_shipping_label(order), order.shipping))
     rows, taxes = _format(parts, currency), _format([*_taxes(order)], currency)
     total = Row(_("Total"), format_money(order.total or 0, currency), is_total=True)

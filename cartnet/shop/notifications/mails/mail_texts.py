@@ -77,6 +77,7 @@ def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
             form += f"&key={order.access_key}"
         blocks: list[Block] = [
             *announcement.blocks,
+            *_origin(order),
             _order_summary(shop, order),
             *(_shipping_address(order) if announcement.has_address else ()),
             *(_contact_details(order) if announcement.has_address else ()),
@@ -88,6 +89,23 @@ def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
     buyer = order.billing_address or order.contact
     at, hello = change_time(order), greeting(shop, buyer.name if buyer else None)
     return MailMessage(address, title, blocks, at, letterhead, greeting=hello)
+
+
+def _origin(order: Order) -> Iterator[str]:
+    """Explain, in its first mail, an order that follows from an earlier one."""
+    entry = order.staff_entry
+    if entry is None or order.changes:
+        return
+    if entry.returned and not order.total:
+        yield _("This is an exchange for items of an earlier order. It costs nothing.")
+    elif entry.replaces and entry.paid_by:
+        # The mail about the cancellation may have promised a refund.
+        yield _(
+            "This order replaces your cancelled order. If you paid for that order, we "
+            "have used the payment for this one instead of refunding it."
+        )
+    elif entry.replaces:
+        yield _("This order replaces your cancelled order. Do not pay for that one.")
 
 
 def _page(order: Order) -> str:

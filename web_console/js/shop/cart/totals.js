@@ -26,10 +26,12 @@ export function totalRows(priced) {
 
   const charges = [];
   if (discount > 0) {
-    const label = interpolate(gettext("Discount (%(code)s)"), { code: isolateText(code) });
+    const label = code
+      ? interpolate(gettext("Discount (%(code)s)"), { code: isolateText(code) })
+      : gettext("Discount");
     charges.push(row("discount", label, -discount));
   }
-  if (shipping !== null) {
+  if (shipping !== null && !priced.staff_entry?.handed_over) {
     const method = priced.shipping_options?.find(({ id }) => id === priced.shipping_method);
     const isPickup = (method ?? priced.shipping_method)?.pickup;
     const label = isPickup ? gettext("Pickup") : gettext("Shipping");
