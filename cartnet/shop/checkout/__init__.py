@@ -2,20 +2,21 @@
 
 Read in this order::
 
-    calls.py         the API calls and their arguments
-    tables.py        allocations, rejections, restocks and client hashes
-    commands.py      the commands of both groups, and the inventory's decisions
-    results.py       the results that start a saga, and those of a batch
-    allocation.py    allocates stock in the inventory's state machine
-    restocks.py      puts allocated units back into stock
-    machine.py       lists the tables, and passes each command to its rule
-    clients.py       remembers which orders came from one client address
-    unpaid_limit.py  limits the units that a customer may order without paying
-    rejections.py    the errors of a failed checkout
-    messages.py      builds the commands that pass between the two groups
-    saga.py          the steps of one checkout or restock
-    coordinator.py   runs those steps on a shard's leader
-    batches.py       sends the allocations of several checkouts as one request
-    handlers.py      handles the calls in a shard and in the inventory
-    routes.py        forwards a checkout from a balancer
+    calls.py          the API calls and their arguments
+    tables.py         allocations, rejections, restocks and client hashes
+    commands.py       the commands of both groups, and the inventory's decisions
+    results.py        the results that start a saga, and those of a batch
+    allocation.py     allocates stock in the inventory's state machine
+    restocks.py       puts allocated units back into stock
+    machine.py        lists the tables, and passes each command to its rule
+    clients.py        remembers which orders came from one client address
+    unpaid_limit.py   limits the units that a customer may order without paying
+    rejections.py     the errors of a failed checkout
+    messages.py       builds the commands that pass between the two groups
+    saga.py           the steps of one checkout or restock
+    coordinator.py    runs those steps on a shard's leader
+    batches.py        sends the allocations of several checkouts as one request
+    private_links.py  creates the secret in an order's private link
+    handlers.py       handles the calls in a shard and in the inventory
+    routes.py         forwards a checkout from a balancer
 """

@@ -24,11 +24,11 @@ from cartnet.shop.checkout.commands import (
     Restock,
 )
 from cartnet.shop.checkout.machine import known_result
+from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.checkout.results import BatchDecided, CheckoutBegun
 from cartnet.shop.checkout.saga import Superseded
 from cartnet.shop.machines.idempotency import CONFLICT
 from cartnet.shop.orders import contact_arguments, contacts
-from cartnet.shop.orders.private_links import new_access_key
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
 from cartnet.shop.orders.views import for_customer
 from cartnet.shop.pricing.choices import choice_from

@@ -18,7 +18,6 @@ Read in this order::
     events.py             the numbered events of a shard's orders
     contacts.py           encodes a customer's contact details
     contact_arguments.py  builds contact details from a call's arguments
-    private_links.py      creates the secret in an order's private link
     references.py         reads an order number from a transfer reference
     search.py             searches a shard's orders
     statuses.py           sums up an order's state in one word, as WooCommerce does

@@ -13,6 +13,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.api.errors import LeadershipLostError
+from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.orders import calls, contact_arguments, contacts, search
 from cartnet.shop.orders import rules as orders
@@ -20,7 +21,6 @@ from cartnet.shop.orders.commands import ConfirmPayment, CorrectOrder
 from cartnet.shop.orders.copies import with_copies
 from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
 from cartnet.shop.orders.fulfilment import UNKNOWN
-from cartnet.shop.orders.private_links import new_access_key
 from cartnet.shop.orders.results import (
     EventOrders,
     Order,

@@ -14,10 +14,10 @@ from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.handlers import require_order, wait_for_saga
+from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.orders import contact_arguments, contacts
-from cartnet.shop.orders.private_links import new_access_key
 from cartnet.shop.orders.results import PlacedOrder, StaffEntry, as_placed
 from cartnet.shop.orders.views import for_staff
 from cartnet.shop.pricing.choices import choice_from
