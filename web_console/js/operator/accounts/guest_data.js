@@ -10,14 +10,16 @@ import { listOrders } from "../orders/order_labels.js";
 
 /** Create the buttons that download and erase a guest's data. `onErased` follows an erasure. */
 export function dataButtons(email, onErased) {
+  const onErase = () => confirmErasure(email, onErased);
+  const buttons = buttonPair(() => download(email), onErase);
+  return h("div", { class: "row-s" }, buttons);
+}
+
+/** Create the buttons Download data and Erase data. */
+export function buttonPair(onDownload, onErase) {
   const button = (label, className, onclick) =>
     h("button", { type: "button", class: `button small ${className}`, onclick }, label);
-  return h(
-    "div",
-    { class: "row-s" },
-    button("Download data …", "", () => download(email)),
-    button("Erase data …", "quiet away", () => confirmErasure(email, onErased)),
-  );
+  return [button("Download data …", "", onDownload), button("Erase data …", "quiet away", onErase)];
 }
 
 function confirmErasure(email, onErased) {
@@ -46,11 +48,12 @@ function confirmErasure(email, onErased) {
   });
 }
 
-async function loadData(email) {
-  const data = { email, orders: [], documents: [], withdrawals: [] };
+/** Load all pages of an export. */
+export async function loadData(path, body) {
+  const data = { ...body, orders: [], documents: [], withdrawals: [] };
   let before;
   do {
-    const page = await api("POST", "/guests/export", { body: { email, before } });
+    const page = await api("POST", path, { body: { ...body, before } });
     // A server of release 0.7.0 sends only the orders.
     if (!page.documents)
       throw new ApiError("unavailable", "The shop is still being upgraded. Try again later.");
@@ -66,7 +69,7 @@ async function erase(email) {
     await api("POST", "/guests/erase", { body: { email } });
   } catch (error) {
     if (!error.details?.orders) throw error;
-    const { orders } = await loadData(email);
+    const { orders } = await loadData("/guests/export", { email });
     const open = error.details.orders.map((id) => orders.find((each) => each.id === id) ?? { id });
     throw new ApiError(error.code, `${error.message} Still open: ${listOrders(open)}.`);
   }
@@ -79,12 +82,15 @@ function download(email) {
       "The file has the guest's orders, invoices, credit notes and withdrawals, without staff " +
       "notes. Send it only to this email address, because the person who asked may not be the guest.",
     confirmLabel: "Download",
-    send: () => loadData(email),
-    done: (data) => {
-      const file = new Blob([JSON.stringify(data, null, 2)], { type: "application/json" });
-      const link = h("a", { href: URL.createObjectURL(file), download: `${email}.json` });
-      link.click();
-      setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
-    },
+    send: () => loadData("/guests/export", { email }),
+    done: (data) => saveData(data, email),
   });
+}
+
+/** Have the browser save an export as a JSON file. */
+export function saveData(data, name) {
+  const file = new Blob([JSON.stringify(data, null, 2)], { type: "application/json" });
+  const link = h("a", { href: URL.createObjectURL(file), download: `${name}.json` });
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }

@@ -6,45 +6,84 @@ import { CONTACT_CHARACTERS_MAX, NOTE_CHARACTERS_MAX } from "../../../generated/
 import { h } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { EMAIL_INPUT } from "../../lib/input.js";
+import { toast } from "../../lib/toast.js";
 import { findBuyers } from "../accounts/buyer_api.js";
 import { combobox } from "../combobox.js";
-import { fieldRow } from "../fields.js";
+import { fieldRow, reportEdit, SelectField } from "../fields.js";
 import { CheckboxField, TextField } from "../form_dialog.js";
 import { placeFields } from "../settings/place_fields.js";
+import { findOrders } from "./order_api.js";
 import { addressFields } from "./order_corrections.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
 
 const BUYERS_SHOWN = 10;
 
-/** Create the customer's fields. `pick` is called with the email address of an earlier buyer. */
-export function buyerFields(/** @type {Context} */ context, /** @type {any} */ pick) {
-  const search = combobox("Find a customer", {
-    placeholder: "Name or email address",
-    search: async (text) => (await findBuyers({ text, limit: BUYERS_SHOWN })).buyers,
-    describe: ({ name, email, orders }) => [
-      h("div", { class: "grow" }, h("bdi", {}, name), h("p", { class: "item-id" }, email)),
-      plural(orders, "order"),
-    ],
-    pick: ({ email }) => pick(email),
-  });
+/** Create the customer's fields. Picking a customer fills them, and fires `input`. */
+export function buyerFields(/** @type {Context} */ context, /** @type {any} */ _pick = null) {
+  const search = customerSearch((found) => pick(found).catch((error) => toast(error.message)));
   search.element.hidden = !context.account.hasPermission("customers");
   const maxlength = CONTACT_CHARACTERS_MAX;
   const name = new TextField("contact.name", "Name", { maxlength });
   const email = new TextField("contact.email", "Email address", { ...EMAIL_INPUT, maxlength });
   const phone = new TextField("contact.phone", "Phone number", { type: "tel", maxlength });
   const notify = new CheckboxField("notify", "Email the order to the customer", { checked: true });
-  const note = new TextField("contact.note", "Customer note", { maxlength: NOTE_CHARACTERS_MAX });
+  const note = new TextField("contact.note", "Customer note", {
+    maxlength: NOTE_CHARACTERS_MAX,
+    lines: 2,
+  });
   const vatId = new TextField("vat_id", "VAT ID", { spellcheck: "false" });
   const hasBilling = new CheckboxField("", "Separate billing address");
   const [address, billing] = ["address", "billing_address"].map((each) => postal(each, context));
-
+  const earlier = new SelectField("", "Earlier addresses", []);
+  earlier.element.hidden = true;
+  address.element.prepend(earlier.element);
   const more = h(
     "details",
     {},
     h("summary", {}, "Note, VAT ID and billing address"),
     h("div", { class: "stack" }, fieldRow(note, vatId), hasBilling.element, billing.element),
   );
+  let fills = 0; // A slow response must not overwrite a later customer.
+
+  /** Replace all fields with those of an order, or of the arguments of `create_order`. */
+  function show(/** @type {any} */ order) {
+    fills += 1;
+    for (const [key, field] of Object.entries({ email, phone, note }))
+      field.showValue(order.contact?.[key]);
+    vatId.showValue(order.vat_id);
+    search.showValue("");
+    earlier.element.hidden = true;
+    more.open = Boolean(note.value || vatId.value);
+    showAddresses(order);
+  }
+
+  function showAddresses(/** @type {any} */ order) {
+    name.showValue(order.contact?.name ?? order.address?.name);
+    address.show(order.address ?? undefined);
+    billing.show(order.billing_address ?? undefined);
+    hasBilling.showValue(order.billing_address);
+    more.open ||= hasBilling.value;
+  }
+
+  async function pick(/** @type {any} */ found) {
+    const fill = ++fills;
+    const details = await loadDetails(found);
+    if (fill !== fills) return;
+    const { address: own, other_addresses: others = [], vat_id } = details;
+    show({ contact: { ...details, note: note.value }, address: own, vat_id });
+    const all = [own, ...others];
+    earlier.setChoices(all.map((each, index) => [index, addressLine(each)]));
+    earlier.showValue(0);
+    earlier.element.hidden = others.length === 0;
+    earlier.input.oninput = () => {
+      const chosen = all[earlier.value];
+      // A parcel for somebody else is still invoiced to the buyer.
+      showAddresses({ address: chosen, billing_address: chosen?.name === own?.name ? null : own });
+    };
+    reportEdit(name.element);
+  }
+
   return {
     fields: [name, email, phone, notify, note, vatId, ...billing.fields, ...address.fields],
     content: [search.element, fieldRow(name, email, phone), notify.element, more],
@@ -54,17 +93,43 @@ export function buyerFields(/** @type {Context} */ context, /** @type {any} */ p
       billing.element.hidden = !hasBilling.value;
       notify.element.hidden = !(email.value && context.shop.info.mail);
     },
-    /** Fill in an order's customer. */
-    show(/** @type {any} */ order) {
-      for (const [key, field] of Object.entries({ name, email, phone }))
-        field.showValue(order.contact?.[key]);
-      vatId.showValue(order.vat_id);
-      address.show(order.address);
-      billing.show(order.billing_address);
-      hasBilling.showValue(order.billing_address);
-      more.open ||= Boolean(order.vat_id || order.billing_address);
-    },
+    show,
+    showBuyer: (/** @type {string} */ email) => pick({ email }),
   };
+}
+
+function customerSearch(/** @type {(found: any) => void} */ pick) {
+  return combobox("Find a customer", {
+    placeholder: "Name, email or phone number",
+    async search(text) {
+      const page = await findBuyers({ text, limit: BUYERS_SHOWN });
+      return [...page.buyers, ...page.without_email, ...page.accounts];
+    },
+    describe({ name, user, email, phone, address, orders }) {
+      const hint = [email ?? address?.line1, phone].filter(Boolean).join(" · ");
+      const lines = [h("bdi", {}, name ?? user), h("p", { class: "item-id" }, hint)];
+      const kind = user ? "Account" : "No email";
+      return [h("div", { class: "grow" }, lines), orders ? plural(orders, "order") : kind];
+    },
+    pick,
+  });
+}
+
+/** @returns {Promise<any>} all that is known about a result of the search */
+async function loadDetails(/** @type {any} */ found) {
+  const { email, user } = found;
+  const [buyer] = email ? (await findBuyers({ text: email, limit: 1 })).buyers : [];
+  if (buyer && buyer.email === email.toLowerCase()) return buyer;
+  // An account may have ordered with another email address, or with none.
+  const [order] = user ? (await findOrders({ user, limit: 1 })).orders : [];
+  if (!order) return found;
+  const { contact, vat_id, billing_address: address = order.address } = order;
+  const details = await loadDetails({ ...contact, name: address?.name ?? contact?.name, address, vat_id });
+  return { ...details, email: email ?? details.email };
+}
+
+function addressLine(/** @type {any} */ { name, company, line1, line2, city } = {}) {
+  return [name, company, line1, line2, city].filter(Boolean).join(", ");
 }
 
 function postal(/** @type {string} */ argument, /** @type {Context} */ { countries, shop }) {

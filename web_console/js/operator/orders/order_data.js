@@ -1,0 +1,52 @@
+// @ts-check
+// The buttons that download and erase the personal data of an order without an email address.
+
+import { GUEST_PREFIX } from "../../../generated/constants.js";
+import { api } from "../../lib/api.js";
+import { toast } from "../../lib/toast.js";
+import { buttonPair, loadData, saveData } from "../accounts/guest_data.js";
+import { openFormDialog } from "../form_dialog.js";
+import { isGuest, orderName } from "./order_labels.js";
+
+/**
+ * Create the buttons, or none if the data is gone or belongs to a buyer's or an account's page.
+ *
+ * @param {any} order
+ * @param {any} account
+ * @param {() => void} onErased
+ */
+export function orderDataButtons(order, account, onErased) {
+  const { id, user, contact, changes } = order;
+  const hasData = contact || changes?.some((/** @type {any} */ each) => each.internal_note);
+  const isAllowed = account.hasPermission("customers") && account.hasPermission("orders");
+  if (!hasData || !isAllowed || contact?.email || !isGuest(user) || user === GUEST_PREFIX)
+    return [];
+  const [path, name] = [`/orders/${encodeURIComponent(id)}`, orderName(order)];
+  const download = () =>
+    openFormDialog({
+      title: `Download the data of order ${name}?`,
+      description:
+        "The file has the order, its invoices and credit notes, and any withdrawals that name " +
+        "it, without staff notes. Make sure that the person who asked is the customer.",
+      confirmLabel: "Download",
+      send: () => loadData(`${path}/export`, {}),
+      done: (data) => saveData(data, `order-${name}`),
+    });
+  const erase = () =>
+    openFormDialog({
+      title: `Erase the data of order ${name}?`,
+      description:
+        "This cannot be undone. Names, addresses, the phone number and notes are removed from " +
+        "this order, but not from the customer's other orders. Invoices and withdrawals keep " +
+        "the customer's details for as long as you must keep them.",
+      confirmLabel: "Erase data",
+      danger: true,
+      cancelLabel: "Keep data",
+      send: () => api("POST", `${path}/erase`, { body: {} }),
+      done: () => {
+        toast(`The data of order ${name} was erased.`);
+        onErased();
+      },
+    });
+  return buttonPair(download, erase);
+}
