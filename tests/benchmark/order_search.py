@@ -151,7 +151,7 @@ def measure(cluster: ProcessCluster, size: int, guests: list[str]) -> Iterator[F
         read = partial(read_cart, shopper, cycle(guests))
 
         def time_search(name: str, call: str, **args: Any) -> Iterator[Figure]:
-            search = partial(shop.staff, call, text=MISSING, **args)
+            search = partial(shop.staff, call, **{"text": MISSING, **args})
             seconds, slowest = probe_during(search, read)
             yield Figure(f"{name}: ms", 1000 * seconds)
             yield Figure(f"{name}: slowest cart's read ms", slowest, SHORT)
@@ -175,6 +175,7 @@ def measure(cluster: ProcessCluster, size: int, guests: list[str]) -> Iterator[F
         yield from time_lookups(shop)
         yield from time_search("search in all orders", "find_orders")
         yield from time_search("search in all buyers", "find_buyers")
+        yield from time_search("search by phone", "find_buyers", text="030 7654321")
         yield from time_search("an app's search", "page_orders")
         seconds, slowest = probe_during(partial(sync, read_at, size), buy)
         yield Figure("full sync: s", seconds, "at most 15 x")

@@ -387,7 +387,7 @@ FEATURES: Final = (
         "accounts",
         customers_calls.GUEST_CALLS,
         in_shard=lambda s: GuestHandlers(s.dispatcher),
-        in_router=lambda r: GuestRoutes(r.routes),
+        in_router=lambda r: GuestRoutes(r.routes, r.shard_ids),
     ),
     Feature(
         "orders",

@@ -10,7 +10,9 @@ from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import PageCursor
+from cartnet.shop.api.marks import Omittable
 from cartnet.shop.buyers import queries
+from cartnet.shop.buyers.details import BuyerDetails
 
 BUYERS_PER_PAGE_MAX: Final = 100
 """The most buyers in one page of results."""
@@ -25,7 +27,7 @@ _Text = Annotated[
 
 
 class FindBuyersArgs(Arguments, frozen=True):
-    """``text`` is an email address, or part of the contact on a buyer's last order."""
+    """``text`` is an email address, a phone number, or part of an order's contact."""
 
     text: _Text | None = None
     before: PageCursor | None = None
@@ -44,6 +46,14 @@ class BuyerOrdersArgs(Arguments, frozen=True):
 
     emails: tuple[str, ...]
     after: tuple[int, int] = (0, 0)
+    text: Annotated[_Text, Omittable(versions.V11)] | None = None
+
+
+class MatchAccountsArgs(Arguments, frozen=True):
+    """Searches the next few accounts that follow the username in ``after``."""
+
+    text: _Text
+    after: str = ""
 
 
 class Spent(msgspec.Struct, frozen=True):
@@ -54,11 +64,10 @@ class Spent(msgspec.Struct, frozen=True):
     amount: int
 
 
-class BuyerSummary(msgspec.Struct, frozen=True):
+class BuyerSummary(BuyerDetails, frozen=True):
     """An email address that has ordered. Unpaid and cancelled orders count too."""
 
     email: str
-    name: str | None
     orders: int
     spent: tuple[Spent, ...]
     last_order_at: int
@@ -68,23 +77,30 @@ class Buyers(msgspec.Struct, frozen=True, omit_defaults=True):
     """A page of buyers, latest first. It can be short although ``next`` is set.
 
     :ivar incomplete: Whether older orders are left out until they have been indexed.
+    :ivar without_email: A few matching customers who ordered without an email address.
+    :ivar accounts: On the first page, a few other matching accounts.
     """
 
     buyers: tuple[BuyerSummary, ...]
     next: str | None
     incomplete: bool = False
+    without_email: tuple[BuyerDetails, ...] = ()
+    accounts: tuple[queries.FoundAccount, ...] = ()
 
 
 FIND_BUYERS: Final = Call(
     "find_buyers",
     FindBuyersArgs,
     "staff",
-    "List the email addresses that have ordered, latest first. Also needs `orders`",
+    "List the email addresses that have ordered, latest first. A search for `text`"
+    " also finds accounts, and customers without an email address. Also needs `orders`",
     Buyers,
     http="GET /buyers",
     errors=("not_found",),
     right="customers",
     group="router",
+    is_large=True,
+    audit="staff",
 )
 
 LIST_BUYERS: Final = Call(
@@ -92,6 +108,7 @@ LIST_BUYERS: Final = Call(
     FindBuyersArgs,
     "replica",
     response=queries.LastOrders,
+    is_large=True,
     group="shard",
     query=queries.list_last_orders,
     since=versions.V10,
@@ -108,4 +125,13 @@ LIST_BUYER_ORDERS: Final = Call(
     since=versions.V10,
 )
 
-CALLS: Final = (FIND_BUYERS, LIST_BUYERS, LIST_BUYER_ORDERS)
+MATCH_ACCOUNTS: Final = Call(
+    "match_accounts",
+    MatchAccountsArgs,
+    "replica",
+    response=queries.FoundAccounts,
+    group="shard",
+    query=queries.match_accounts,
+)
+
+CALLS: Final = (FIND_BUYERS, LIST_BUYERS, LIST_BUYER_ORDERS, MATCH_ACCOUNTS)

@@ -9,39 +9,56 @@ the address remains until the order is indexed again, so the queries test ``cont
 
 from __future__ import annotations
 
+from collections import defaultdict
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import padded
+from cartnet.shop.addresses.mail_addresses import is_address
+from cartnet.shop.buyers.details import Source, most_trusted, of_contact
+from cartnet.shop.order_index import slices
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.responses import stored_currency
 from cartnet.shop.orders.rules import INDEX_MAX
-from cartnet.shop.orders.search import OrderPosition, containing
+from cartnet.shop.orders.search import OrderPosition, containing, may_mention
 from cartnet.shop.orders.statuses import IS_TEST_PAYMENT
 from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.buyers.calls import BuyerOrdersArgs, FindBuyersArgs
+    from cartnet.shop.buyers import calls
+
+OTHER_MATCHES_MAX: Final = 10
+"""The most accounts, and customers without an email address, on a page of buyers."""
 
 _ORDERS_PER_READ: Final = 500
+_CONTACT_BYTES_PER_READ: Final = 256 * 1024
+_ACCOUNTS_PER_READ: Final = 10_000
 
 _LAST_ORDERS: Final = """SELECT placed_at, log_index, CASE
-  WHEN contact IS NOT NULL AND found_by LIKE ? ESCAPE '~' AND NOT EXISTS (
+  WHEN contact IS NOT NULL AND NOT EXISTS (
     SELECT 1 FROM orders AS later WHERE later.buyer_email = orders.buyer_email
     AND (later.placed_at, later.log_index) > (orders.placed_at, orders.log_index)
     AND later.contact IS NOT NULL)
   THEN buyer_email END
 FROM orders WHERE (placed_at, log_index) < (?, ?)
 ORDER BY placed_at DESC, log_index DESC LIMIT ?"""
-"""Selects the orders before a position. A matching buyer's last one has her address."""
+"""Selects the orders before a position. A buyer's last one has her address."""
 
-_OF_BUYER: Final = f"""SELECT placed_at, log_index, contact, currency, decimals, CASE
-  WHEN status IS NULL AND COALESCE(
-    (SELECT CASE WHEN {IS_TEST_PAYMENT} THEN FALSE ELSE TRUE END
-      FROM payments AS p WHERE p.log_index = orders.log_index),
-    COALESCE(breakdown, '') NOT LIKE '%"payment_method":{{%')
+_IS_PAID: Final = f"""status IS NULL AND COALESCE(
+  (SELECT CASE WHEN {IS_TEST_PAYMENT} THEN FALSE ELSE TRUE END
+    FROM payments AS p WHERE p.log_index = orders.log_index),
+  COALESCE(breakdown, '') NOT LIKE '%"payment_method":{{%')"""
+
+_SOURCE: Final = f"""placed_at, log_index, contact, found_by, CASE
+  WHEN status = 'cancelled' THEN 0 WHEN delivery = 'shipped' OR {_IS_PAID} THEN 2
+  ELSE 1 END"""
+"""The columns of a :class:`Source`. The last one is its trust."""
+
+_OF_BUYER: Final = f"""SELECT {_SOURCE}, currency, decimals, CASE WHEN {_IS_PAID}
   THEN total - (SELECT COALESCE(SUM(amount), 0) FROM refunds
     WHERE order_index = orders.log_index) END
 FROM orders WHERE buyer_email = ? AND (placed_at, log_index) > (?, ?)
@@ -50,13 +67,14 @@ AND contact IS NOT NULL ORDER BY placed_at, log_index LIMIT ?"""
 
 
 class LastOrders(msgspec.Struct, frozen=True):
-    """The last order of some buyers on one shard, newest first.
+    """The last matching order of some buyers on one shard, newest first.
 
     :ivar next: The last order that was examined, or null if there are no older ones.
     """
 
     orders: list[tuple[OrderPosition, str]]
     next: OrderPosition | None
+    without_email: list[Source] = []
 
 
 class BuyerOrder(NamedTuple):
@@ -70,18 +88,49 @@ class BuyerOrder(NamedTuple):
 
 
 class BuyerOrders(msgspec.Struct, frozen=True):
+    """Some buyers' orders. Release 0.9.0 sends only the first two fields.
+
+    :ivar sources: By email address, the orders that may decide a buyer's details.
+    :ivar last_matches: By email address, the last order that matches the search.
+    """
+
     orders: list[BuyerOrder]
     has_more: bool
+    sources: dict[str, list[Source]] = {}
+    last_matches: dict[str, OrderPosition] = {}
 
 
-def list_last_orders(tables: Tables, args: FindBuyersArgs) -> LastOrders:
+class FoundAccount(msgspec.Struct, frozen=True):
+    user: str
+    email: str | None
+
+
+class FoundAccounts(msgspec.Struct, frozen=True):
+    accounts: list[FoundAccount]
+    next: str | None
+
+
+class _Search:
+    """A search text. If it is empty, it matches every contact."""
+
+    def __init__(self, text: str | None) -> None:
+        self.text = contacts.normalise((text or "").strip())
+        self._ending = contacts.phone_ending(self.text)
+
+    def matches(self, contact: contacts.StoredContact, found_by: str | None) -> bool:
+        is_mentioned = self.text in (found_by or "")
+        return is_mentioned or contacts.has_phone(contact, self._ending)
+
+
+def list_last_orders(tables: Tables, args: calls.FindBuyersArgs) -> LastOrders:
     """Return the buyers whose last order is among the next few before a position."""
     own_id = group.group_id(tables) or ""
     before = INDEX_MAX, 0
     if args.before is not None:
         before = OrderPosition.parse(args.before).bound_in(own_id)
-    pattern = containing(contacts.normalise((args.text or "").strip()))
-    tables.cursor.execute(_LAST_ORDERS, (pattern, *before, _ORDERS_PER_READ))
+    if (search := _Search(args.text)).text:
+        return _list_matches(tables, search, before)
+    tables.cursor.execute(_LAST_ORDERS, (*before, _ORDERS_PER_READ))
     rows = tables.cursor.fetchall()
     examined = [(OrderPosition(at, own_id, index), email) for at, index, email in rows]
     return LastOrders(
@@ -90,23 +139,83 @@ def list_last_orders(tables: Tables, args: FindBuyersArgs) -> LastOrders:
     )
 
 
-def list_orders(tables: Tables, args: BuyerOrdersArgs) -> BuyerOrders:
+def _list_matches(
+    tables: Tables, search: _Search, before: slices.SortKey
+) -> LastOrders:
+    """Return the buyers who have a matching order in the next slice."""
+    own_id = group.group_id(tables) or ""
+    indexes, end = slices.read(tables, [], {"TRUE": may_mention(search.text)}, before)
+    among = padded(indexes or [0])
+    tables.cursor.execute(
+        f"SELECT {_SOURCE}, buyer_email FROM orders"
+        f" WHERE log_index IN ({', '.join('?' * len(among))})",
+        among,
+    )
+    rows = sorted(tables.cursor.fetchall(), reverse=True)
+    buyers: dict[str, tuple[OrderPosition, str]] = {}
+    others: dict[object, Source] = {}
+    for at, index, encoded, found_by, trust, email in rows:
+        contact = contacts.decode_stored(encoded)
+        if not search.matches(contact, found_by):
+            continue
+        position = OrderPosition(at, own_id, index)
+        if email:
+            buyers.setdefault(email, (position, email))
+        elif not contact.email and len(others) < 2 * OTHER_MATCHES_MAX:
+            details = of_contact(contact)
+            others.setdefault((trust, details), Source(trust, position, details))
+    last = end and OrderPosition(end[0], own_id, end[1])
+    return LastOrders([*buyers.values()], last, [*others.values()])
+
+
+def list_orders(tables: Tables, args: calls.BuyerOrdersArgs) -> BuyerOrders:
     """Return the next few orders of some buyers, by buyer and then oldest first."""
-    own_id, after = group.group_id(tables) or "", args.after
+    own_id, after, search = group.group_id(tables) or "", args.after, _Search(args.text)
     orders: list[BuyerOrder] = []
+    sources, last_matches, size, is_full = defaultdict(list), {}, 0, False
     for email in args.emails:
         tables.cursor.execute(
             _OF_BUYER, (email, *after, _ORDERS_PER_READ - len(orders))
         )
-        for at, index, contact, code, decimals, spent in tables.cursor.fetchall():
+        rows = tables.cursor.fetchall()
+        for at, index, encoded, found_by, trust, code, decimals, spent in rows:
             row = OrderRow(index, "", "", currency=code, decimals=decimals)
             position = OrderPosition(at, own_id, index)
-            name = contacts.decode_stored(contact).name
+            contact = contacts.decode_stored(encoded)
             amount = None if spent is None else int(spent)
-            orders.append(
-                BuyerOrder(position, email, name, stored_currency(tables, row), amount)
-            )
-        if len(orders) == _ORDERS_PER_READ:
-            return BuyerOrders(orders, has_more=True)
+            currency = stored_currency(tables, row)
+            orders.append(BuyerOrder(position, email, contact.name, currency, amount))
+            sources[email].append(Source(trust, position, of_contact(contact)))
+            if search.matches(contact, found_by):
+                last_matches[email] = position
+            size += len(encoded.encode())
+            is_full = len(orders) == _ORDERS_PER_READ or size > _CONTACT_BYTES_PER_READ
+            if is_full:
+                break
+        if is_full:
+            break
         after = 0, 0
-    return BuyerOrders(orders, has_more=False)
+    trusted = {email: most_trusted(own) for email, own in sources.items()}
+    return BuyerOrders(orders, is_full, trusted, last_matches)
+
+
+def match_accounts(tables: Tables, args: calls.MatchAccountsArgs) -> FoundAccounts:
+    """Search the next few accounts for a part of a username or an email address."""
+    # The parentheses and ORDER BY 1 keep PostgreSQL's collation, and thus its index.
+    following = "SELECT username, email FROM accounts WHERE (username) > ? ORDER BY 1"
+    cursor, pattern = tables.cursor, containing(contacts.fold_email(args.text.strip()))
+    cursor.execute(
+        f"SELECT username, email FROM ({following} LIMIT ?) AS slice"
+        f" WHERE username NOT LIKE '{GUEST_PREFIX}%'"
+        " AND (username LIKE ? ESCAPE '~' OR email LIKE ? ESCAPE '~') LIMIT ?",
+        (args.after, _ACCOUNTS_PER_READ, pattern, pattern, OTHER_MATCHES_MAX),
+    )
+    found = [
+        FoundAccount(user, email or (user if is_address(user) else None))
+        for user, email in cursor.fetchall()
+    ]
+    cursor.execute(
+        f"{following} LIMIT 1 OFFSET ?", (args.after, _ACCOUNTS_PER_READ - 1)
+    )
+    last = cursor.fetchall()
+    return FoundAccounts(found, last[0][0] if last else None)

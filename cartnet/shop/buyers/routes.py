@@ -1,21 +1,26 @@
 """A balancer's route for the list of buyers.
 
 A guest's orders can be on any shard, so every shard must respond. The route walks all
-orders, newest first, and lists a buyer only at her last one.
+orders, newest first, and lists a buyer only at her last one that matches.
 """
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
+from itertools import groupby
 from typing import TYPE_CHECKING, Final, TypeVar
+
+from msgspec.structs import asdict, replace
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.sender import send
 from cartnet.shop.buyers import calls
+from cartnet.shop.buyers.details import BuyerDetails, Source, combine
+from cartnet.shop.buyers.queries import OTHER_MATCHES_MAX
 from cartnet.shop.order_index.indexer import INDEX_ORDERS
-from cartnet.shop.orders.contacts import fold_email
+from cartnet.shop.orders.contacts import fold_email, normalise, phone_ending
 from cartnet.shop.orders.search import OrderPosition
 from cartnet.shop.sessions.users import FORBIDDEN
 
@@ -25,7 +30,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.api.call import BoundCall
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.buyers.queries import BuyerOrder
+    from cartnet.shop.buyers.queries import BuyerOrder, BuyerOrders, FoundAccount
     from cartnet.shop.routing.routes import Routes
 
 T = TypeVar("T")
@@ -57,19 +62,17 @@ class BuyerRoutes:
         incomplete = not all(await gather(shard.catch_up() for shard in shards))
         if args.text is not None and "@" in args.text and before is None:
             email = fold_email(args.text.strip())
-            if own := (await _read_orders(shards, [email]))[email]:
-                return calls.Buyers((_add_up(own),), None, incomplete)
-        found: list[list[BuyerOrder]] = []
-        while True:
-            more, before = await _walk(shards, args, before)
-            found += more
-            is_over = len(found) >= args.limit or self._clock.seconds() > half_time
-            if before is None or is_over:
-                break
-        if len(found) > args.limit:
-            before = found[args.limit - 1][-1].position
-        buyers = tuple(map(_add_up, found[: args.limit]))
-        return calls.Buyers(buyers, str(before) if before else None, incomplete)
+            if buyer := (await _read_buyers(shards, [email])).get(email):
+                return calls.Buyers((buyer.add_up(),), None, incomplete)
+        walk = _Walk(shards, args, before)
+        await walk.step()
+        while not walk.is_over and self._clock.seconds() <= half_time:
+            await walk.step()
+        accounts = await walk.find_accounts() if before is None else ()
+        cursor = str(walk.before) if walk.before else None
+        return calls.Buyers(
+            tuple(walk.buyers), cursor, incomplete, walk.without_email(), accounts
+        )
 
 
 class _Shard:
@@ -95,58 +98,139 @@ class _Shard:
                 return True
         return False
 
-    async def read_orders(self, emails: list[str]) -> list[BuyerOrder]:
-        orders: list[BuyerOrder] = []
+    async def read_orders(
+        self, emails: list[str], text: str | None, buyers: dict[str, _Buyer]
+    ) -> None:
+        """Add this shard's orders of some email addresses to ``buyers``."""
         after = 0, 0
         while emails:
-            part = await self.send(calls.LIST_BUYER_ORDERS(tuple(emails), after))
-            orders += part.orders
+            part = await self.send(calls.LIST_BUYER_ORDERS(tuple(emails), after, text))
+            for email, own in groupby(part.orders, lambda order: order.email):
+                buyers.setdefault(email, _Buyer()).add(list(own), part)
             if not part.has_more:
                 break
-            last = orders[-1]
+            last = part.orders[-1]
             emails = emails[emails.index(last.email) :]
             after = last.position.placed_at, last.position.log_index
-        return orders
+
+    async def find_accounts(self, text: str) -> list[FoundAccount]:
+        found: list[FoundAccount] = []
+        after: str | None = ""
+        try:
+            while after is not None and len(found) < OTHER_MATCHES_MAX:
+                part = await self.send(calls.MATCH_ACCOUNTS(text, after))
+                found, after = found + part.accounts, part.next
+        except ApiError as error:
+            if "upgrading" not in error.details:
+                raise
+        return found
 
 
-async def _walk(
-    shards: list[_Shard], args: calls.FindBuyersArgs, before: OrderPosition | None
-) -> tuple[list[list[BuyerOrder]], OrderPosition | None]:
-    """Return the orders of the next few buyers, and the position to continue from."""
-    call = calls.LIST_BUYERS(text=args.text, before=str(before) if before else None)
-    parts = await gather(shard.send(call) for shard in shards)
-    # Beyond the newest `next`, a shard may have buyers that it has not returned yet.
-    through = max((part.next for part in parts if part.next), default=None)
-    listed = sorted((each for part in parts for each in part.orders), reverse=True)
-    listed = [each for each in listed if through is None or each[0] >= through]
-    if len(listed) > args.limit:
-        listed, through = listed[: args.limit], listed[args.limit - 1][0]
-    orders = await _read_orders(shards, sorted({email for _, email in listed}))
-    return [
-        own
-        for position, email in listed
-        if (own := orders[email]) and own[-1].position == position
-    ], through
+class _Buyer:
+    """Collects one buyer's orders from all shards."""
+
+    def __init__(self) -> None:
+        self.matches: list[OrderPosition] = []
+        self._orders: list[BuyerOrder] = []
+        self._sources: list[Source] = []
+
+    def add(self, orders: list[BuyerOrder], part: BuyerOrders) -> None:
+        """Add her orders in one response of a shard."""
+        self._orders += orders
+        position, email, name, _, _ = orders[-1]
+        if email in part.last_matches:
+            self.matches.append(part.last_matches[email])
+        if part.sources:
+            self._sources += part.sources[email]
+        else:  # Release 0.9.0 sends only names, and searches only her last order.
+            trust = 2 if any(order.spent is not None for order in orders) else 1
+            self._sources.append(Source(trust, position, BuyerDetails(name=name)))
+            self.matches.append(position)
+
+    def add_up(self) -> calls.BuyerSummary:
+        orders = sorted(self._orders, reverse=True)
+        amounts: Counter[tuple[str | None, int | None]] = Counter()
+        for order in orders:
+            if order.spent is not None:
+                amounts[order.currency] += order.spent
+        spent = tuple(calls.Spent(*each, amount) for each, amount in amounts.items())
+        last, details = orders[0], asdict(combine(self._sources))
+        return calls.BuyerSummary(
+            last.email, len(orders), spent, last.position.placed_at, **details
+        )
 
 
-async def _read_orders(
-    shards: list[_Shard], emails: list[str]
-) -> dict[str, list[BuyerOrder]]:
-    """Return each buyer's orders on all shards, oldest first."""
-    parts = await gather(shard.read_orders(emails) for shard in shards)
-    by_email = defaultdict(list)
-    for order in sorted(order for part in parts for order in part):
-        by_email[order.email].append(order)
-    return by_email
+class _Walk:
+    """Fills one page of buyers. ``before`` is the position to continue from."""
+
+    def __init__(
+        self,
+        shards: list[_Shard],
+        args: calls.FindBuyersArgs,
+        before: OrderPosition | None,
+    ) -> None:
+        self._shards, self._text, self._limit = shards, args.text, args.limit
+        self.before = before
+        self.buyers: list[calls.BuyerSummary] = []
+        self._seen: set[str] = set()
+        self._without_email: list[Source] = []
+
+    @property
+    def is_over(self) -> bool:
+        return self.before is None or len(self.buyers) == self._limit
+
+    async def step(self) -> None:
+        """Add the next few buyers."""
+        call = calls.LIST_BUYERS(self._text, str(self.before) if self.before else None)
+        parts = await gather(shard.send(call) for shard in self._shards)
+        # Beyond the newest `next`, a shard may have buyers that it has not returned.
+        self.before = max((part.next for part in parts if part.next), default=None)
+        listed = sorted((each for part in parts for each in part.orders), reverse=True)
+        listed = [e for e in listed if self._covers(e[0]) and e[1] not in self._seen]
+        if len(listed) > self._limit:
+            listed, self.before = listed[: self._limit], listed[self._limit - 1][0]
+        emails = sorted({email for _, email in listed})
+        self._seen.update(emails)
+        buyers = await _read_buyers(self._shards, emails, self._text)
+        found = [
+            (position, buyers[email])
+            for position, email in listed
+            if email in buyers and max(buyers[email].matches, default=None) == position
+        ]
+        if len(found) > (room := self._limit - len(self.buyers)):
+            found, self.before = found[:room], found[room - 1][0]
+        # With all their addresses, a page of buyers might not fit in a response.
+        self.buyers += [replace(b.add_up(), other_addresses=()) for _, b in found]
+        others = [each for part in parts for each in part.without_email]
+        self._without_email += [each for each in others if self._covers(each.position)]
+
+    def _covers(self, position: OrderPosition) -> bool:
+        return self.before is None or position >= self.before
+
+    def without_email(self) -> tuple[BuyerDetails, ...]:
+        """Tell customers apart by their name, and their phone number or address."""
+        customers = defaultdict(list)
+        for each in sorted(self._without_email, key=lambda s: s.position, reverse=True):
+            name, phone = each.details.name or "", each.details.phone or ""
+            mark = phone_ending(phone) or phone or each.details.address_label
+            if name or phone:
+                customers[normalise(name), mark].append(each)
+        return tuple(map(combine, [*customers.values()][:OTHER_MATCHES_MAX]))
+
+    async def find_accounts(self) -> tuple[FoundAccount, ...]:
+        """Return the matching accounts that are not listed as buyers."""
+        if not (text := (self._text or "").strip()):
+            return ()
+        parts = await gather(shard.find_accounts(text) for shard in self._shards)
+        listed = {buyer.email for buyer in self.buyers}
+        found = sorted((each for part in parts for each in part), key=lambda a: a.user)
+        others = [each for each in found if fold_email(each.email or "") not in listed]
+        return tuple(others[:OTHER_MATCHES_MAX])
 
 
-def _add_up(orders: list[BuyerOrder]) -> calls.BuyerSummary:
-    amounts: Counter[tuple[str | None, int | None]] = Counter()
-    for order in reversed(orders):
-        if order.spent is not None:
-            amounts[order.currency] += order.spent
-    spent = tuple(calls.Spent(*each, amount) for each, amount in amounts.items())
-    last = orders[-1]
-    return calls.BuyerSummary(
-        last.email, last.name, len(orders), spent, last.position.placed_at
-    )
+async def _read_buyers(
+    shards: list[_Shard], emails: list[str], text: str | None = None
+) -> dict[str, _Buyer]:
+    buyers: dict[str, _Buyer] = {}
+    await gather(shard.read_orders(emails, text, buyers) for shard in shards)
+    return buyers

@@ -9,8 +9,9 @@ from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.accounts.results import AccountList, UsernameList
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.field_types import Email, PageCursor
+from cartnet.shop.api.field_types import Email, OrderId, PageCursor
 from cartnet.shop.api.identity import IdentityArgs
+from cartnet.shop.api.marks import Logged
 from cartnet.shop.customers.commands import RaiseEpoch
 from cartnet.shop.customers.results import ErasedOrders, GuestData, OpenOrders
 
@@ -20,6 +21,14 @@ class GuestArgs(Arguments, frozen=True):
 
 
 class ExportGuestArgs(GuestArgs, frozen=True):
+    before: PageCursor | None = None
+
+
+class OrderDataArgs(Arguments, frozen=True):
+    order: Logged[OrderId]
+
+
+class ExportOrderArgs(OrderDataArgs, frozen=True):
     before: PageCursor | None = None
 
 
@@ -66,6 +75,36 @@ ERASE_GUEST: Final = Call(
     audit="staff",
 )
 
+EXPORT_ORDER: Final = Call(
+    "export_order",
+    ExportOrderArgs,
+    "staff",
+    "Get one order with its documents and the withdrawals that name it, in pages like"
+    " those of `export_guest`. It also needs the right `orders`",
+    GuestData,
+    http="POST /orders/{id=order}/export",
+    errors=("not_found",),
+    right="customers",
+    is_large=True,
+    group="router",
+    audit="staff",
+)
+
+ERASE_ORDER: Final = Call(
+    "erase_order",
+    OrderDataArgs,
+    "staff",
+    "Anonymise one order of a guest, such as one without an email address. The call"
+    " fails with `conflict` if the order is in progress, or belongs to an account",
+    ErasedOrders,
+    http="POST /orders/{id=order}/erase",
+    errors=("not_found", "conflict"),
+    right="customers",
+    group="order",
+    shuts_out_older=lambda _: versions.V8,
+    audit="staff",
+)
+
 LIST_OPEN_GUEST_ORDERS: Final = Call(
     "list_open_guest_orders",
     GuestArgs,
@@ -82,6 +121,8 @@ ERASE_GUEST_ORDERS: Final = Call(
 GUEST_CALLS: Final = (
     EXPORT_GUEST,
     ERASE_GUEST,
+    EXPORT_ORDER,
+    ERASE_ORDER,
     LIST_OPEN_GUEST_ORDERS,
     ERASE_GUEST_ORDERS,
 )

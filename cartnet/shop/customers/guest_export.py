@@ -1,4 +1,4 @@
-"""Collects a page of a guest's data for ``export_guest``.
+"""Collects a page of a guest's data for ``export_guest`` or ``export_order``.
 
 The pages list the orders with their documents first, and then the withdrawals. The
 cursor is therefore one of ``find_orders``, or one of ``list_withdrawals``.
@@ -18,10 +18,11 @@ from cartnet.base.timeouts import gather
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.field_types import CONTACT_CHARACTERS_MAX
 from cartnet.shop.books.calls import GET_DOCUMENT, GetDocumentArgs
+from cartnet.shop.customers.calls import ExportGuestArgs, ExportOrderArgs
 from cartnet.shop.customers.guest_data import is_guest_with, is_same_address
 from cartnet.shop.customers.results import GuestData
 from cartnet.shop.documents.results import Document
-from cartnet.shop.orders.calls import FIND_ORDERS, FindOrders
+from cartnet.shop.orders.calls import FIND_ORDERS, GET_ORDER, FindOrders, GetOrderArgs
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.search import OrderPosition
 from cartnet.shop.orders.views import for_customer
@@ -35,8 +36,8 @@ from cartnet.shop.withdrawals.calls import (
 if TYPE_CHECKING:
     from cartnet.shop.api.call import Call
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.customers.calls import ExportGuestArgs
     from cartnet.shop.routing.routes import Routes
+    from cartnet.shop.withdrawals.results import Withdrawal
 
 A = TypeVar("A", bound=Arguments)
 T = TypeVar("T")
@@ -50,44 +51,44 @@ _ALL_WITHDRAWALS: Final = f"{'9' * 15}-{'f' * HASH_DIGITS}"
 class GuestExport:
     """Answers one request, by making other staff calls with the caller's rights."""
 
-    def __init__(
-        self, routes: Routes, context: RequestContext[ExportGuestArgs]
-    ) -> None:
+    def __init__(self, routes: Routes, context: RequestContext) -> None:
         self._routes = routes
         self._context = context
-        self._email = context.args.email
+        self._args: ExportGuestArgs | ExportOrderArgs = context.args
 
     async def read_page(self) -> GuestData:
-        before = self._context.args.before
+        before = self._args.before
         if before is not None and _WITHDRAWALS_CURSOR.fullmatch(before):
             return await self._add_withdrawals(GuestData((), before))
-        page = await self._read_orders(before)
+        if isinstance(self._args, ExportOrderArgs):
+            order = await self._fetch(GET_ORDER, GetOrderArgs(self._args.order))
+            documents = tuple(await self._read_documents(order))
+            page = GuestData((for_customer(order),), _ALL_WITHDRAWALS, documents)
+        else:
+            page = await self._read_orders(self._args.email, before)
         if page.next != _ALL_WITHDRAWALS:
             return page
         longer = await self._add_withdrawals(page)
         return longer if _size(longer) <= ORDERS_PAGE_BYTES_MAX else page
 
-    async def _read_orders(self, before: str | None) -> GuestData:
+    async def _read_orders(self, email: str, before: str | None) -> GuestData:
         """Return a page of the guests' orders with the address."""
         try:
-            search = FindOrders(buyer=self._email, before=before)
+            search = FindOrders(buyer=email, before=before)
             found = await self._fetch(FIND_ORDERS, search)
         except ApiError as error:
             if "upgrading" not in (error.details or {}):
                 raise
             # A shard may run an older release, which can search only for text.
-            text = self._email[:CONTACT_CHARACTERS_MAX]
+            text = email[:CONTACT_CHARACTERS_MAX]
             found = await self._fetch(FIND_ORDERS, FindOrders(text=text, before=before))
         orders: list[Order] = []
         documents: list[Document] = []
         cursor, bytes_left = found.next or _ALL_WITHDRAWALS, ORDERS_PAGE_BYTES_MAX
         for order in found.orders:
-            if not is_guest_with(order.user, order.contact, self._email):
+            if not is_guest_with(order.user, order.contact, email):
                 continue
-            of_order = await gather(
-                self._fetch(GET_DOCUMENT, GetDocumentArgs(order.id, each.id))
-                for each in order.documents or ()
-            )
+            of_order = await self._read_documents(order)
             bytes_left -= _size([order, of_order])
             if orders and bytes_left < 0:
                 cursor = str(OrderPosition.of(orders[-1]))
@@ -96,8 +97,19 @@ class GuestExport:
             documents += of_order
         return GuestData(tuple(orders), cursor, tuple(documents))
 
+    async def _read_documents(self, order: Order) -> list[Document]:
+        return await gather(
+            self._fetch(GET_DOCUMENT, GetDocumentArgs(order.id, each.id))
+            for each in order.documents or ()
+        )
+
+    def _is_own(self, withdrawal: Withdrawal) -> bool:
+        if isinstance(self._args, ExportOrderArgs):
+            return withdrawal.order == self._args.order
+        return is_same_address(withdrawal.email, self._args.email)
+
     async def _add_withdrawals(self, page: GuestData) -> GuestData:
-        """Add the next statements from the address, even those that name no order."""
+        """Add the next statements that come from the address, or name the order."""
         args = ListWithdrawalsArgs(limit=WITHDRAWALS_PER_PAGE_MAX, before=page.next)
         found = await self._fetch(LIST_WITHDRAWALS, args)
         if found.missing_shards:
@@ -107,7 +119,7 @@ class GuestExport:
         own = [
             replace(each, resolved_by=None, internal_note=None)
             for each in found.withdrawals
-            if is_same_address(each.email, self._email)
+            if self._is_own(each)
         ]
         return replace(page, withdrawals=tuple(own), next=found.next)
 

@@ -7,15 +7,17 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.customers import calls, guest_data
 from cartnet.shop.customers.commands import EraseGuestOrder
 from cartnet.shop.customers.deletion import OPEN_ORDERS_LISTED_MAX
 from cartnet.shop.customers.results import ErasedOrders, OpenOrders
 from cartnet.shop.orders import contacts
-from cartnet.shop.orders.rules import INDEX_MAX
+from cartnet.shop.orders.fulfilment import UNKNOWN
+from cartnet.shop.orders.rules import INDEX_MAX, by_id
 from cartnet.shop.orders.search import OrderFilter, find_rows
-from cartnet.shop.sessions.users import is_guest
+from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -34,6 +36,7 @@ class GuestHandlers:
         self._dispatcher = dispatcher
         dispatcher.serve(calls.LIST_OPEN_GUEST_ORDERS, self._list_open)
         dispatcher.serve(calls.ERASE_GUEST_ORDERS, self._erase)
+        dispatcher.serve(calls.ERASE_ORDER, self._erase_order)
 
     async def _find(self, context: RequestContext[calls.GuestArgs]) -> list[OrderRow]:
         """Return the orders that guests have placed with an address, oldest first."""
@@ -60,10 +63,26 @@ class GuestHandlers:
         return await self._dispatcher.read_linearizable(context, query)
 
     async def _erase(self, context: RequestContext[calls.GuestArgs]) -> ErasedOrders:
-        erased = 0
-        for order in await self._find(context):
-            command = EraseGuestOrder(order.order_id, contacts.digest(order.contact))
-            result = await self._dispatcher.propose(command, context.deadline)
-            assert isinstance(result, ErasedOrders)
-            erased += result.erased
-        return ErasedOrders(erased)
+        found = await self._find(context)
+        return ErasedOrders(sum([await self._anonymise(o, context) for o in found]))
+
+    async def _erase_order(
+        self, context: RequestContext[calls.OrderDataArgs]
+    ) -> ErasedOrders:
+        query = partial(by_id, order=context.args.order)
+        # The command has no effect if the order has changed since it was read.
+        while order := await self._dispatcher.read_linearizable(context, query):
+            if order.username == GUEST_PREFIX:
+                return ErasedOrders(0)
+            if not is_guest(order.username):
+                message = "This order belongs to an account. Delete that to erase it."
+                raise ApiError("conflict", message)
+            if await self._anonymise(order, context):
+                return ErasedOrders(1)
+        return UNKNOWN.raise_()
+
+    async def _anonymise(self, order: OrderRow, context: RequestContext) -> int:
+        command = EraseGuestOrder(order.order_id, contacts.digest(order.contact))
+        result = await self._dispatcher.propose(command, context.deadline)
+        assert isinstance(result, ErasedOrders)
+        return result.erased

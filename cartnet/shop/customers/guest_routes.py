@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, TypeVar
 
+from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.sender import send
 from cartnet.shop.customers import calls
 from cartnet.shop.customers.deletion import OPEN_ORDERS_LISTED_MAX, has_open_orders
@@ -14,6 +16,7 @@ from cartnet.shop.customers.results import ErasedOrders, GuestData
 if TYPE_CHECKING:
     from cartnet.shop.api.call import BoundCall
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.orders.shard_ids import ShardIds
     from cartnet.shop.routing.routes import Routes
 
 T = TypeVar("T")
@@ -22,14 +25,15 @@ T = TypeVar("T")
 class GuestRoutes:
     """Exports and erases a guest's data. Both fail unless every shard responds."""
 
-    def __init__(self, routes: Routes) -> None:
+    def __init__(self, routes: Routes, ids: ShardIds) -> None:
         self._routes = routes
+        self._ids = ids
         routes.add(calls.EXPORT_GUEST, self._export)
         routes.add(calls.ERASE_GUEST, self._erase)
+        routes.add(calls.EXPORT_ORDER, self._export)
+        routes.add(calls.ERASE_ORDER, self._erase_order)
 
-    async def _export(
-        self, context: RequestContext[calls.ExportGuestArgs]
-    ) -> GuestData:
+    async def _export(self, context: RequestContext) -> GuestData:
         await self._routes.require_right(context)
         return await GuestExport(self._routes, context).read_page()
 
@@ -42,6 +46,19 @@ class GuestRoutes:
             has_open_orders("guest", ids[:OPEN_ORDERS_LISTED_MAX]).raise_()
         counts = await self._ask_all(calls.ERASE_GUEST_ORDERS(email), deadline)
         return ErasedOrders(sum([each.erased for each in counts]))
+
+    async def _erase_order(
+        self, context: RequestContext[calls.OrderDataArgs]
+    ) -> ErasedOrders:
+        await self._routes.require_right(context)
+        call, deadline = calls.ERASE_ORDER.bind(context.args), context.deadline
+        shard = await self._ids.of_order(context.args.order, deadline)
+        try:
+            return await send(shard.call, call, resend=True, deadline=deadline)
+        except ApiError as error:
+            if error.code == "bad_request":  # An older release does not know the call.
+                raise still_upgrading(shard.group.name, "try again later") from None
+            raise
 
     async def _ask_all(self, call: BoundCall[T], deadline: float) -> list[T]:
         shards = await self._routes.forwarder.shards.all(deadline)

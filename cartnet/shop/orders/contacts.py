@@ -15,6 +15,11 @@ from cartnet.shop.addresses.model import PostalAddress
 _REGION_CODE: Final = re.compile(r"[A-Z0-9]{1,3}")
 """Matches a code such as ``NY``. Any other region may be text that a customer typed."""
 
+_PHONE_NUMBER: Final = re.compile(r"[0-9\s()+./\u2010-\u2015-]+")
+
+_PHONE_DIGITS: Final = 7
+"""The last digits of a phone number are the same with and without its prefixes."""
+
 
 class StoredContact(Contact, frozen=True, omit_defaults=True):
     """A contact with its structured address and its billing details.
@@ -75,6 +80,21 @@ def search_text(contact: Contact) -> str:
         billing = contact.billing_address
         texts += [billing and billing.name, contact.billing_label, contact.vat_id]
     return normalise("\n".join(filter(None, texts)))
+
+
+def phone_ending(text: str) -> str | None:
+    """Return the last digits of a search text, if it looks like a phone number."""
+    digits = _digits(text) if _PHONE_NUMBER.fullmatch(normalise(text)) else ""
+    return digits[-_PHONE_DIGITS:] if len(digits) >= _PHONE_DIGITS else None
+
+
+def has_phone(contact: Contact, ending: str | None) -> bool:
+    """Return whether a phone number has the digits. An extension may follow them."""
+    return ending is not None and ending in _digits(contact.phone or "")
+
+
+def _digits(text: str) -> str:
+    return re.sub("[^0-9]", "", normalise(text))
 
 
 def fold_email(email: str) -> str:

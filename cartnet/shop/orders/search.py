@@ -13,6 +13,7 @@ from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import padded
 from cartnet.shop.order_index import slices
+from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.contacts import buyer_email, fold_email, fold_term, normalise
 from cartnet.shop.orders.references import parse_order_number
@@ -31,7 +32,7 @@ class OrderFilter(msgspec.Struct, frozen=True):
 
     :ivar text: An order's number, id or transfer reference, a document's number, a SKU,
         a payment reference or any tracking number that the order has had; or part of a
-        username or of the contact details.
+        username or of the contact details; or a phone number in any format.
     :ivar exact: Whether ``text`` must be a whole value, such as an email address.
     :ivar since: The earliest time of placement. ``until`` is the exclusive upper bound.
     :ivar refund: Whether to select only the orders whose whole payment is due to be
@@ -157,6 +158,8 @@ def find_rows(
         before = OrderPosition.parse(criteria.before).bound_in(own_id)
     text = None if criteria.text is None else criteria.text.strip()
     exact = text if criteria.exact else None
+    ending = contacts.phone_ending(text) if text and exact is None else None
+    by_digits = [_with_digits(ending)] if ending else []
     conditions, values = sql_conditions(replace(criteria, text=None), version)
     parts, end = [(" AND ".join(conditions), values)], None
     if criteria.status == "pending":
@@ -164,12 +167,14 @@ def find_rows(
     elif text is not None or criteria.buyer is not None:
         buyer = criteria.buyer
         likely = _with_text(text or "") if buyer is None else _with_part(buyer)
+        likely = _join("OR", [likely, *by_digits])
         sources, scans = [], {"TRUE": _join("AND", [*parts, likely])}
         if versions.ORDER_LOOKUPS.is_available(version):
             sources = slices.indexed_sources(buyer, text or "")
             scans = {NOT_INDEXED: likely}
             if exact is None and buyer is None:
-                scans["TRUE"] = _join("AND", [*parts, _with_part(text or "")])
+                by_part = _join("OR", [_with_part(text or ""), *by_digits])
+                scans["TRUE"] = _join("AND", [*parts, by_part])
         indexes, end = slices.read(tables, sources, scans, before)
         parts.append(_among(indexes))
     elif criteria.before is not None:
@@ -180,7 +185,8 @@ def find_rows(
         by_email = _with_email(tables, exact, _join("AND", parts))
         parts.append(_join("OR", [by_email, *_whole_values(exact)]))
     elif text is not None:
-        parts.append(_with_text(text))
+        by_phone = [_with_phone(tables, ending, parts)] if ending else []
+        parts.append(_join("OR", [_with_text(text), *by_phone]))
     where, values = _join("AND", parts)
     # Adding 0 keeps the database from preferring the index of times to a narrower one.
     is_narrow = criteria.numbers or criteria.text or criteria.buyer
@@ -193,7 +199,8 @@ def find_rows(
 def sql_conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list[Any]]:
     """Return a search's conditions on the table ``orders``, and their parameters.
 
-    They ignore ``before``, ``exact`` and ``buyer``.
+    They ignore ``before``, ``exact`` and ``buyer``, and find a phone number only as it
+    was written.
     """
     conditions = ["placed_at IS NOT NULL"]
     values: list[Any] = []
@@ -272,6 +279,27 @@ def _with_email(tables: Tables, email: str, scope: Sql) -> Sql:
     )
     rows, folded = tables.cursor.fetchall(), fold_email(email)
     return _among([index for index, contact in rows if buyer_email(contact) == folded])
+
+
+def _with_phone(tables: Tables, ending: str, scope: list[Sql]) -> Sql:
+    """Return the condition for the orders in a scope that have a phone number."""
+    where, values = _join("AND", [*scope, _with_digits(ending)])
+    sql = f"SELECT log_index, contact FROM orders WHERE {where}"  # noqa: S608
+    tables.cursor.execute(sql, values)
+    found = {i: contacts.decode_stored(each) for i, each in tables.cursor.fetchall()}
+    return _among([i for i, each in found.items() if contacts.has_phone(each, ending)])
+
+
+def _with_digits(digits: str) -> Sql:
+    """Select the contacts that have the digits in order, with anything between them."""
+    return _MENTIONS, [f"%{'%'.join(digits)}%"]
+
+
+def may_mention(typed: str) -> Sql:
+    """Select the contacts that have a text, or may have it as their phone number."""
+    ending = contacts.phone_ending(typed)
+    by_part = _MENTIONS, [containing(normalise(typed))]
+    return _with_digits(ending) if ending else by_part
 
 
 def _with_text(typed: str) -> Sql:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 
 import pytest
@@ -93,10 +94,10 @@ def test_a_buyer_has_one_row_and_one_page_for_all_her_orders(browsers, shop):
     assert violations(page) == []
 
     row.get_by_role("link").click()
-    expect(page.get_by_role("heading", level=1)).to_have_text(re.compile("Mia|Robin"))
+    expect(page.get_by_role("heading", level=1)).to_contain_text("Mia")
     expect(page.get_by_role("list", name="Summary")).to_contain_text("35.50")
     expect(region(page, "Orders").get_by_role("link")).to_have_count(3)
-    expect(region(page, "Contact")).to_contain_text(BERLIN["line1"])
+    expect(region(page, "Contact")).not_to_contain_text(BERLIN["line1"])
     expect(region(page, "Contact").get_by_role("link", name=user)).to_be_visible()
     assert violations(page) == []
     page.set_viewport_size({"width": 360, "height": 740})
@@ -106,6 +107,77 @@ def test_a_buyer_has_one_row_and_one_page_for_all_her_orders(browsers, shop):
         page.get_by_role("link", name=str(order["number"]), exact=True).click()
         page.get_by_role("link", name="View customer").click()
         expect(region(page, "Orders").get_by_role("link")).to_have_count(3)
+
+
+def field(page, label):
+    return page.get_by_label(label, exact=True).locator("visible=true")
+
+
+def pick(page, text, option):
+    page.get_by_role("combobox", name="Find a customer").fill(text)
+    page.get_by_role("listbox").get_by_role("option", name=option).click()
+
+
+def test_the_form_takes_her_own_address_and_offers_that_of_a_gift(browsers, shop):
+    email, aunt = "gift@example.org", {**BERLIN, "name": "May", "line1": "Seeweg 2"}
+    contact = {"email": email, "phone": "0171 555 01 02"}
+    sell(shop, None, None, contact=contact, address=aunt, billing_address=BERLIN)
+    sell(shop, None, email)
+    page = open_page(browsers, shop, f"buyers/{email}")
+    expect(page.get_by_role("heading", level=1)).to_have_text(BERLIN["name"])
+    expect(region(page, "Contact")).to_contain_text(BERLIN["line1"])
+
+    page.goto("/operator#new-order")
+    pick(page, "+491715550102", email)
+    expect(field(page, "Name")).to_have_value(BERLIN["name"])
+    expect(field(page, "Street address")).to_have_value(BERLIN["line1"])
+    field(page, "Earlier addresses").select_option(index=1)
+    for card, address in (("Customer", BERLIN), ("Delivery", aunt)):
+        street = field(region(page, card), "Street address")
+        expect(street).to_have_value(address["line1"])
+    assert violations(page) == []
+    page.set_viewport_size({"width": 360, "height": 740})
+    expect_to_fit(page)
+
+    user = shop.create_account("quiet")
+    check_out(shop, user, "other@example.org")
+    pick(page, user, "Account")
+    expect(field(page, "Email address")).to_have_value("other@example.org")
+    expect(field(page, "Phone number")).to_have_value("")
+    expect(field(page, "Street address")).to_have_value(BERLIN["line1"])
+    expect(field(page, "Earlier addresses")).to_have_count(0)
+
+
+def test_a_caller_without_an_email_address_is_found_again(browsers, shop):
+    browsers.allow_error("40[04].*account")
+    contact, address = {"phone": "030 / 765 43 21"}, {**BERLIN, "name": "Otto Alt"}
+    order = sell(shop, None, None, contact=contact, address=address)
+    page = open_page(browsers, shop, "people", width=360)
+    search(page, "7654321")
+    expect(page.get_by_role("link", name="Otto Alt")).to_be_visible()
+    assert violations(page) == []
+    expect_to_fit(page)
+    page.get_by_role("link", name="Otto Alt").click()
+    expect(order_row(page, order)).to_be_visible()
+
+    page.goto("/operator#new-order")
+    pick(page, "0307654321", "Otto Alt")
+    expect(field(page, "Phone number")).to_have_value(contact["phone"])
+    expect(field(page, "Street address")).to_have_value(BERLIN["line1"])
+
+
+def test_an_order_without_an_email_address_is_downloaded_and_erased(browsers, shop):
+    page = open_order(browsers, shop, sell(shop, "Erna Alt", None))
+    page.get_by_role("button", name="Download data").click()
+    with page.expect_download() as download:
+        dialog(page, "Download the data").get_by_role("button", name="Download").click()
+    [order] = json.loads(download.value.path().read_text())["orders"]
+    assert order["contact"] == {"name": "Erna Alt"}
+
+    page.get_by_role("button", name="Erase data").click()
+    dialog(page, "Erase the data").get_by_role("button", name="Erase data").click()
+    expect(page.locator("#view")).not_to_contain_text("Erna Alt")
+    expect(page.get_by_role("button", name="Erase data")).to_have_count(0)
 
 
 def test_the_list_is_searched_and_continued(browsers, shop):

@@ -9,7 +9,7 @@ from functools import partial
 from types import SimpleNamespace
 
 from cartnet.shop.buyers import queries
-from cartnet.shop.buyers.calls import BuyerOrdersArgs, FindBuyersArgs
+from cartnet.shop.buyers.calls import BuyerOrdersArgs, FindBuyersArgs, MatchAccountsArgs
 from cartnet.shop.order_lists import queries as lists
 from cartnet.shop.order_lists.calls import OrderKeysArgs
 from cartnet.shop.orders.commands import ConfirmPayment
@@ -30,6 +30,11 @@ NAME_BUYERS = """UPDATE orders SET contact = '{"name":"Ada"}', found_by = 'ada',
 buyer_email = CASE WHEN number % 2 = 0 THEN 'regular' ELSE 'b' || number END,
 lookup_revision = 100"""
 """Gives every second order to one buyer, and each other order to its own."""
+
+ADD_ACCOUNTS = """INSERT INTO accounts (username, password_hash, created_at)
+SELECT 'u' || (100000 + number) || n, '', 0
+FROM orders, (SELECT 1 AS n UNION SELECT 2 UNION SELECT 3) AS three
+WHERE TRUE ORDER BY 1 ON CONFLICT DO NOTHING"""
 
 
 def measure(cost_of, tables):
@@ -54,6 +59,9 @@ def measure(cost_of, tables):
     own = queries.list_orders(observed, BuyerOrdersArgs(("b101", "none", "regular")))
     assert own.has_more
     queries.list_orders(observed, BuyerOrdersArgs(("regular",), (newest - 3_000, 0)))
+    for text in ("ada", "030 1234567"):
+        assert queries.list_last_orders(observed, FindBuyersArgs(text)).next
+    assert queries.match_accounts(observed, MatchAccountsArgs("nobody", "u")).next
     args = OrderKeysArgs(statuses=("processing",), modified_since=1)
     keys, _, _ = lists.scan_keys(observed, args, after=100)
     lists.read_keys(observed, args, among=list(keys)[:20])
@@ -74,6 +82,7 @@ def test_cost_on_sqlite():
     def grow(copies, tables):
         copy_order(tables.cursor, copies)
         tables.cursor.execute(NAME_BUYERS)
+        tables.cursor.execute(ADD_ACCOUNTS)
         return measure(count_steps, tables)
 
     costs = [shop.groups["s1"].query(partial(grow, copies)) for copies in COPIES]
@@ -99,6 +108,7 @@ class BuyerTests(TwoProcessTestCase):
         for copies in COPIES:
             copy_order(self.cursor, copies)
             self.cursor.execute(NAME_BUYERS)
+            self.cursor.execute(ADD_ACCOUNTS)
             self.cursor.execute("VACUUM ANALYZE")
             costs.append(await self.shard.read(partial(measure, count_buffers)))
         assert_at_most_doubled(*costs)

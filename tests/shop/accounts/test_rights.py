@@ -69,6 +69,8 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "note_order": {"order": "s1-1", "internal_note": "x"},
     "correct_order": {"order": "s1-1", "vat_id": "DE123456789"},
     "export_guest": {"email": "ann@example.com"},
+    "export_order": {"order": "s1-1"},
+    "erase_order": {"order": "s1-1"},
     "erase_guest": {"email": "ann@example.com"},
     "resolve_withdrawal": {"withdrawal": "0" * 16},
     "discard_withdrawals": {"withdrawals": ["0" * 16]},
@@ -115,7 +117,7 @@ class RightsTests(MarketCase):
                 is_allowed = call.access == "staff" and call.right == right
                 # These need two rights.
                 is_allowed &= call.name not in ("export_guest", "find_buyers")
-                is_allowed &= call.name != "rename_category"
+                is_allowed &= call.name not in ("export_order", "rename_category")
                 is_allowed |= (call.name, right) == ("get_restore_review", "orders")
                 code = self.code(call.name, token)
                 self.assertEqual(code != "forbidden", is_allowed, (call.name, right))

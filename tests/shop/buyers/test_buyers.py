@@ -10,21 +10,14 @@ import pytest
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.buyers import queries
-from cartnet.shop.order_index import indexer
+from cartnet.shop.order_index import indexer, slices
 from cartnet.shop.orders.calls import FoundOrders
 from cartnet.shop.orders.commands import ConfirmPayment
 from cartnet.web.files import order_totals
-from tests.shop.books.bookshop import ADDRESS, Bookshop
+from tests.shop.books.bookshop import ADDRESS
 from tests.shop.market import Market
 from tests.shop.order_lists.histories import random_changes
 from tests.shop.refusals import refusal
-
-
-@pytest.fixture
-def shop():
-    shop = Bookshop(has_stripe=True)
-    yield shop
-    shop.stop()
 
 
 def buy(shop, email, name="Ada Lovelace", session=None):
@@ -56,7 +49,9 @@ def test_orders_with_one_address_add_up_across_shards(shop):
         "buyers": [
             {
                 "email": "ada@example.com",
-                "name": "Ada King",
+                "name": "Ada Lovelace",
+                "address": ADDRESS,
+                "address_label": first["contact"]["address"],
                 "orders": 3,
                 "spent": [{"currency": "EUR", "decimals": 2, "amount": 2 * 2480 - 100}],
                 "last_order_at": unpaid["placed_at"],
@@ -70,22 +65,24 @@ def test_orders_with_one_address_add_up_across_shards(shop):
 @pytest.mark.parametrize("per_read", [1, 3, 500])
 def test_each_buyer_is_listed_once_at_her_last_order(shop, monkeypatch, per_read):
     monkeypatch.setattr(queries, "_ORDERS_PER_READ", per_read)
+    monkeypatch.setattr(slices, "SCANNED_ORDERS_MAX", per_read)
     random = Random(per_read)
     for _ in range(40):
         session = random.choice([shop.ada, shop.bob])
         name = random.choice(["Zoë", "Max"])
         buy(shop, f"b{random.randrange(14)}@example.com", name, session)
         shop.clock.advance(random.choice([0, 0, 1]))
-    names = {}
+    names, matching = {}, []
     for order in shop.staff("find_orders")["orders"]:
         contact = order["contact"]
         names.setdefault(contact["email"], []).append(contact["name"])
+        if contact["name"] == "Zoë" and contact["email"] not in matching:
+            matching.append(contact["email"])
     expected = [(email, own[0], len(own)) for email, own in names.items()]
 
     for limit in (1, 4, 100):
         found = all_buyers(shop, limit=limit)
         assert [(b["email"], b["name"], b["orders"]) for b in found] == expected
-        matching = [email for email, name, _ in expected if name == "Zoë"]
         assert emails(shop, limit=limit, text="zoe") == matching
 
 
@@ -163,14 +160,14 @@ def test_slow_search_returns_a_short_page(shop, monkeypatch):
     for name in ("Zoe", "Max", "Max", "Max"):
         buy(shop, f"{name}@example.com", name, shop.ada)
     shop.staff("find_buyers")
-    monkeypatch.setattr(queries, "_ORDERS_PER_READ", 2)
-    containing = queries.containing
+    monkeypatch.setattr(slices, "SCANNED_ORDERS_MAX", 2)
+    may_mention = queries.may_mention
 
     def slowly(text):
         shop.clock.advance(0.8)
-        return containing(text)
+        return may_mention(text)
 
-    monkeypatch.setattr(queries, "containing", slowly)
+    monkeypatch.setattr(queries, "may_mention", slowly)
     page = shop.staff("find_buyers", text="zoe")
     assert page["buyers"] == []
     rest = shop.staff("find_buyers", text="zoe", before=page["next"])

@@ -51,3 +51,13 @@ def test_match(shop, prefix, email, contract, number):
     (listed,) = shop.staff("list_withdrawals")["withdrawals"]
     assert listed.get("number") == number
     assert listed["verified"] == (number is not None and email == ADA)
+
+
+def test_export_of_an_order_has_only_its_withdrawals(shop):
+    order = shop.buy()
+    for contract in ("Order 1", "a mug"):
+        shop.ask("withdraw", name="Ada", email=STRANGER, contract=contract)
+    shop.run(2)
+
+    data = shop.staff("export_order", order=order["id"])
+    assert [each["contract"] for each in data["withdrawals"]] == ["Order 1"]

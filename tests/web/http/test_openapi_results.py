@@ -184,7 +184,9 @@ def buy_as_guest(call: Client, shop: Bookshop) -> None:
     call("confirm_refund", id=order["id"])
     shop.run(2)
     call("export_guest", email=EMAIL)
+    call("export_order", id=order["id"])
     call("erase_guest", email=EMAIL)
+    call("erase_order", id=order["id"])
 
 
 def fulfil_order(call: Client, shop: Bookshop) -> None:

@@ -15,7 +15,11 @@ export async function findBuyers({ text, before, limit = 20 }) {
   const page = { accounts: [], without_email: [], ...found };
   if (page.buyers.length || !page.next) return page;
   const rest = await findBuyers({ text, before: page.next, limit });
-  return { ...rest, accounts: page.accounts, without_email: [...page.without_email, ...rest.without_email] };
+  return {
+    ...rest,
+    accounts: page.accounts,
+    without_email: [...page.without_email, ...rest.without_email],
+  };
 }
 
 /** @param {any} error a failure of `findBuyers`, which is thrown unless an upgrade explains it */

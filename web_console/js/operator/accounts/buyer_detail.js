@@ -57,7 +57,8 @@ export class BuyerDetail {
           tile("Spent", formatSpent(buyer.spent)),
           tile("Orders", formatInteger(buyer.orders)),
         );
-      this.title = orders[0]?.contact?.name ?? email;
+      const contact = buyer ? { ...buyer, address: buyer.address_label } : {};
+      this.title = contact.name ?? email;
       this.retitle();
       setChildren(
         this.element,
@@ -66,7 +67,7 @@ export class BuyerDetail {
           "div",
           { class: "two-columns" },
           h("div", {}, summary, ordersSection(shop, { ...page, orders }, email)),
-          h("div", { class: "order-side" }, this.#cards(orders, Boolean(page.next))),
+          h("div", { class: "order-side" }, this.#cards(contact, orders, Boolean(page.next))),
         ),
       );
     } catch (error) {
@@ -76,14 +77,13 @@ export class BuyerDetail {
   }
 
   /**
+   * @param {any} contact
    * @param {any[]} orders the newest orders
    * @param {boolean} hasOlder
    */
-  #cards(orders, hasOlder) {
+  #cards(contact, orders, hasOlder) {
     const users = [...new Set(orders.map(({ user }) => user))];
     const accounts = users.filter((user) => !isGuest(user));
-    // A sale at the counter has no postal address, so use the newest order that has one.
-    const { contact } = orders.find((order) => order.contact?.address) ?? orders[0] ?? {};
     const details = [
       contactLines({ ...contact, email: this.email }),
       accounts.map((user) =>

@@ -8,6 +8,8 @@ import { errorNotice } from "../error_notice.js";
 import { table } from "../sections.js";
 import { buyerUrl, findBuyers } from "./buyer_api.js";
 
+const COLUMNS = ["Customer", "Orders", "Spent", "Last order"];
+
 export const INCOMPLETE = "Older orders are still being counted, so these figures may be too low.";
 
 /**
@@ -15,10 +17,10 @@ export const INCOMPLETE = "Older orders are still being counted, so these figure
  *
  * @param {any} shop
  * @param {string} text
- * @param {{ buyers: any[], next?: string, incomplete?: boolean }} first
+ * @param {{ buyers: any[], without_email: any[], next?: string, incomplete?: boolean }} first
  */
-export function buyerList(shop, text, { buyers, next, incomplete }) {
-  const element = h("div", { class: "buyers" });
+export function buyerList(shop, text, { buyers, without_email: others, next, incomplete }) {
+  const element = h("div", {});
   const problem = h("div", { role: "alert" });
   const more = h("button", { type: "button", class: "button", onclick: loadMore }, "Show more");
 
@@ -35,7 +37,8 @@ export function buyerList(shop, text, { buyers, next, incomplete }) {
     setChildren(
       element,
       incomplete && h("p", { class: "card-pad muted" }, INCOMPLETE),
-      table("Buyers", ["Customer", "Orders", "Spent", "Last order"], rows),
+      rows.length > 0 && h("div", { class: "buyers" }, table("Buyers", COLUMNS, rows)),
+      others.length > 0 && withoutEmail(others),
       next && h("div", { class: "card-pad stack-s" }, problem, h("div", {}, more)),
     );
   }
@@ -47,6 +50,7 @@ export function buyerList(shop, text, { buyers, next, incomplete }) {
     try {
       const [shown, page] = [buyers.length, await findBuyers({ text, before: next })];
       [buyers, next] = [[...buyers, ...page.buyers], page.next];
+      others = [...others, ...page.without_email];
       draw();
       element.querySelectorAll("a")[Math.min(shown, buyers.length - 1)].focus();
     } catch (error) {
@@ -58,6 +62,19 @@ export function buyerList(shop, text, { buyers, next, incomplete }) {
 
   draw();
   return element;
+}
+
+/** @param {any[]} customers they have no page of their own, so each links to a search for orders */
+function withoutEmail(customers) {
+  const rows = customers.map(({ name, phone, address_label: address }) => {
+    const href = `#orders?${new URLSearchParams({ show: "all", find: phone ?? name })}`;
+    return [
+      h("a", { href, dir: "auto" }, name ?? phone),
+      phone ?? "–",
+      address?.replaceAll("\n", ", ") ?? "–",
+    ];
+  });
+  return table("Without an email address", ["Without an email address", "Phone", "Address"], rows);
 }
 
 /** @param {any[]} spent an amount for each currency; the oldest orders have recorded none */

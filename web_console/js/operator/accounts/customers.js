@@ -41,7 +41,7 @@ export class Customers {
 
   #customerSection() {
     this.search = searchField(
-      this.account.hasPermission("orders") ? "Name or email" : "Username",
+      this.account.hasPermission("orders") ? "Name, email or phone" : "Username",
       () => this.search.value || this.#find(),
     );
     this.find = h("button", { type: "submit", class: "button" }, "Search");
@@ -88,11 +88,15 @@ export class Customers {
       const hasBuyers = page?.buyers?.length > 0;
       const customers = await this.#lookUp(text, hasBuyers);
       if (search !== this.#searches) return;
-      setChildren(this.buyers, hasBuyers && buyerList(this.shop, text, page));
-      if (hasBuyers && customers.size === 0) this.results.replaceChildren();
+      const hasList = hasBuyers || page?.without_email?.length > 0;
+      setChildren(this.buyers, hasList && buyerList(this.shop, text, page));
+      if (hasList && customers.size === 0) this.results.replaceChildren();
       else this.#showResults(customers, text);
       if (!isSubmitted || !text) return;
-      if (hasBuyers) announce("Customers found.");
+      // An account's own orders without an email address are not a further result.
+      const [account] = customers.values();
+      const isOther = ({ name }) => name !== account?.name;
+      if (hasBuyers || page?.without_email?.some(isOther)) announce("Customers found.");
       else if (customers.size === 1) location.hash = customerUrl([...customers.keys()][0]);
       // In an upgrade, the list lacks buyers whose own page already works.
       else if (seesOrders && customers.size === 0 && /^\S+@\S+$/.test(text))

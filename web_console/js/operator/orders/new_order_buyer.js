@@ -100,7 +100,7 @@ export function buyerFields(/** @type {Context} */ context, /** @type {any} */ _
 
 function customerSearch(/** @type {(found: any) => void} */ pick) {
   return combobox("Find a customer", {
-    placeholder: "Name, email or phone number",
+    placeholder: "Name, email or phone",
     async search(text) {
       const page = await findBuyers({ text, limit: BUYERS_SHOWN });
       return [...page.buyers, ...page.without_email, ...page.accounts];
@@ -124,7 +124,12 @@ async function loadDetails(/** @type {any} */ found) {
   const [order] = user ? (await findOrders({ user, limit: 1 })).orders : [];
   if (!order) return found;
   const { contact, vat_id, billing_address: address = order.address } = order;
-  const details = await loadDetails({ ...contact, name: address?.name ?? contact?.name, address, vat_id });
+  const details = await loadDetails({
+    ...contact,
+    name: address?.name ?? contact?.name,
+    address,
+    vat_id,
+  });
   return { ...details, email: email ?? details.email };
 }
 
@@ -149,6 +154,7 @@ function postal(/** @type {string} */ argument, /** @type {Context} */ { countri
   const show = (/** @type {any} */ address = { country: shop.info.country }) => {
     for (const field of [...texts, country, region])
       field.showValue(address[field.name.split(".")[1]]);
+    typedRegion.showValue("");
     typedRegion.element.hidden = true;
   };
   show();
