@@ -10,8 +10,11 @@ import { buyerUrl } from "../accounts/buyer_api.js";
 import { customerUrl } from "../accounts/customers.js";
 import { errorNotice } from "../error_notice.js";
 import { icon } from "../icons.js";
+import { requestName, resumeExchange } from "./exchange_request.js";
 import { getOrder } from "./order_api.js";
+import { copiesNotice, listUnits } from "./order_copies.js";
 import { customerSteps, noteSteps, parcelSteps } from "./order_corrections.js";
+import { orderDataButtons } from "./order_data.js";
 import { documentList } from "./order_documents.js";
 import {
   changeLabels,
@@ -92,17 +95,25 @@ export class OrderDetail {
       const order = await getOrder(this.id);
       // The response to an action may have brought a newer order in the meantime.
       if (!this.#busy && this.order === before) this.#show(order);
-      await Promise.all([this.withdrawals.load(), this.mail.load()]);
+      await Promise.all([this.withdrawals.load(), this.mail.load(), this.#loadOriginal(order)]);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (!this.order) setChildren(this.loading, errorNotice(error));
     }
   }
 
+  async #loadOriginal({ staff_entry: entry }) {
+    if (this.original || !entry?.copied_from) return;
+    this.original = await getOrder(entry.copied_from);
+    if (this.order) this.#show(this.order);
+  }
+
   #show(order) {
-    const signature = JSON.stringify(order);
+    const { copies, ...rest } = order;
+    const signature = JSON.stringify([rest, copies, this.original?.id]);
     if (signature === this.#shownSignature || !this.element.isConnected) return;
     this.#shownSignature = signature;
+    if (!this.order) resumeExchange(requestName(order, this.account));
     this.order = order;
     this.loading.hidden = true;
     this.body.hidden = false;
@@ -113,7 +124,7 @@ export class OrderDetail {
       statusBadges(order),
       h("span", { class: "muted" }, this.shop.formatDateTime(order.placed_at)),
     );
-    setChildren(this.notices, paymentNotices(order, this.shop));
+    setChildren(this.notices, paymentNotices(order, this.shop), copiesNotice(order, this.original));
     this.notices.hidden = !this.notices.hasChildNodes();
     const focused = this.steps.contains(document.activeElement);
     this.stepList.show(mainSteps(order, this.account));
@@ -162,6 +173,7 @@ export class OrderDetail {
     this.#busy = true;
     this.problem.replaceChildren();
     button.setAttribute("aria-busy", "true");
+    const { shop, account } = this;
     let [failed, order] = [false, null];
     try {
       await step.run(
@@ -169,7 +181,7 @@ export class OrderDetail {
           order = updated;
           if (!this.#busy) this.#onUpdated(updated); // The action finished later, in a dialog.
         },
-        { key: newIdempotencyKey(), shop: this.shop, withdrawn: this.withdrawals.withdrawn },
+        { key: newIdempotencyKey(), shop, account, withdrawn: this.withdrawals.withdrawn },
       );
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -184,7 +196,7 @@ export class OrderDetail {
   }
 
   #onUpdated(order) {
-    this.#show(order);
+    this.#show({ copies: this.order.copies, ...order }); // Only `get_order` lists the copies.
     if (document.activeElement === document.body) this.#focusStep();
   }
 
@@ -364,7 +376,12 @@ export class OrderDetail {
             ),
           ),
         order.staff_entry
-          ? entry(placedAt, "Entered by staff", order.staff_entry.by, describeEntry(order))
+          ? entry(
+              placedAt,
+              "Entered by staff",
+              order.staff_entry.by,
+              describeEntry(order, this.original),
+            )
           : entry(placedAt, "Ordered", displayName(user), null),
       ),
     );
@@ -403,6 +420,7 @@ export class OrderDetail {
       ...labelledValues(contact),
     ].filter(([, value]) => value);
     const { email, note } = contact;
+    const dataButtons = orderDataButtons(order, this.account, () => this.#load());
     const accountUrl = this.account.hasPermission("customers")
       ? customerUrl(user)
       : `#orders?${new URLSearchParams({ show: "all", find: user })}`;
@@ -441,6 +459,7 @@ export class OrderDetail {
             ],
         ),
         this.#stepButtons(customerSteps(order)),
+        dataButtons.length > 0 && h("div", { class: "row-s" }, dataButtons),
       ),
     );
   }
@@ -519,10 +538,19 @@ export function contactLines({ name, email, address, phone }) {
 }
 
 /** List the choices with which staff entered an order, one on each line. */
-function describeEntry(order) {
+function describeEntry(order, original) {
   const { prices = {}, shipping_price: shipping, ...entry } = order.staff_entry;
-  const original = entry.copied_from && `#orders/${encodeURIComponent(entry.copied_from)}`;
-  const changed = order.lines.filter(({ item }) => Object.hasOwn(prices, item));
+  const href = entry.copied_from && `#orders/${encodeURIComponent(entry.copied_from)}`;
+  // A copy is entered with all its prices, so only those that differ from the original's are choices.
+  const listsPrices = !entry.returned && (!href || original);
+  const isKept = (item) =>
+    original?.lines.some((old) => old.item === item && old.price === prices[item]);
+  const changed = order.lines.filter(
+    ({ item }) => listsPrices && Object.hasOwn(prices, item) && !isKept(item),
+  );
+  const isShippingKept = original && shipping === (original.shipping ?? 0);
+  const isDiscounted =
+    order.discount > 0 && !order.discount_code && order.discount !== original?.discount;
   const lines = [
     entry.paid_by && `Paid: ${PAID_BY[entry.paid_by]}`,
     entry.handed_over && "Handed over",
@@ -530,9 +558,13 @@ function describeEntry(order) {
       ({ item, name }) =>
         `Price of ${isolateText(name)} set to ${formatMoney(prices[item], order)}`,
     ),
-    shipping !== undefined && `Shipping set to ${formatMoney(shipping, order)}`,
+    listsPrices &&
+      shipping !== undefined &&
+      !isShippingKept &&
+      `Shipping set to ${formatMoney(shipping, order)}`,
+    listsPrices && isDiscounted && `Discount of ${formatMoney(order.discount, order)} given`,
     entry.notify === false && "No email sent",
-    original && h("a", { href: original }, "View the original order"),
+    href && h("a", { href }, "View the original order"),
   ].filter(Boolean);
   return lines.length > 0 && lines.map((line, index) => [index > 0 && "\n", line]);
 }
@@ -580,14 +612,10 @@ function describeWait(reason) {
 function describeRefund(order, { amount, lines, shipping, fee = 0, restock }) {
   if (lines.length === 0 && shipping === 0)
     return amount === order.total ? "The whole payment" : "Part of the payment";
-  const units = lines.map(({ item, quantity }) => {
-    const { name } = order.lines.find((line) => line.item === item);
-    return `${quantity} × ${isolateText(name)}`;
-  });
   const extra = lines.reduce((rest, line) => rest - line.amount, amount + fee - shipping);
   const restocked = { true: " (restocked)", false: " (not restocked)" }[restock] ?? "";
   return [
-    units.length > 0 && units.join(", ") + restocked,
+    lines.length > 0 && listUnits(lines, order.lines) + restocked,
     shipping > 0 && "Shipping",
     fee > 0 && `Return fee of ${formatMoney(fee, order)} kept`,
     extra > 0 && `Extra amount of ${formatMoney(extra, order)}`,

@@ -66,6 +66,11 @@ export function awaitsPaymentOnDelivery({ status, payment, payment_method: metho
   return status === "placed" && Boolean(method) && !payment;
 }
 
+/** Return the copies that were given for an order's returned units, including cancelled ones. */
+export function exchangesOf(/** @type {{ copies?: any[] }} */ { copies = [] }) {
+  return copies.filter(({ returned }) => returned);
+}
+
 /**
  * Describe how an order's status differs between `before` and `after`. Returns null if it is the
  * same.
@@ -74,6 +79,7 @@ export function describeChange(before, after) {
   const [state] = statusLabel(after);
   if (state !== statusLabel(before)[0]) return `is now “${state}”`;
   if (after.refunds?.length > (before.refunds?.length ?? 0)) return "has a new refund";
+  if (exchangesOf(after).length > exchangesOf(before).length) return "has a new exchange";
   if (owesRefund(after) === owesRefund(before)) return null;
   return owesRefund(after) ? "now needs a refund" : "has already been refunded";
 }

@@ -6,13 +6,16 @@ import {
   REFUND_KEY_SECONDS,
 } from "../../../generated/constants.js";
 import { ApiError } from "../../lib/api.js";
-import { setText } from "../../lib/dom.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, isolateText } from "../../lib/format.js";
 import { parseInteger } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
+import { warningNotice } from "../error_notice.js";
 import { integerField } from "../fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../form_dialog.js";
+import { openExchangeDialog } from "./exchange_dialog.js";
 import { findOrders, updateOrder } from "./order_api.js";
+import { orderLink, restockField } from "./order_copies.js";
 import {
   awaitsPaymentOnDelivery,
   hadServerError,
@@ -32,13 +35,21 @@ const DAY_SECONDS = 24 * 3600;
 const EXTENSION_DAYS_MAX = 365;
 
 /** The names of the steps that need the permission `payments`. */
-const PAYMENT_STEPS = ["payment", "extend", "refund", "confirm-refund", "not-owed", "move"];
+const PAYMENT_STEPS = [
+  "payment",
+  "extend",
+  "refund",
+  "confirm-refund",
+  "not-owed",
+  "move",
+  "exchange",
+];
 
 /**
  * Return the steps for an order's header, the most likely one first.
  *
- * Each is `{ name, label, className, run }`. `run(done, { key, shop, withdrawn })` starts the step
- * and passes the updated order to `done`. A step without a dialog throws an ApiError if it fails.
+ * Each is `{ name, label, className, run }`. `run(done, { key, shop, account, withdrawn })` starts
+ * the step and passes the updated order to `done`. Without a dialog, it throws any ApiError.
  */
 export function mainSteps(order, account) {
   const { status, delivery = "open", refunds = [] } = order;
@@ -53,11 +64,13 @@ export function mainSteps(order, account) {
   if (awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
   const urgent = bindSteps(steps, order, account);
   if (urgent.length > 0 && !isDisputed(order)) urgent[0].className = "primary";
+  const hasUnits = new Refundable(order).lines.some(({ left }) => left > 0);
   const others = [
     ...(order.held_by ?? []).map(releaseStep),
     status === "placed" && delivery === "shipped" && !isPickup(order) && TRACKING,
     PRINT,
     COPY,
+    status === "placed" && delivery === "shipped" && hasUnits && EXCHANGE,
     status !== "cancelled" && (delivery === "shipped" ? RETURN : CANCEL),
   ];
   return [...urgent, ...bindSteps(others, order, account)];
@@ -156,20 +169,8 @@ const TRACKING = [
 ];
 const CONFIRM_PAYMENT = ["payment", "Mark as paid …", "", confirmPayment];
 const EXTEND = ["extend", "Extend deadline …", "", extendPayment];
-const REFUND = [
-  "refund",
-  "Refund …",
-  "",
-  (order, done) =>
-    openRefundDialog(
-      order,
-      noteFields("Shown on the order's page, and in the refund email."),
-      (updated) => {
-        toast(`Refund of ${formatMoney(updated.refunds.at(-1).amount, order)} recorded.`);
-        done(updated);
-      },
-    ),
-];
+const REFUND = ["refund", "Refund …", "", (order, done) => refundUnits(order, [], done)];
+const EXCHANGE = ["exchange", "Exchange …", "", exchange];
 const PRINT = ["print", "Print packing slip", "", () => print()];
 const COPY = [
   "copy",
@@ -243,15 +244,26 @@ function ship(order, done, withdrawn, { title, confirmLabel, outcome }) {
   });
 }
 
+function refundUnits(order, units, done) {
+  const notes = noteFields("Shown on the order's page, and in the refund email.");
+  const onRefunded = (updated) => {
+    toast(`Refund of ${formatMoney(updated.refunds.at(-1).amount, order)} recorded.`);
+    done(updated);
+  };
+  openRefundDialog(order, notes, onRefunded, units);
+}
+
+function exchange(order, _, { shop, account }) {
+  const refund = (units, next) => refundUnits(order, units, next);
+  openExchangeDialog(order, { shop, account, refund });
+}
+
 function cancel(order, done, { title, confirmLabel, outcome }) {
   openFormDialog({
     title,
     description: `This cannot be undone. ${describeCancellationRefund(order)}`,
     fields: [
-      new CheckboxField("restock", "Restock items", {
-        checked: true,
-        hint: "Untick this if the items cannot be sold again.",
-      }),
+      restockField("Restock items", order),
       new TextField("reason", "Reason", {
         hint: "Visible to the customer.",
         maxlength: NOTE_CHARACTERS_MAX,
@@ -320,8 +332,20 @@ function extendPayment(order, done, { shop }) {
 }
 
 function confirmPayment(order, done) {
+  const notice = h("div", { role: "alert" });
+  const another = new CheckboxField("another_payment", "This is another payment, to be refunded");
+  const showSuccessor = (successor) => {
+    notice.hidden = another.element.hidden = !successor;
+    if (!successor) return;
+    const name = `order ${orderName(successor)}`;
+    const text = "The payment belongs there, unless the customer has paid twice.";
+    const link = h("p", {}, "View ", orderLink(successor));
+    setChildren(notice, warningNotice(`This order was replaced by ${name}`, text, link));
+  };
+  showSuccessor(order.copies?.find(({ replaces, status }) => replaces && status !== "cancelled"));
   openFormDialog({
     title: `Mark order ${orderName(order)} as paid?`,
+    notice,
     description: `Confirm that you have received the full ${formatMoney(order.total, order)}.${
       order.status === "cancelled"
         ? " The order is cancelled, so it will be listed under “Refund due”."
@@ -335,10 +359,16 @@ function confirmPayment(order, done) {
         maxlength: CONTACT_CHARACTERS_MAX,
         spellcheck: "false",
       }),
+      another,
     ],
     confirmLabel: "Mark as paid",
-    send: ({ reference }, options) =>
-      updateOrder(order, "payment", { amount: order.total, reference }, options),
+    send: (values, options) =>
+      updateOrder(order, "payment", { amount: order.total, ...values }, options).catch((error) => {
+        if (error.details?.reason !== "already_replaced") throw error;
+        showSuccessor({ id: error.details.successor, number: error.details.number });
+        const problem = "Nothing was recorded. Tick the box only if the customer has paid twice.";
+        throw new ApiError("conflict", problem, { details: { field: another.name } });
+      }),
     done: onSuccess(order, "marked as paid", done),
   });
 }

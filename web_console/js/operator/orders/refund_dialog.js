@@ -6,6 +6,7 @@ import { parseAmount, parseInteger } from "../../lib/input.js";
 import { fieldRow } from "../fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../form_dialog.js";
 import { updateOrder } from "./order_api.js";
+import { restockField } from "./order_copies.js";
 import { orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 
@@ -30,9 +31,10 @@ export function refundRoute({ total, payment, disputes = [] }) {
  *
  * @param notes the fields for the message to the customer and the internal note
  * @param done called with the updated order
+ * @param units the `{ item, quantity }` that are selected at first
  */
-export function openRefundDialog(order, notes, done) {
-  const form = new RefundForm(order);
+export function openRefundDialog(order, notes, done, units = []) {
+  const form = new RefundForm(order, units);
   openFormDialog({
     title: `Refund order ${orderName(order)}`,
     fields: [...form.fields, ...notes],
@@ -46,16 +48,15 @@ export function openRefundDialog(order, notes, done) {
 
 /** The fields that select what to refund. Its field `refund` reads them as the call's arguments. */
 class RefundForm {
-  constructor(order) {
+  constructor(order, units) {
     this.order = order;
     this.left = new Refundable(order);
     this.quantities = this.left.lines.map((line, index) => this.#quantityField(line, index));
+    for (const { item, quantity } of units)
+      this.quantities[order.lines.findIndex((line) => line.item === item)].showValue(quantity);
     this.shipping = new CheckboxField("shipping", `Shipping (${this.#money(this.left.shipping)})`);
     this.shipping.element.hidden = this.left.shipping === 0;
-    this.restock = new CheckboxField("restock", "Restock these items", {
-      checked: true,
-      hint: "Untick this if the items cannot be sold again.",
-    });
+    this.restock = restockField("Restock these items", order);
     this.extra = new TextField("amount", "Extra amount", {
       hint: "Optional. Money on top of the items and shipping, for example for a flaw.",
       inputmode: "decimal",

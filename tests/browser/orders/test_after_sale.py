@@ -1,0 +1,369 @@
+"""Copies, successors and exchanges on an order's page, with two staff members."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.accessibility import check_accessibility
+from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browsers
+from tests.browser.german_shop import card, confirm, open_refund_dialog
+from tests.browser.keyboard import press
+from tests.browser.operator_page import dialog, stored
+from tests.browser.order_pages import click_action, fetch_order
+from tests.browser.shops import BERLIN, GERMANY, set_up
+from tests.browser.storefront.steps import mail_with
+from tests.shop.notifications.smtp_server import SmtpServer
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
+
+RIGHTS = ("orders", "payments", "catalogue", "customers")
+
+
+@pytest.fixture(scope="module")
+def smtp():
+    server = SmtpServer()
+    yield server
+    server.stop()
+
+
+@pytest.fixture(scope="module")
+def shop(tmp_path_factory, smtp):
+    extra = (
+        "[shop]\nurl = https://shop.test\n"
+        f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\n"
+        "from = shop@example.org\n"
+    )
+    folder = tmp_path_factory.mktemp("after-sale") / "cluster"
+    with temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            shop = ShopHelper(cluster, operator)
+            set_up(shop, GERMANY)
+            yield shop
+
+
+@pytest.fixture
+def browsers(chromium, shop):
+    shop.put_item("RED", "Red cap", 2000, 20, track_stock=True)
+    shop.put_item("BLUE", "Blue cap", 2000, 20)
+    shop.put_item("HAT", "Felt hat", 3500, 20)
+    search = {"text": "Felt hat"}
+    eventually(lambda: shop.operator.call("find_items", search)["items"], "it is found")
+    with open_browsers(chromium, shop.cluster) as browsers:
+        # The pages poll, and may do so while a busy machine elects a leader.
+        browsers.allow_error("50[34]")
+        yield browsers
+
+
+@pytest.fixture
+def visit(browsers, shop):
+    def visit(order, rights=RIGHTS):
+        """Open an order's page as a new staff member."""
+        user = shop.create_account("clerk")
+        shop.operator.call("put_staff", {"user": user, "rights": list(rights)})
+        page = browsers.page()
+        log_in(page, user)
+        page.goto(f"/operator#orders/{order['id']}")
+        expect(card(page, "History")).to_be_visible()
+        return page
+
+    return visit
+
+
+def place(shop):
+    """Create an unpaid order for two red caps, with a tenth off."""
+    arguments = {
+        "lines": [{"item": "RED", "quantity": 2}],
+        "contact": {"email": f"{shop.unique_name('buyer')}@example.org"},
+        "address": BERLIN,
+        "payment_method": "bank_transfer",
+        "discount_code": "WELCOME",
+    }
+    return shop.operator.call("create_order", arguments)
+
+
+def ship(shop):
+    order = place(shop)
+    payment = {"order": order["id"], "amount": order["total"], "reference": "bank"}
+    shop.operator.call("confirm_payment", payment)
+    shop.operator.call("mark_order", {"order": order["id"], "delivery": "shipped"})
+    return order
+
+
+def sell_at_counter(shop):
+    arguments = {
+        "lines": [{"item": "RED", "quantity": 2, "discount": 500}],
+        "contact": {"name": "Kim Caller", "phone": "030 1234567"},
+        "handed_over": True,
+        "paid": {"by": "cash"},
+        "expected_total": 3500,
+    }
+    return shop.operator.call("create_order", arguments)
+
+
+def copy_order(shop, order, **changes):
+    copy = shop.operator.call("get_order_copy", {"order": order["id"]})
+    arguments = {**copy["arguments"], "payment_method": "bank_transfer", **changes}
+    return shop.operator.call("create_order", arguments)
+
+
+def related(page):
+    return page.get_by_role("list", name="Related orders")
+
+
+def stocks(shop):
+    return stored(shop, "RED")["stock"], stored(shop, "BLUE")["stock"]
+
+
+def pick(page, name, count=1):
+    """Choose to exchange red caps for another product, and return the dialog."""
+    click_action(page, "Exchange")
+    modal = dialog(page, "Exchange items")
+    card(modal, "The customer returns").get_by_label("Red cap").fill(str(count))
+    search = modal.get_by_role("combobox")
+    search.fill(name)
+    expect(modal.get_by_role("option")).to_contain_text([name])
+    press(search, "ArrowDown")
+    press(search, "Enter")
+    card(modal, "The customer gets").get_by_label(name).fill(str(count))
+    return modal
+
+
+def quote_even(page, count=1):
+    confirm(pick(page, "Blue cap", count), "Continue")
+    return dialog(page, "This is an even exchange")
+
+
+def shown_exchange(page, shop, original):
+    """Wait for the page of an order's only exchange, and return that exchange."""
+    text = re.compile(f"Exchange for .*Red cap.* of order {original['number']}")
+    expect(related(page)).to_have_text(text)
+    (exchange,) = fetch_order(shop, original)["copies"]
+    return fetch_order(shop, exchange)
+
+
+def test_an_original_and_its_copies_name_each_other(visit, shop):
+    original = place(shop)
+    copy = copy_order(shop, original, shipping_price=100)
+    page = visit(original)
+    click_action(page, "Cancel order")
+    confirm(dialog(page, "Cancel order"), "Cancel order")
+    # Do not wait, because the next poll would bring the copies back.
+    texts = related(page).all_inner_texts()
+    assert texts == [f"Copied to order {copy['number']} (unpaid)"]
+
+    successor = copy_order(shop, original)
+    expect(related(page)).to_contain_text(f"Replaced by order {successor['number']}")
+    check_accessibility(page)
+    related(page).get_by_role("link").last.click()
+    expect(related(page)).to_have_text(f"Replaces order {original['number']}")
+    expect(card(page, "History")).not_to_contain_text("set to")
+
+    page = visit(copy, ["orders"])
+    expect(related(page)).to_have_text(f"Copy of order {original['number']}")
+    expect(card(page, "History")).to_contain_text("Shipping set to €1.00")
+    expect(card(page, "History")).not_to_contain_text(re.compile("Price|Discount"))
+
+
+def test_paying_a_replaced_order_needs_a_confirmation(browsers, visit, shop):
+    browsers.allow_error("409")
+    original = place(shop)
+    shop.operator.call("cancel_order", {"order": original["id"]})
+    ann = visit(original)
+    ann.get_by_role("button", name="Mark as paid").click()
+    warning = f"replaced by order {copy_order(shop, original)['number']}"
+    ben = visit(original)
+    ben.get_by_role("button", name="Mark as paid").click()
+    expect(dialog(ben, "as paid")).to_contain_text(warning)
+
+    for page in ben, ann:
+        modal = dialog(page, "as paid")
+        modal.get_by_label("Reference").fill("bank 2")
+        modal.get_by_role("button", name="Mark as paid").click()
+        expect(modal).to_contain_text("Nothing was recorded")
+        expect(modal).to_contain_text(warning)
+    assert "payment" not in fetch_order(shop, original)
+    check_accessibility(ann)
+    modal.get_by_label("This is another payment").check()
+    confirm(modal, "Mark as paid")
+    assert fetch_order(shop, original)["payment"]["refund"] == "due"
+
+
+def test_an_even_exchange_is_a_free_order(visit, shop, smtp):
+    original = ship(shop)
+    page = visit(original)
+    modal = pick(page, "Blue cap")
+    check_accessibility(page)
+    confirm(modal, "Continue")
+    # The second half of a double click lands here, and must create nothing.
+    page.get_by_role("button", name="Create free order").hover()
+    page.mouse.down(click_count=2)
+    page.mouse.up(click_count=2)
+    check_accessibility(page)
+    confirm(dialog(page, "even exchange"), "Create free order")
+
+    exchange = shown_exchange(page, shop, original)
+    assert (exchange["total"], exchange["delivery"]) == (0, "open")
+    assert exchange["address"] == BERLIN
+    assert exchange["shipping_method"]["id"] == original["shipping_method"]["id"]
+    assert stocks(shop) == (19, 19)
+    assert "refunds" not in fetch_order(shop, original)
+    assert "refund" not in mail_with(smtp, original["contact"]["email"], "Blue cap")
+    expect(card(page, "History")).not_to_contain_text("set to")
+
+
+def test_a_colleague_does_not_restock_exchanged_units_again(visit, shop):
+    original = ship(shop)
+    ann, ben = visit(original), visit(original)
+    click_action(ben, "Mark as returned")
+    returning = dialog(ben, "as returned")
+    expect(returning.get_by_label("Restock")).to_be_checked()
+    confirm(quote_even(ann), "Create free order")
+    exchange = shown_exchange(ann, shop, original)
+    returning.get_by_role("button", name="Mark as returned").click()
+    expect(returning).to_contain_text("has a new exchange")
+    confirm(returning, "Go back")
+
+    expect(related(ben)).to_contain_text(f"exchanged in order {exchange['number']}")
+    click_action(ben, "Exchange")
+    expect(dialog(ben, "Exchange items")).to_contain_text("1 left to exchange")
+    confirm(dialog(ben, "Exchange items"), "Cancel")
+    refund = open_refund_dialog(ben, original)
+    refund.get_by_label("Red cap").fill("1")
+    expect(refund.get_by_label("Restock")).not_to_be_checked()
+    expect(refund).to_contain_text(f"in an exchange (order {exchange['number']})")
+    check_accessibility(ben)
+
+    shop.operator.call("cancel_order", {"order": exchange["id"]})
+    ben.reload()
+    again = quote_even(ben)
+    expect(again.get_by_label("Restock")).not_to_be_checked()
+    confirm(again, "Cancel")
+    click_action(ben, "Mark as returned")
+    expect(returning.get_by_label("Restock")).not_to_be_checked()
+    expect(returning).to_contain_text("may be in stock already")
+
+
+def test_two_colleagues_cannot_exchange_the_same_units(browsers, visit, shop):
+    browsers.allow_error("409")
+    original = ship(shop)
+    ann, ben = visit(original), visit(original)
+    first, second = quote_even(ann, 2), quote_even(ben, 2)
+    first.get_by_label("Delivery").select_option(label="Handed over now")
+    confirm(first, "Create free order")
+    second.get_by_role("button", name="Create free order").click()
+
+    expect(second.locator(".notice.bad")).to_be_visible()
+    assert shown_exchange(ann, shop, original)["delivery"] == "shipped"
+    assert stocks(shop) == (20, 18)
+
+
+@pytest.mark.parametrize("has_arrived", [True, False])
+@pytest.mark.parametrize("path", ["orders", "inventory"])
+def test_an_interrupted_exchange_happens_once(browsers, visit, shop, path, has_arrived):
+    browsers.allow_error("ERR_FAILED")
+    original = ship(shop)
+    page = visit(original)
+
+    def lose(route):
+        if has_arrived:
+            assert route.fetch().ok
+        route.abort()
+
+    page.route(f"**/api/v1/{path}", lose, times=1)
+    confirm(quote_even(page), "Create free order")
+    unfinished = dialog(page, "The exchange is not finished")
+    confirm(unfinished, "Later")
+    click_action(page, "Exchange")
+    expect(unfinished).to_contain_text("not known" if path == "orders" else "in stock")
+    page.reload()
+    confirm(unfinished, "Try again")
+
+    shown_exchange(page, shop, original)
+    assert stocks(shop) == (19, 19)
+    related(page).get_by_role("link").click()
+    expect(related(page)).to_contain_text("exchanged in")
+    expect(unfinished).to_have_count(0)
+
+
+def test_a_refused_restocking_is_reported(browsers, visit, shop):
+    browsers.allow_error("404")
+    original = ship(shop)
+    page = visit(original)
+    modal = quote_even(page)
+    shop.operator.call("remove_item", {"item": "RED"})
+    confirm(modal, "Create free order")
+
+    warning = dialog(page, "were not restocked")
+    expect(warning).to_contain_text("There is no item RED")
+    check_accessibility(page)
+    confirm(warning, "View the new order")
+    shown_exchange(page, shop, original)
+
+
+def test_a_sold_out_exchange_can_be_repeated(browsers, visit, shop):
+    browsers.allow_error("409")
+    original = ship(shop)
+    shop.put_item("BLUE", "Blue cap", 2000, 0)
+    page = visit(original)
+    modal = quote_even(page)
+    modal.get_by_role("button", name="Create free order").click()
+    expect(modal.locator(".notice.bad")).to_contain_text("stock")
+    assert stocks(shop) == (18, 0)
+
+    shop.put_item("BLUE", "Blue cap", 2000, 1)
+    # An untracked item has no stock to change, which is no failure.
+    shop.operator.call("change_item", {"item": "RED", "track_stock": False})
+    confirm(modal, "Create free order")
+    shown_exchange(page, shop, original)
+    assert stored(shop, "RED")["track_stock"] is False
+
+
+def test_exchanging_and_restocking_need_their_permissions(visit, shop):
+    original = sell_at_counter(shop)
+    packer = visit(original, ["orders"])
+    expect(packer.get_by_role("button", name="Exchange")).to_have_count(0)
+    page = visit(original, ["orders", "payments"])
+    modal = quote_even(page)
+    expect(modal).to_contain_text("Ask someone with the Products permission")
+    confirm(modal, "Create free order")
+
+    assert shown_exchange(page, shop, original)["staff_entry"]["handed_over"]
+    assert stocks(shop) == (18, 19)
+
+
+def test_an_uneven_exchange_leads_to_a_refund_and_a_new_order(visit, shop):
+    original = ship(shop)
+    page = visit(original)
+    modal = pick(page, "Felt hat")
+    modal.get_by_label("Red cap").fill("3")
+    modal.get_by_role("button", name="Continue").click()
+    expect(modal).to_contain_text("from 0 to 2")
+    modal.get_by_label("Red cap").fill("1")
+    confirm(modal, "Continue")
+    modal = dialog(page, "This is a refund and a new order")
+    expect(modal).to_contain_text(re.compile(r"€20\.00.*€35\.00"))
+    assert not {"refunds", "copies"} & fetch_order(shop, original).keys()
+    check_accessibility(page)
+    confirm(modal, "Start with the refund …")
+    confirm(dialog(page, "Refund order"), "Refund")
+
+    assert [each["amount"] for each in fetch_order(shop, original)["refunds"]] == [1800]
+    expect(card(page, "Products")).to_contain_text("Felt hat")
+    expect(card(page, "Products")).not_to_contain_text("Red cap")
+
+
+def test_a_discount_without_a_code(visit, shop):
+    page = visit(sell_at_counter(shop))
+    expect(page.get_by_role("row", name="Discount \N{MINUS SIGN}€5.00")).to_be_visible()
+    expect(card(page, "History")).to_contain_text("Discount of €5.00 given")
+
+
+def test_an_order_without_an_email_address_offers_its_data(visit, shop):
+    order = sell_at_counter(shop)
+    for rights, count in (RIGHTS, 2), (["orders"], 0):
+        customer = card(visit(order, rights), "Customer")
+        expect(customer.get_by_role("button", name=" data")).to_have_count(count)

@@ -1,0 +1,202 @@
+// @ts-check
+// The dialogs of an exchange. Staff pick the units, and the server says whether it is even.
+
+import { QUANTITY_MAX } from "../../../generated/constants.js";
+import { ApiError, api } from "../../lib/api.js";
+import { h } from "../../lib/dom.js";
+import { formatInteger, formatMoney } from "../../lib/format.js";
+import { combobox } from "../combobox.js";
+import { warningNotice } from "../error_notice.js";
+import { areValid, integerField, SelectField } from "../fields.js";
+import { CheckboxField, openFormDialog } from "../form_dialog.js";
+import { findItems, isTracked } from "../products/item_api.js";
+import {
+  mayRetry,
+  requestName,
+  resumeExchange,
+  sendExchange,
+  showExchange,
+} from "./exchange_request.js";
+import { describeItem } from "./new_order_lines.js";
+import { listUnits, restockField } from "./order_copies.js";
+import { exchangesOf, orderName } from "./order_labels.js";
+import { Refundable } from "./refund_amounts.js";
+
+/**
+ * `refund` opens the refund dialog for some units, and calls `next` once they are refunded.
+ * @typedef {{ shop: any, account: any, refund: (units: any[], next: () => void) => void }} Context
+ */
+
+/** A list of items, each with a field for its number of units. */
+class UnitList {
+  /** @type {any[]} */
+  lines = [];
+  element = h("div", { class: "stack-s" });
+
+  /** Add an item unless it is listed, and return its field. */
+  add(/** @type {any} */ { item, name }, /** @type {string} */ note, max = QUANTITY_MAX) {
+    const listed = this.lines.find((line) => line.item === item);
+    if (listed) return listed.field;
+    const hint = [h("bdi", {}, item), note];
+    const field = integerField("", h("bdi", {}, name), { min: 0, max, hint, placeholder: "0" });
+    field.input.parentNode.replaceWith(field.input); // It has no unit.
+    field.element.classList.add("refund-line");
+    this.element.append(field.element);
+    this.lines.push({ item, name, field });
+    return field;
+  }
+
+  get units() {
+    const units = this.lines.map(({ item, field }) => ({ item, quantity: field.value }));
+    return units.filter(({ quantity }) => quantity > 0);
+  }
+
+  get isValid() {
+    return areValid(this.lines.map(({ field }) => field)) && this.units.length > 0;
+  }
+
+  get text() {
+    return listUnits(this.units, this.lines);
+  }
+}
+
+/** @param {any} order @param {Context} context */
+export function openExchangeDialog(order, context) {
+  if (resumeExchange(requestName(order, context.account))) return;
+  const [returned, wanted] = [new UnitList(), new UnitList()];
+  const exchanged = exchangesOf(order).flatMap((each) =>
+    each.status === "cancelled" ? [] : each.returned,
+  );
+  for (const line of new Refundable(order).lines) {
+    const gone = exchanged.filter(({ item }) => item === line.item);
+    const left = gone.reduce((rest, { quantity }) => Math.max(0, rest - quantity), line.left);
+    returned.add(line, ` · ${formatInteger(left)} left to exchange`, left);
+  }
+  const group = (/** @type {string} */ title, /** @type {unknown[]} */ ...content) =>
+    h(
+      "section",
+      { class: "stack-s exchange-units", "aria-label": title },
+      h("h3", {}, title),
+      content,
+    );
+  openFormDialog({
+    title: `Exchange items of order ${orderName(order)}`,
+    content: [
+      group("The customer returns", returned.element),
+      group("The customer gets", productSearch(wanted, context), wanted.element),
+    ],
+    confirmLabel: "Continue",
+    send: () => {
+      if (!returned.isValid || !wanted.isValid)
+        throw new ApiError("bad_request", "Enter how many units the customer returns and gets.");
+      const body = { returned: returned.units, lines: wanted.units };
+      return api("POST", `/orders/${encodeURIComponent(order.id)}/exchange-quote`, { body });
+    },
+    done: (quote) => {
+      const summary = [
+        h("p", {}, `Returned: ${returned.text} · ${formatMoney(quote.returned_value)}`),
+        h("p", {}, `New: ${wanted.text} · ${formatMoney(quote.new_value)}`),
+      ];
+      const notice = h("div", { class: "wrap-anywhere" }, summary);
+      if (quote.is_even) confirmEven(order, quote.arguments, notice, context);
+      else explainUneven(order, returned.units, wanted.units, notice, context);
+      // A double click on “Continue” must not also press the button that takes its place.
+      notice.closest("dialog").lastChild.onclick = (/** @type {any} */ { detail }) => detail < 2;
+    },
+  });
+  returned.lines[0].field.input.focus();
+}
+
+/** Create the field that adds products to a list. @param {UnitList} list @param {Context} context */
+function productSearch(list, { account }) {
+  const all = account.hasPermission("catalogue");
+  const stock = (/** @type {any} */ item) =>
+    isTracked(item) ? ` · ${formatInteger(item.stock)} in stock` : "";
+  const { element } = combobox("Add a product", {
+    placeholder: "Name, SKU or barcode",
+    search: async (text) => (await findItems({ text: text || undefined, all })).items,
+    describe: (item) => [describeItem(item, stock(item)), formatMoney(item.price)],
+    pick: (item) => {
+      const field = list.add({ item: item.id, name: item.name }, stock(item));
+      field.showValue((field.value ?? 0) + 1);
+    },
+  });
+  // Enter picks a product, and must not submit the dialog.
+  element.onkeydown = (/** @type {KeyboardEvent} */ { key }) => key !== "Enter";
+  return element;
+}
+
+/** @param {any} order @param {any} free @param {unknown} notice @param {Context} context */
+function confirmEven(order, free, notice, { shop, account }) {
+  const name = requestName(order, account);
+  // Units of a cancelled exchange can be exchanged again, but may have been restocked then.
+  const undone = exchangesOf(order).filter(
+    (/** @type {any} */ each) => each.status === "cancelled",
+  );
+  const restock = restockField("Restock the returned items", order, undone);
+  restock.element.hidden = !account.hasPermission("catalogue");
+  const notify = new CheckboxField("notify", "Email the order to the customer", { checked: true });
+  notify.element.hidden = !(shop.info.mail && free.contact?.email);
+  const units = listUnits(free.returned, order.lines);
+  /** @type {any} */
+  let request;
+  openFormDialog({
+    title: "This is an even exchange",
+    notice,
+    description: [
+      "Both cost the same today, so the customer gets a free order, and no refund.",
+      restock.element.hidden && " Ask someone with the Products permission to restock the returns.",
+    ],
+    fields: [deliveryField(free, shop), restock, notify],
+    confirmLabel: "Create free order",
+    send: async ({ delivery, restock, notify }, { key }) => {
+      const shipping =
+        delivery === true
+          ? { handed_over: true, shipping_method: undefined, shipping_price: undefined }
+          : { handed_over: false, shipping_method: delivery, shipping_price: 0 };
+      request = { body: { ...free, ...shipping, notify }, key, sentAt: Date.now(), restock, units };
+      try {
+        await sendExchange(name, request);
+        return true;
+      } catch (error) {
+        if (!mayRetry(error)) throw error;
+        return false; // Close this dialog, because an edited order would be a second one.
+      }
+    },
+    done: (isFinished) => (isFinished ? showExchange(request) : resumeExchange(name, request)),
+  });
+}
+
+/** Create the field whose value is a shipping method's id, or true for handing over. */
+function deliveryField(/** @type {any} */ free, /** @type {any} */ shop) {
+  /** @type {any[]} */
+  const methods = shop.info.shipping_methods.length
+    ? shop.info.shipping_methods
+    : [{ name: "Ship" }];
+  const usable = methods.filter(({ id, pickup }) => free.address || pickup || !id);
+  const choices = [...usable.map(({ id, name }) => [id, name]), [true, "Handed over now"]];
+  const hint = free.address ? "A parcel goes to this order's address." : null;
+  const field = new SelectField("delivery", "Delivery", choices, { hint });
+  field.showValue(free.handed_over || usable.find(({ id }) => id === free.shipping_method)?.id);
+  return field;
+}
+
+/** @type {(order: any, returned: any[], lines: any[], notice: unknown, context: Context) => void} */
+function explainUneven(order, returned, lines, notice, { refund }) {
+  const href = `#new-order?${new URLSearchParams({ copy: order.id, lines: JSON.stringify(lines) })}`;
+  openFormDialog({
+    title: "This is a refund and a new order",
+    notice,
+    description:
+      order.total === 0 && "This order was free. Refund any money on the order that was paid.",
+    content: warningNotice(
+      "Today's prices differ",
+      "First refund what the customer paid for the returned items. The new order then opens, to " +
+        "be paid in full. Each step can email the customer. Nothing has been changed or sent yet.",
+      h("p", {}, "Or ", h("a", { href }, "enter the new order without a refund"), "."),
+    ),
+    confirmLabel: "Start with the refund …",
+    send: () => {},
+    done: () => refund(returned, () => location.assign(href)),
+  });
+}
