@@ -159,7 +159,7 @@ class Router:
         """Return the shard that issued the request's session."""
         return await self._forwarder.find_shard(context)
 
-    async def _create_known_guest(self, context: RequestContext) -> Any:
+    async def _create_known_guest(self, context: RequestContext[Any]) -> Any:
         """Create a guest, and cache her name for the limits per account."""
         response: Any = await self._create_guest(context)
         guest = CREATE_GUEST.decode_response(response)

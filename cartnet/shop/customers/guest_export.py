@@ -7,7 +7,7 @@ cursor is therefore one of ``find_orders``, or one of ``list_withdrawals``.
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -51,7 +51,7 @@ _ALL_WITHDRAWALS: Final = f"{'9' * 15}-{'f' * HASH_DIGITS}"
 class GuestExport:
     """Answers one request, by making other staff calls with the caller's rights."""
 
-    def __init__(self, routes: Routes, context: RequestContext) -> None:
+    def __init__(self, routes: Routes, context: RequestContext[Any]) -> None:
         self._routes = routes
         self._context = context
         self._args: ExportGuestArgs | ExportOrderArgs = context.args

@@ -350,7 +350,8 @@ FIND_ORDERS: Final = Call(
     "staff",
     "Search all customers' orders, newest first. `text` is an order number, order"
     " id, invoice or credit note number, SKU, tracking number or payment reference, or"
-    " part of a name or address. With `exact`, it is one of those whole values or a"
+    " part of a name or address. A phone number is found by its last seven digits."
+    " With `exact`, `text` is one of the whole values, or a"
     " whole email address. `buyer` selects the orders with an email address, in any"
     " letter case. `owed_on_delivery` selects the orders that are still"
     " to be paid on delivery, and `on_hold` the unshipped ones that an app, a dispute"

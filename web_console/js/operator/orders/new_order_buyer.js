@@ -20,7 +20,7 @@ import { addressFields } from "./order_corrections.js";
 const BUYERS_SHOWN = 10;
 
 /** Create the customer's fields. Picking a customer fills them, and fires `input`. */
-export function buyerFields(/** @type {Context} */ context, /** @type {any} */ _pick = null) {
+export function buyerFields(/** @type {Context} */ context) {
   const search = customerSearch((found) => pick(found).catch((error) => toast(error.message)));
   search.element.hidden = !context.account.hasPermission("customers");
   const maxlength = CONTACT_CHARACTERS_MAX;
