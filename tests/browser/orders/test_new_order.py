@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import json
 import re
+import time
+from itertools import cycle
+from urllib.parse import urlencode
 
 import pytest
 from playwright.sync_api import expect
@@ -22,6 +26,7 @@ from tests.system.conditions import eventually
 MUG_EAN = "4006381333931"
 TEA_UPC = "036000291452"
 CREATE = "**/api/v1/orders"
+HUMAN_GAPS = (90, 240, 130, 60, 210)
 
 
 @pytest.fixture(scope="module")
@@ -48,6 +53,8 @@ def shop(tmp_path_factory, smtp):
             set_up(shop, {**GERMANY, "shipping_methods": methods})
             shop.put_item("MUG", "<b>Mug</b>", 1200, 500, gtin=MUG_EAN)
             shop.put_item("TEA", "Green tea", 450, 500, gtin=TEA_UPC)
+            shop.put_item("CAP-RED", "Cap", 100, 500)
+            shop.put_item("10435", "Poster", 100, 500)
             add_item(shop, "WORK", hidden=True, track_stock=False)
             yield shop
 
@@ -81,6 +88,23 @@ def scan(page, *codes):
     page.keyboard.type("".join(f"{code}\n" for code in codes))
 
 
+def send_keys(page, text, end, gaps):
+    """Type with these gaps in the events' timestamps, however busy the machine is.
+
+    :param gaps: Milliseconds, which are repeated as often as needed.
+    """
+    session, at = page.context.new_cdp_session(page), time.time()
+    special = {"Enter": ("\r", 13), "Tab": ("", 9), "Shift": ("", 16)}
+    for character, gap in zip([*text, end], cycle(gaps)):
+        for key in ["Shift", character] if character.isupper() else [character]:
+            typed, code = special.get(key, (key, 0))
+            event = {"key": key, "windowsVirtualKeyCode": code, "timestamp": at}
+            event |= {"type": "keyDown", "text": typed}
+            session.send("Input.dispatchKeyEvent", event)
+        at += gap / 1000
+    session.detach()
+
+
 def open_form(browsers, shop, *codes, width=1280):
     page = open_page(browsers, shop, "new-order", width)
     expect(page.get_by_label("Add a product").first).to_be_focused()
@@ -108,9 +132,12 @@ def create_button(page, total):
 
 
 def created_order(page, shop):
-    """Wait for an order's page, and return that order."""
-    expect(page.get_by_role("heading", level=1)).to_have_text(re.compile(r"Order \d"))
-    return fetch_order(shop, {"id": page.url.rpartition("/")[2]})
+    """Wait for an order's page or for the notice of a sale, and return that order."""
+    name = re.compile(r"Order \d")
+    link = page.locator(".notice.ok").get_by_role("link", name=name)
+    expect(page.get_by_role("heading", level=1, name=name).or_(link)).to_be_visible()
+    url = link.get_attribute("href") if link.count() else page.url
+    return fetch_order(shop, {"id": url.rpartition("/")[2]})
 
 
 def create(page, shop, total):
@@ -147,11 +174,96 @@ def test_a_market_sale_takes_at_most_five_clicks(browsers, shop):
     assert (order["delivery"], order["payment"]["amount"]) == ("shipped", 1650)
     assert order["staff_entry"]["paid_by"] == "cash"
     assert shop.stock("MUG") == stock - 1
+    page.get_by_role("link", name=f"Order {order['number']}").click()
     expect(page.get_by_role("row", name="Total €16.50")).to_be_visible()
     expect(page.get_by_role("row", name="Shipping")).to_have_count(0)
+
+
+@pytest.mark.parametrize("start", ["empty", "buyer", "copy"])
+def test_the_next_sale_keeps_only_the_switches(browsers, shop, start):
+    earlier = enter_order(shop, [{"item": "MUG"}], billing_address=BERLIN)
+    query = {
+        "buyer": f"?buyer={earlier['contact']['email']}",
+        "copy": f"?copy={earlier['id']}",
+    }
+    page = open_page(browsers, shop, f"new-order{query.get(start, '')}")
+    page.get_by_label("Handed over now").check()
+    if start != "copy":
+        scan(page, "MUG")
+    for name in ["Decrease", "Increase", "Increase", "Decrease"]:
+        page.get_by_role("button", name=f"{name} quantity").click(force=True)
+    field(page, "Name").first.fill("Robin")
+    field(page, "Percentage off").fill("12,5")
+    expect(field(page, "Discount code")).to_be_disabled()
+    field(page, "Paid by").select_option("card")
+    field(page, "Reference").fill("slip 7")
+    assert create(page, shop, "21.00")["discount"] == 300
+
+    expect(page.get_by_label("Add a product").first).to_be_focused()
+    assert page.url.endswith("#new-order")
+    scan(page, "TEA")
+    with page.expect_request(CREATE) as sent:
+        create_button(page, "4.50").click()
+    assert sent.value.post_data_json == {
+        "lines": [{"item": "TEA", "quantity": 1}],
+        "handed_over": True,
+        "paid": {"by": "cash" if start == "copy" else "card"},
+        "notify": False,
+        "expected_total": 450,
+    }
+    expect(page.locator(".notice.ok")).to_contain_text("€4.50")
+
+
+def test_an_item_is_recounted_during_a_sale(browsers, shop):
+    browsers.allow_error("409")
+    item = add_item(shop, "SOAP", stock=0)
+    page = open_form(browsers, shop, item)
+    page.get_by_label("Handed over now").check()
+    create_button(page, "10.00").click()
+    expect(page.locator(".dock")).to_contain_text("stock")
+    page.get_by_role("button", name="Recount").click()
+    field(page, "Units in stock").fill("3")
+    send_keys(page, TEA_UPC, "Enter", [120])
+    page.get_by_role("button", name="Save stock").click()
+
+    expect(page.locator("#view")).not_to_contain_text("stock")
+    create(page, shop, "14.50")
+    assert shop.stock(item) == 2
+
+
+def test_the_form_says_that_an_invoice_will_name_nobody(browsers, shop):
+    page = open_form(browsers, shop, "WORK")
+    customer = card(page, "Customer")
+    page.get_by_label("Handed over now").check()
+    field(page, "Quantity").fill("25")
+    expect(create_button(page, "250.00")).to_be_visible()
+    expect(customer).to_contain_text("The invoice will name nobody")
+    expect(customer).not_to_contain_text("German invoice")
+    field(page, "Quantity").fill("26")
+    field(page, "Name").fill("Robin")
+    expect(customer).to_contain_text(re.compile("have no address.*Above €250.00"))
+    expect(page.locator(".dock")).to_contain_text("have no address")
+    customer.locator("summary").click()
+    page.get_by_label("Separate billing address").check()
+    expect(customer).not_to_contain_text("The invoice will")
+
+
+@pytest.mark.parametrize(
+    ("label", "total"), [("Price", "1,205.90"), ("Shipping price", "1,212.00")]
+)
+def test_an_absurd_price_needs_confirming(browsers, shop, label, total):
+    page = open_form(browsers, shop, "MUG")
+    fill_address(page, BERLIN)
+    field(page, label).fill("1200")
+    create_button(page, total).click()
+    expect(page.get_by_role("dialog")).to_contain_text("€1,200.00 instead of")
+    page.keyboard.press("Enter")
+    expect(field(page, label)).to_be_focused()
+    create_button(page, total).click()
+    page.get_by_role("button", name="Charge this price").click()
+    created_order(page, shop)
     page.locator(".toast").get_by_role("button", name="New order").click()
     expect(page.get_by_label("Add a product").first).to_be_focused()
-    expect(page.locator(".new-lines li")).to_have_count(0)
 
 
 def test_no_scan_is_lost_and_none_submits(browsers, shop):
@@ -294,29 +406,116 @@ def test_an_unknown_outcome_survives_a_reload(browsers, shop, has_arrived):
     expect(page.get_by_label("Add a product").first).to_be_focused()
 
 
-def test_a_scan_does_not_end_up_in_a_price(browsers, shop):
-    page = open_form(browsers, shop, "MUG")
-    page.get_by_label("Handed over now").check()
-    price = field(line(page, "<b>Mug</b>"), "Price")
-    price.fill("9")
-    # The page tells a scanner by its speed, so stop the clock on a busy machine.
-    page.clock.set_fixed_time(page.evaluate("Date.now() / 1000"))
-    scan(page, TEA_UPC)
-
-    expect(price).to_have_value("9")
-    expect(create_button(page, "13.50 · Cash")).to_be_visible()
+FORM_STATE = """() => [...document.querySelectorAll(
+    "#view :is(input, select, details, [role=option]), dialog, .toast")]
+  .filter((each) => !each.closest("[aria-label=Cap], [aria-label='Green tea']"))
+  .map((each) => [each.labels?.[0].textContent, each.value, each.checked, each.open,
+    each.disabled, each.ariaInvalid, each.checkVisibility()].join())"""
 
 
-@pytest.mark.parametrize("label", ["Name", "Find a customer", "Postcode"])
-def test_a_scan_does_not_end_up_in_the_customers_details(browsers, shop, label):
+@pytest.mark.parametrize(
+    ("pace", "end", "is_paid"),
+    [
+        ("slow", "Tab", True),
+        ("slow", "Enter", False),
+        ("fast", "Tab", False),
+        ("fast", "Enter", True),
+    ],
+)
+def test_a_scan_adds_its_item_from_every_control(browsers, shop, pace, end, is_paid):
+    gaps = {"fast": [5], "slow": [140, 160, 150]}[pace]
+    browsers.allow_error("40[049]")  # Half a code may be quoted.
+    item = add_item(shop, shop.unique_name("pot"), stock=1, weight_grams=1000)
+    lines = [{"item": item, "discount": 100} if is_paid else {"item": item}]
+    original = enter_order(
+        shop, lines, billing_address=BROOKLYN, shipping_method="express"
+    )
+    page = open_copy(browsers, shop, original)
+    email = original["contact"]["email"]
+    page.get_by_role("combobox", name="Find a customer").fill(email)
+    page.get_by_role("option", name=email).click()
+    field(page, "Earlier addresses").select_option(index=1)
+    expect(field(page, "Shipping method")).to_have_value("express")
+    field(page, "Payment method").select_option("on_delivery")
+    page.get_by_label("Paid now").set_checked(is_paid)
+    page.get_by_label("Add a product").first.fill("left over")
+    focus(field(page, "Price"))
+    kinds = "a, button, input, select, textarea, summary, [tabindex]"
+    controls = page.locator(f"#view :is({kinds}):visible:not(:disabled)")
+    before = page.evaluate(FORM_STATE)
+    assert controls.count() > 35
+
+    for count, control in enumerate(controls.element_handles(), 1):
+        where = control.evaluate("each => each.outerHTML.slice(0, 200)")
+        for code, name in [("CAP-RED", "Cap"), (TEA_UPC, "Green tea")]:
+            control.evaluate("each => { each.focus(); each.select?.(); }")
+            send_keys(page, code, end, gaps)
+            expect(field(line(page, name), "Quantity"), where).to_have_value(str(count))
+        total = f"{(original['total'] + count * 550) / 100:.2f}"
+        expect(create_button(page, total), where).to_be_visible()
+        assert page.evaluate(FORM_STATE) == before, where
+
+
+def test_a_slow_scan_keeps_the_chosen_methods(browsers, shop):
+    browsers.allow_error("40[09]")
+    page = open_form(browsers, shop, add_item(shop, "ANVIL", weight_grams=5000))
+    field(page, "Shipping method").select_option("express")
+    field(page, "Payment method").select_option("on_delivery")
+    focus(field(page, "Quantity"))
+    # Meanwhile, the quantity makes the parcel too heavy.
+    page.keyboard.type(f"{MUG_EAN}\n", delay=120)
+
+    expect(create_button(page, "36.90")).to_be_visible()
+    expect(field(page, "Payment method")).to_have_value("on_delivery")
+
+
+@pytest.mark.parametrize(("label", "value"), [("Name", ""), ("Country", "DE")])
+def test_slow_scans_may_overtake_the_search(browsers, shop, label, value):
     page = open_form(browsers, shop)
-    control = field(page, label).first
-    control.fill("101")
-    page.clock.set_fixed_time(page.evaluate("Date.now() / 1000"))
-    scan(page, TEA_UPC)
+    held = []
+    page.route("**/search?*", lambda route: held.append(route), times=1)
+    focus(field(page, label))
+    for _ in range(3):
+        send_keys(page, "CAP-RED", "Enter", [120])
+    held[0].continue_()
 
-    expect(control).to_have_value("101")
-    expect(field(line(page, "Green tea"), "Quantity")).to_have_value("1")
+    expect(field(page, "Quantity")).to_have_value("3")
+    expect(field(page, label)).to_have_value(value)
+
+
+def test_an_unknown_barcode_leaves_a_price_as_it_was_typed(browsers, shop):
+    page = open_form(browsers, shop, "MUG")
+    focus(field(page, "Price"))
+    send_keys(page, "94000000000006", "Tab", [500, *[120] * 20])
+
+    expect(page.locator(".toast")).to_contain_text("“4000000000006” was not added")
+    expect(field(page, "Price")).to_have_value("9")
+    expect(field(page, "Price")).to_be_focused()
+
+
+def test_typing_is_not_taken_for_a_scan(browsers, shop):
+    page = open_form(browsers, shop, "MUG")
+    for label, text, gaps in [
+        ("Postcode", "10435", HUMAN_GAPS),  # It is also an SKU.
+        ("City", "CAP-RED", HUMAN_GAPS),
+        ("Name", "Tea", [100]),
+        ("Phone number", "030123456789", [100]),
+    ]:
+        focus(field(page, label))
+        send_keys(page, text, "Tab", gaps)
+        expect(field(page, label)).not_to_be_focused()
+        expect(field(page, label)).to_have_value(text)
+    press(field(page, "Shipping method"), "e")
+    expect(create_button(page, "26.90")).to_be_visible()
+    page.keyboard.press("ArrowUp")
+    expect(create_button(page, "17.90")).to_be_visible()
+    browsers.allow_error("400")
+    field(page, "Postcode").fill("")
+    focus(field(page, "Country"))
+    send_keys(page, "United St", "Tab", HUMAN_GAPS)
+    expect(field(page, "State or region")).to_be_visible()
+    press(page.get_by_label("Handed over now"), "Space")
+    expect(create_button(page, "12.00")).to_be_visible()
 
 
 def test_a_new_price_or_too_little_stock_is_shown_before_anything_is_sold(
@@ -388,6 +587,7 @@ def test_an_earlier_buyer_fills_in_her_details(browsers, shop):
     page.get_by_role("combobox", name="Find a customer").fill(email)
     page.get_by_role("option", name=email).click()
     expect(field(page, "VAT ID")).to_have_value("DE123456789")
+    field(page, "Earlier addresses").select_option(index=1)
     page.get_by_label("Email the order to the customer").uncheck()
     order = create(page, shop, "10.40")
 
@@ -407,12 +607,11 @@ def test_a_reorder_keeps_prices_and_names_what_is_gone(browsers, shop):
     order = create(page, shop, "37.40")
     assert lines_of(order) == [("MUG", 2, 900), ("TEA", 1, 450)]
     assert order["contact"] == original["contact"]
-    assert order["staff_entry"]["prices"] == {"MUG": 900}
     assert order["staff_entry"]["copied_from"] == original["id"]
 
 
 def test_a_replacement_is_free_and_an_exchange_has_another_item(browsers, shop):
-    original = enter_order(shop, [{"item": "MUG"}])
+    original = enter_order(shop, [{"item": "MUG"}], discount_code="WELCOME")
     page = open_copy(browsers, shop, original)
     page.get_by_role("button", name="Set all prices to 0").click()
     replacement = create(page, shop, "0.00")
@@ -441,28 +640,66 @@ def test_a_replacement_is_free_and_an_exchange_has_another_item(browsers, shop):
     assert exchange["payment"]["reference"] == "slip 7"
 
 
-@pytest.mark.parametrize("is_interrupted", [False, True])
-def test_a_late_transfer_moves_to_the_copy(browsers, shop, is_interrupted):
-    browsers.allow_error("ERR_FAILED")
-    late = enter_order(shop, [{"item": "MUG"}], discount_code="WELCOME")
+def pay_late(shop):
+    """Return an order for 12.80, whose transfer arrived after it was cancelled."""
+    terms = {"discount_code": "WELCOME", "shipping_price": 200}
+    late = enter_order(shop, [{"item": "MUG"}], contact={"note": "Ring twice"}, **terms)
     shop.operator.call("cancel_order", {"order": late["id"]})
-    payment = {"order": late["id"], "amount": 1670, "reference": "bank 12"}
+    payment = {"order": late["id"], "amount": 1280, "reference": "bank 12"}
     shop.operator.call("confirm_payment", payment)
+    return late
+
+
+def test_a_late_transfer_pays_for_one_copy(browsers, shop):
+    browsers.allow_error("409")
+    late = pay_late(shop)
     page = open_copy(browsers, shop, late)
-    if is_interrupted:
-        page.route("**/move-payment", lambda route: route.abort())
-
+    dock = page.locator(".dock")
     field(page, "Quantity").fill("2")
-    create_button(page, "27.50").click()
-    expect(card(page, "Payment")).to_contain_text("does not match the total")
+    expect(dock).to_contain_text("The original cost €12.80. This copy costs €24.80.")
+    create_button(page, "24.80").click()
+    expect(dock).to_contain_text("cannot replace")
     field(page, "Quantity").fill("1")
-    order = create(page, shop, "16.70")
+    expect(dock).to_have_text("Create order · €12.80 · Bank transfer")
+    order = create(page, shop, "12.80")
 
-    assert order["payment"] == {"amount": 1670, "reference": "bank 12"}
-    is_due = fetch_order(shop, late)["payment"].get("refund") == "due"
-    assert is_due == is_interrupted
-    reminder = page.locator(".toast", has_text="still shows a refund")
-    expect(reminder).to_have_count(int(is_interrupted))
+    assert order["payment"] == {"amount": 1280, "reference": "bank 12"}
+    for name in ["discount", "discount_code", "shipping", "taxes", "contact"]:
+        assert order[name] == late[name]
+    assert fetch_order(shop, late)["payment"].get("refund") != "due"
+
+    page.goto(f"/operator#new-order?copy={late['id']}")
+    expect(page.locator("#view")).to_contain_text("cannot replace")
+    expect(page.get_by_role("link", name=f"Order {order['number']}")).to_be_visible()
+    expect(dock).to_be_hidden()
+    page.get_by_role("button", name="Make a plain copy").click()
+    assert create(page, shop, "12.80")["status"] == "unpaid"
+
+
+def test_a_refund_while_the_form_is_open_leaves_the_copy_unpaid(browsers, shop):
+    browsers.allow_error("409")
+    late = pay_late(shop)
+    page = open_copy(browsers, shop, late)
+    shop.operator.call("confirm_refund", {"order": late["id"]})
+    create_button(page, "12.80").click()
+    expect(page.locator(".dock")).to_contain_text("refunded")
+    page.locator(".dock").get_by_role("button", name="Make a plain copy").click()
+
+    expect(page.get_by_text("must be paid separately")).to_be_in_viewport()
+    assert create(page, shop, "12.80")["status"] == "unpaid"
+
+
+def test_a_copy_with_other_lines_has_todays_prices(browsers, shop):
+    late = pay_late(shop)
+    lines = json.dumps([{"item": "TEA", "quantity": 2, "price": 1}])
+    view = f"new-order?{urlencode({'copy': late['id'], 'lines': lines})}"
+    page = open_page(browsers, shop, view)
+    order = create(page, shop, "14.90")
+
+    assert (order["status"], order["address"]) == ("unpaid", BERLIN)
+    assert order["staff_entry"]["copied_from"] == late["id"]
+    page.goto(f"/operator#{view[:-3]}")
+    expect(page.locator("#view")).to_contain_text("This link is damaged")
 
 
 def test_a_late_transfer_is_not_recorded_as_cash(browsers, shop):

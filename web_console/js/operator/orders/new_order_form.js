@@ -10,12 +10,16 @@ import { errorNotice } from "../error_notice.js";
 import { fieldRow } from "../fields.js";
 import { showFieldError } from "../form_dialog.js";
 import { buyerFields } from "./new_order_buyer.js";
+import { confirmPrices, invoiceNotice } from "./new_order_checks.js";
+import { OrderCopy } from "./new_order_copy.js";
 import { OrderLines } from "./new_order_lines.js";
 import { storeRequest } from "./new_order_request.js";
 import { OrderTerms, PAID_BY } from "./new_order_terms.js";
 import { includedTaxes } from "./order_detail.js";
 
 const NEW_TOTAL = "The total has changed. Check it, and create the order again.";
+const NOT_REPLACEABLE =
+  /^(not_cancelled|already_replaced|is_exchange|payment_(refunded|moved|not_movable|differs))$/;
 
 /** The form. It has no `form` element, so that a scanner's Enter cannot submit it. */
 export class OrderForm {
@@ -25,52 +29,65 @@ export class OrderForm {
   #unconfirmed = null;
   #asked = "";
   totals = h("dl", { class: "new-totals" });
+  invoice = h("div");
+  invoiceWarning = h("p", { class: "badge warn" });
+  difference = h("p", { role: "status" });
+  copy = new OrderCopy(this);
   problem = h("div", { role: "alert" });
   button = h("button", { class: "button primary", onclick: () => this.#submit() });
 
   /**
    * @param {import("./new_order.js").Context} context
-   * @param {{ pick: (email: string) => void, complete: (body: any) => any,
-   *   done: (order: any, isMoved: boolean) => Promise<void> }} view
+   * @param {(order: any) => void} done called with the created order
    */
-  constructor(context, view) {
-    this.view = view;
+  constructor(context, done) {
+    this.done = done;
     this.user = context.account.user;
     this.lines = new OrderLines(context);
-    this.buyer = buyerFields(context, view.pick);
+    this.buyer = buyerFields(context);
+    /** @type {any} */
+    this.notify = this.buyer.fields.find(({ name }) => name === "notify");
     this.terms = new OrderTerms(context);
     const { lines, buyer, terms } = this;
     const shipping = fieldRow(terms.method, terms.price);
     this.delivery = card("Delivery", buyer.address, shipping);
     const products = card("Products", lines.search.element, lines.list);
     products.firstChild.append(terms.handedOver.element);
-    const cards = [products, card("Customer", buyer.content), this.delivery];
-    const main = h("div", { onkeydown: lines.catchScan }, cards);
-    const payment = [terms.code, terms.isPaid, terms.paidBy, terms.reference, terms.payment];
-    const side = card("Payment", this.totals, ...payment.map(({ element }) => element));
+    const cards = [products, card("Customer", buyer.content, this.invoice), this.delivery];
+    const main = h("div", { onrecount: () => this.update(true) }, cards);
+    const payment = [terms.isPaid, terms.paidBy, terms.reference, terms.payment];
+    const discounts = fieldRow(terms.code, terms.percent);
+    const side = card("Payment", this.totals, discounts, ...payment.map(({ element }) => element));
     this.inputs = h("fieldset", { class: "two-columns new-order" }, main, side);
     // A discount code or a postcode is priced only once it is complete.
     this.inputs.oninput = (/** @type {any} */ { target }) =>
       /code$/.test(target.name) || this.update();
     this.inputs.onchange = () => this.update();
-    const dock = h("div", { class: "dock" }, this.problem, this.button);
+    const notes = [this.problem, this.invoiceWarning, this.difference];
+    const dock = h("div", { class: "dock" }, notes, this.button);
     this.element = h("div", {}, this.inputs, dock);
-    this.update();
+  }
+
+  /** Whether a request is under way, or its outcome is unknown. */
+  get isSending() {
+    return this.#unconfirmed !== null || this.button.hasAttribute("aria-busy");
   }
 
   /** The fields that apply to this order. */
   get #fields() {
-    const lines = [...this.lines.rows.values()].flatMap(({ quantity, price }) => [quantity, price]);
+    const rows = [...this.lines.rows.values()];
+    const lines = rows.flatMap(({ quantity, price, discount }) => [quantity, price, discount]);
     const all = [...lines, ...this.buyer.fields, ...this.terms.fields];
     return all.filter(({ element }) => !element.closest("[hidden]"));
   }
 
   /** Return the arguments of `create_order`. Invalid numbers are null. */
   #read() {
-    const lines = [...this.lines.rows.values()].map(({ item, quantity, price }) => ({
+    const lines = [...this.lines.rows.values()].map(({ item, quantity, price, discount }) => ({
       item: item.id,
       quantity: quantity.value ?? null,
       price: price.value,
+      discount: discount.value === 0 ? undefined : discount.value,
     }));
     /** @type {any} */
     const body = { lines, notify: false };
@@ -80,6 +97,7 @@ export class OrderForm {
       const text = key === "email" ? normaliseEmail(value) : value;
       body[argument] = key ? { ...body[argument], [key]: text } : value;
     }
+    if (body.discount_percent && Number(body.discount_percent) === 0) delete body.discount_percent;
     return body;
   }
 
@@ -89,7 +107,13 @@ export class OrderForm {
     for (const row of rows) row.draw();
     const hasParcel = !rows.length || rows.some(({ item }) => item.requires_shipping !== false);
     this.buyer.draw();
-    terms.draw({ hasParcel, isFree: quote?.total === 0, isMailed: this.#read().notify });
+    const hasLineDiscount = rows.some(({ discount }) => discount.value);
+    terms.draw({
+      hasParcel,
+      hasLineDiscount,
+      isFree: quote?.total === 0,
+      isMailed: this.#read().notify,
+    });
     this.delivery.hidden = terms.handedOver.value;
     this.buyer.address.hidden = terms.isPickup;
     const row = (/** @type {any[]} */ [label, amount], style = "muted") =>
@@ -106,6 +130,14 @@ export class OrderForm {
       row([quote?.needs ? "Estimated total" : "Total", quote?.total], "order-name"),
       quote && includedTaxes(shown).map((/** @type {any} */ part) => row(part, "hint")),
     );
+    const needsAddress = hasParcel && !terms.handedOver.value && !terms.isPickup;
+    const notice = !needsAddress && invoiceNotice(this.#read(), quote?.total, terms.shop.info);
+    setChildren(this.invoice, notice);
+    // The Customer card may be out of sight, so repeat a warning's title beside the button.
+    setText(this.invoiceWarning, this.invoice.querySelector(".title")?.textContent ?? "");
+    const [was, now] = [this.copy.total, quote && formatMoney(quote.total)];
+    const differs = was && now && was !== now;
+    setText(this.difference, differs ? `The original cost ${was}. This copy costs ${now}.` : "");
     // On a phone, the button is visible while the Payment card is not.
     const paidBy = !terms.paidBy.element.hidden && PAID_BY[terms.paidBy.value];
     const label = ["Create order", quote && formatMoney(quote.total), paidBy]
@@ -117,18 +149,19 @@ export class OrderForm {
   /** Redraw the form, and fetch a quote if anything that affects the total has changed. */
   async update(isForced = false) {
     this.#draw();
-    const { lines, handed_over, shipping_price, discount_code } = this.#read();
+    const { lines, handed_over, shipping_price, discount_code, discount_percent } = this.#read();
     const shipping_method = this.terms.method.element.closest("[hidden]")
       ? undefined
       : this.terms.wanted;
     // With a pickup, the address still decides which deliveries are offered instead.
     const address = handed_over ? undefined : this.buyer.place();
-    const body = { lines, handed_over, address, shipping_method, shipping_price, discount_code };
+    const amounts = { shipping_price, discount_code, discount_percent };
+    const body = { lines, handed_over, address, shipping_method, ...amounts };
     const asked = JSON.stringify(body);
     if ((asked === this.#asked && !isForced) || asked.includes('":null')) return;
     this.#asked = asked;
     try {
-      const quote = lines.length ? await api("POST", "/orders/quote", { body }) : null;
+      const quote = lines.length ? await fetchQuote(body) : null;
       if (asked !== this.#asked) return;
       this.quote = quote;
       for (const { item, price } of quote?.lines ?? []) {
@@ -137,14 +170,12 @@ export class OrderForm {
       }
       if (quote) this.terms.showQuote(quote);
       for (const field of [...this.terms.fields, ...this.buyer.fields]) field.showError(null);
-      this.problem.replaceChildren();
+      if (!this.#unconfirmed) this.problem.replaceChildren();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (asked !== this.#asked) return;
       this.quote = null;
-      if (error.details.field === "shipping_method" && this.terms.wanted)
-        this.terms.wanted = undefined;
-      else this.#showError(error, isForced);
+      this.#showError(error, isForced);
     }
     await this.update(); // The response may have changed which fields apply.
   }
@@ -152,6 +183,8 @@ export class OrderForm {
   /** Show an error at the field that it names, or else above the button. */
   #showError(/** @type {ApiError} */ error, isFocused = true) {
     const { field: path, reason } = error.details;
+    if (this.copy.link.replaces && NOT_REPLACEABLE.test(reason))
+      return setChildren(this.problem, this.copy.refusal(error.message));
     const name = { address: "address.line1", "address.name": "contact.name" }[String(path)] ?? path;
     const isNamed = (/** @type {any} */ each) => each.name === name;
     const field = this.#fields.find(isNamed) ?? this.buyer.fields.findLast(isNamed);
@@ -174,19 +207,13 @@ export class OrderForm {
     if (invalid === lines.search) invalid.showError("Add at least one product.");
     invalid?.input.focus();
     if (!invalid && !quote) await this.update(true);
-    if (invalid || !quote) return null;
-    const body = { ...this.#read(), expected_total: quote.total };
+    if (invalid || !quote || !(await confirmPrices(lines, this.terms))) return null;
+    const body = { ...this.#read(), ...this.copy.link, expected_total: quote.total };
     // An order without a parcel needs an address only in some shops, which the server knows.
     if (body.address?.line1 || (body.address && quote.requires_shipping))
-      body.address.name = body.contact?.name;
+      body.address.name ??= body.contact?.name;
     else delete body.address;
-    const isMoved = body.paid?.by === "moved";
-    return {
-      body: this.view.complete(body),
-      key: newIdempotencyKey(),
-      isMoved,
-      sentAt: Date.now(),
-    };
+    return { body, key: newIdempotencyKey(), sentAt: Date.now() };
   }
 
   /** Lock the form until the outcome of a request is known. */
@@ -212,7 +239,7 @@ export class OrderForm {
         storeRequest(this.user, request);
         const order = await api("POST", "/orders", request);
         storeRequest(this.user, null);
-        return await this.view.done(order, request.isMoved);
+        return this.done(order);
       }
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -231,6 +258,17 @@ export class OrderForm {
       else this.#showError(error);
     }
     this.button.removeAttribute("aria-busy");
+  }
+}
+
+/** Fetch a quote, with the cheapest shipping method if the chosen one is not available. */
+async function fetchQuote(/** @type {any} */ body) {
+  try {
+    return await api("POST", "/orders/quote", { body });
+  } catch (error) {
+    const isUnavailable = error instanceof ApiError && error.details.field === "shipping_method";
+    if (!isUnavailable || !body.shipping_method) throw error;
+    return api("POST", "/orders/quote", { body: { ...body, shipping_method: undefined } });
   }
 }
 

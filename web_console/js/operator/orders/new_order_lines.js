@@ -1,20 +1,18 @@
 // @ts-check
 // The products of a new order, which staff search for or scan.
 
-import { QUANTITY_MAX, THUMBNAIL_WIDTHS } from "../../../generated/constants.js";
+import { QUANTITY_MAX, STOCK_MAX, THUMBNAIL_WIDTHS } from "../../../generated/constants.js";
 import { announce } from "../../lib/announce.js";
-import { ApiError } from "../../lib/api.js";
+import { ApiError, api } from "../../lib/api.js";
 import { h, icon, setText } from "../../lib/dom.js";
 import { formatAmount, formatInteger, formatMoney } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { combobox } from "../combobox.js";
 import { integerField, moneyField, reportEdit } from "../fields.js";
+import { openFormDialog } from "../form_dialog.js";
 import { findItems, isTracked, pictureUrl } from "../products/item_api.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
-
-const SCAN_GAP_MS = 50; // A scanner's keys follow each other faster than this.
-const SCAN_CHARACTERS_MIN = 4;
 
 /** The search field and the order's lines. Each edit by staff fires an `input` event. */
 export class OrderLines {
@@ -22,7 +20,6 @@ export class OrderLines {
   rows = new Map();
   scans = Promise.resolve(); // Resolves when all codes scanned so far have been looked up.
   list = h("ul", { class: "new-lines", "aria-label": "Order items" });
-  #keys = { target: null, before: "", text: "", at: 0 }; // The latest run of fast keys.
 
   constructor(/** @type {Context} */ context) {
     this.context = context;
@@ -37,27 +34,10 @@ export class OrderLines {
       enter: (text) => {
         this.search.showValue("");
         this.search.show();
-        this.scans = this.scans.then(() => this.#scan(text));
+        this.scan(text);
       },
     });
   }
-
-  /** Take a scanned code back out of another field that had the focus. */
-  catchScan = (/** @type {any} */ { key, target }) => {
-    // A browser's autofill sends events without a key.
-    if (!key || !target.matches("input") || target === this.search.input) return;
-    if (target !== this.#keys.target || Date.now() - this.#keys.at > SCAN_GAP_MS)
-      this.#keys = { target, before: target.value, text: "", at: 0 };
-    this.#keys.at = Date.now();
-    if (key.length === 1) this.#keys.text += key;
-    const { before, text } = this.#keys;
-    if (key !== "Enter" || text.length < SCAN_CHARACTERS_MIN) return;
-    this.#keys.target = null;
-    target.value = before;
-    reportEdit(target);
-    this.search.input.focus();
-    this.scans = this.scans.then(() => this.#scan(text));
-  };
 
   /** Add units of an item, and return its line. */
   add(/** @type {any} */ item, count = 1) {
@@ -75,6 +55,8 @@ export class OrderLines {
   }
 
   #pick(/** @type {any} */ item) {
+    if (!this.list.isConnected || this.search.input.matches(":disabled"))
+      return toast(`“${item.name}” was not added, because the form was locked. Scan it again.`);
     announce(`${this.add(item).quantity.value} × ${item.name}`);
     reportEdit(this.list);
   }
@@ -84,26 +66,48 @@ export class OrderLines {
     return (await findItems({ text: text || undefined, all: this.context.seesHidden })).items;
   }
 
+  /** Return all items that a text finds, and the one whose SKU or barcode it is. */
+  async #match(/** @type {string} */ text) {
+    // Scanners report a 12-digit UPC with or without a leading zero.
+    const digits = text.replace(/^0+(?=\d{7,13}$)/, "");
+    const found = await this.#find(text);
+    const all = digits === text || found.length ? found : await this.#find(digits);
+    const matches = [
+      all.filter(({ id }) => id === text),
+      all.filter(({ id }) => id.toLowerCase() === text.toLowerCase()),
+      all.filter(({ gtin }) => gtin?.replace(/^0+(?=\d{7})/, "") === digits),
+    ].find(({ length }) => length === 1);
+    return { all, item: matches?.[0] };
+  }
+
   /** Add the item with this SKU or barcode, or else list what the text finds. */
-  async #scan(/** @type {string} */ text) {
+  scan(/** @type {string} */ text) {
     const { input } = this.search;
-    try {
-      // Scanners report a 12-digit UPC with or without a leading zero.
-      const digits = text.replace(/^0+(?=\d{7,13}$)/, "");
-      const found = await this.#find(text);
-      const all = digits === text || found.length ? found : await this.#find(digits);
-      const matches = [
-        all.filter(({ id }) => id === text),
-        all.filter(({ id }) => id.toLowerCase() === text.toLowerCase()),
-        all.filter(({ gtin }) => gtin?.replace(/^0+(?=\d{7})/, "") === digits),
-      ].find(({ length }) => length === 1);
-      if (matches) this.#pick(matches[0]);
+    this.#enqueue(`“${text}” was not added, because the search failed. Try again.`, async () => {
+      const { all, item } = await this.#match(text.trim());
+      if (item) this.#pick(item);
       else if (all.length && !input.value && input.matches(":focus")) this.search.show(all);
       else toast(`“${text}” was not added, because it matches no single product.`);
-    } catch (error) {
+    });
+  }
+
+  /** If a text is exactly an item's SKU or barcode, call `onKnown` and add the item. */
+  scanIfKnown(/** @type {string} */ text, /** @type {() => void} */ onKnown) {
+    const failure = `The search failed. If you scanned “${text}”, correct the field and try again.`;
+    return this.#enqueue(failure, async () => {
+      const { item } = await this.#match(text);
+      if (!item || (item.id !== text && /\D/.test(text))) return;
+      onKnown();
+      this.#pick(item);
+    });
+  }
+
+  #enqueue(/** @type {string} */ failure, /** @type {() => Promise<void>} */ lookUp) {
+    this.scans = this.scans.then(lookUp).catch((error) => {
       if (!(error instanceof ApiError)) throw error;
-      toast(`“${text}” was not added, because the search failed. Try again.`);
-    }
+      toast(failure);
+    });
+    return this.scans;
   }
 }
 
@@ -125,7 +129,7 @@ export function describeItem(/** @type {any} */ item, /** @type {unknown} */ sto
 }
 
 /** @param {any} item @param {() => void} onclick @param {Context} context */
-function createLine(item, onclick, { shop, mayCharge }) {
+function createLine(item, onclick, { shop, account, mayCharge }) {
   const limits = {
     min: 1,
     max: QUANTITY_MAX,
@@ -133,21 +137,64 @@ function createLine(item, onclick, { shop, mayCharge }) {
     expected: () => "1 or more",
   };
   const quantity = integerField("", "Quantity", limits);
+  const [less, more] = [-1, 1].map((step) => stepButton(quantity, step, item.name));
+  quantity.unit.parentNode.replaceWith(h("div", { class: "stepper" }, less, quantity.input, more));
   const { decimals } = shop.info;
   const price = moneyField("", "Price", { decimals }, { expected: () => "a price" });
   price.element.hidden = !mayCharge;
+  const discount = moneyField("", "Line discount", { decimals }, { expected: () => "an amount" });
+  discount.element.hidden = true;
   const amount = h("strong", { class: "num" });
   const shortage = h("span", { class: "field-error" });
+  const recount = h("button", { class: "button small" }, "Recount");
+  recount.onclick = () => openRecount(item, more);
   const remove = { class: "button quiet icon-only", "aria-label": `Remove ${item.name}`, onclick };
   const button = h("button", remove, icon("trash"));
   const fields = h("div", { role: "group", "aria-label": item.name }, quantity.element);
-  fields.append(price.element, amount);
-  const element = h("li", {}, describeItem(item, shortage), fields, button);
+  fields.append(price.element, amount, discount.element);
+  const element = h("li", {}, describeItem(item, [shortage, recount]), fields, button);
   const draw = () => {
     const stock = item.stock ? `Only ${formatInteger(item.stock)} in stock` : "Out of stock";
     setText(shortage, quantity.value > item.stock ? stock : "");
+    recount.hidden = !shortage.textContent || !account.hasPermission("catalogue");
+    less.ariaDisabled = String(quantity.value === 1);
     price.input.placeholder = formatAmount(item.price);
     setText(amount, formatMoney((price.value ?? item.price) * (quantity.value ?? 0)));
   };
-  return { item, quantity, price, element, draw };
+  const showAmounts = (/** @type {number} */ unitPrice, /** @type {number} */ amountOff) => {
+    price.showValue(unitPrice);
+    discount.showValue(amountOff || undefined);
+    discount.element.hidden = !amountOff;
+  };
+  return { item, quantity, price, discount, element, draw, showAmounts };
+}
+
+/** @param {any} quantity the field @param {number} step @param {string} name */
+function stepButton(quantity, step, name) {
+  const onclick = () => {
+    quantity.showValue(Math.min(QUANTITY_MAX, Math.max(1, (quantity.value ?? 0) + step)));
+    announce(`${quantity.value} × ${name}`);
+    reportEdit(quantity.element);
+  };
+  const label = `${step > 0 ? "Increase" : "Decrease"} quantity of ${name}`;
+  return h("button", { "aria-label": label, onclick }, icon(step > 0 ? "plus" : "minus"));
+}
+
+/** Ask for an item's real stock and save it. Then focus `control`, which belongs to its line. */
+function openRecount(/** @type {any} */ item, /** @type {HTMLElement} */ control) {
+  const hint = "Include the units of this sale. Leave out those that wait in other orders.";
+  const options = { min: 0, max: STOCK_MAX, hint, missing: "Enter the number of units." };
+  openFormDialog({
+    title: `Recount “${item.name}”`,
+    fields: [integerField("stock", "Units in stock", options)],
+    confirmLabel: "Save stock",
+    send: async (body, { key }) => {
+      await api("PATCH", `/inventory/${encodeURIComponent(item.id)}`, { body, key });
+      item.stock = body.stock;
+    },
+    done: () => {
+      control.focus();
+      control.dispatchEvent(new Event("recount", { bubbles: true }));
+    },
+  });
 }

@@ -3,7 +3,7 @@
 
 const KEY_LIFETIME_MS = 24 * 3600 * 1000; // A later retry would create a second order.
 
-/** @typedef {{ body: any, key: string, isMoved: boolean, sentAt: number }} OrderRequest */
+/** @typedef {{ body: any, key: string, sentAt: number }} OrderRequest */
 
 /** @param {string} user @returns {OrderRequest | null} */
 export function readRequest(user) {

@@ -5,7 +5,7 @@ import { CONTACT_CHARACTERS_MAX } from "../../../generated/constants.js";
 import { setText } from "../../lib/dom.js";
 import { formatAmount, formatMoney } from "../../lib/format.js";
 import { paymentMethodName } from "../../lib/invoice.js";
-import { moneyField, SelectField } from "../fields.js";
+import { moneyField, percentField, SelectField } from "../fields.js";
 import { CheckboxField, TextField } from "../form_dialog.js";
 
 /** @type {Record<string, string>} */
@@ -16,29 +16,54 @@ export const PAID_BY = {
   other: "Other",
 };
 
-/** The delivery, discount code and payment of a new order. */
+/** The delivery, discount and payment of a new order. */
 export class OrderTerms {
   handedOver = new CheckboxField("handed_over", "Handed over now", { isSwitch: true });
   method = new SelectField("shipping_method", "Shipping method", []);
   code = new TextField("discount_code", "Discount code", { spellcheck: "false" });
+  percent = percentField("discount_percent", "Percentage off", { max: 100 });
   isPaid = new CheckboxField("", "Paid now", { isSwitch: true });
   paidBy = new SelectField("paid.by", "Paid by", Object.entries(PAID_BY));
   reference = new TextField("paid.reference", "Reference", { maxlength: CONTACT_CHARACTERS_MAX });
   payment = new SelectField("payment_method", "Payment method", []);
   /** @type {string | undefined} The shipping method that staff chose, or else the cheapest is used. */
   wanted;
+  /** @type {string | undefined} The payment method that staff chose, which some quotes may lack. */
+  #wantedPayment;
+  #isPrepaid = false; // Whether the payment comes from the order that this one replaces.
 
   constructor(/** @type {import("./new_order.js").Context} */ { shop, mayCharge }) {
     this.mayCharge = mayCharge;
     this.shop = shop;
     this.price = moneyField("shipping_price", "Shipping price", shop.info);
-    const { handedOver, method, price, code, paidBy, reference, payment } = this;
-    this.fields = [handedOver, method, price, code, paidBy, reference, payment];
+    const { handedOver, method, price, code, percent, paidBy, reference, payment } = this;
+    this.fields = [handedOver, method, price, code, percent, paidBy, reference, payment];
     method.setChoices(shop.info.shipping_methods.map(describeMethod));
-    handedOver.input.oninput = () => this.isPaid.showValue(paidBy.value === "moved");
+    handedOver.input.oninput = () => this.isPaid.showValue(this.#isPrepaid);
     method.input.addEventListener("input", () => {
       this.wanted = method.value;
     });
+    payment.input.addEventListener("input", () => {
+      this.#wantedPayment = payment.value;
+    });
+  }
+
+  /** Fill in arguments of `create_order`. */
+  show(/** @type {any} */ { handed_over, shipping_method, shipping_price, discount_code, paid }) {
+    this.handedOver.showValue(this.mayCharge && handed_over);
+    this.wanted = shipping_method ?? undefined;
+    this.price.showValue(shipping_price);
+    this.code.showValue(discount_code);
+    this.#isPrepaid = Boolean(paid);
+    this.isPaid.showValue(paid);
+    if (paid) this.paidBy.showValue(paid.by);
+    this.reference.showValue(paid?.reference);
+  }
+
+  /** Make the order unpaid. A handed-over order is always paid, so that is turned off too. */
+  clearPayment() {
+    this.#isPrepaid = false;
+    for (const field of [this.handedOver, this.isPaid, this.reference]) field.showValue(undefined);
   }
 
   get isPickup() {
@@ -52,6 +77,8 @@ export class OrderTerms {
     this.payment.setChoices(
       quote.payment_methods.map((/** @type {any} */ each) => [each.id, paymentMethodName(each)]),
     );
+    if (quote.payment_methods.some((/** @type {any} */ { id }) => id === this.#wantedPayment))
+      this.payment.showValue(this.#wantedPayment);
     if (this.handedOver.value || !quote.requires_shipping) return;
     const none = quote.shipping_method ? [] : [[undefined, "Enter the address first"]];
     this.method.setChoices([...none, ...quote.shipping_options.map(describeMethod)]);
@@ -59,17 +86,23 @@ export class OrderTerms {
   }
 
   /** Show only the fields that apply. `isFree` means that the total is 0. */
-  draw(/** @type {Record<string, boolean>} */ { hasParcel, isFree, isMailed }) {
-    const { handedOver, isPaid, payment, mayCharge } = this;
+  draw(/** @type {Record<string, boolean>} */ { hasParcel, isFree, isMailed, hasLineDiscount }) {
+    const { handedOver, isPaid, payment, code, percent, mayCharge } = this;
 
     if (handedOver.value) isPaid.showValue(true);
-    isPaid.input.disabled = handedOver.value;
+    isPaid.input.disabled = handedOver.value || this.#isPrepaid;
+    this.paidBy.input.disabled = this.reference.input.disabled = this.#isPrepaid;
+    // An order has one kind of discount.
+    code.element.hidden = hasLineDiscount;
+    percent.element.hidden = hasLineDiscount || !mayCharge;
+    code.input.disabled = !code.value && Boolean(percent.value);
+    percent.input.disabled = !percent.input.value && Boolean(code.value);
     handedOver.element.hidden = !mayCharge;
     this.method.element.hidden = !hasParcel || this.shop.info.shipping_methods.length === 0;
     this.price.element.hidden = !hasParcel || !mayCharge;
     isPaid.element.hidden = !mayCharge || isFree;
     this.paidBy.element.hidden = !isPaid.value || isFree;
-    this.reference.element.hidden = !isPaid.value || isFree || this.paidBy.value === "moved";
+    this.reference.element.hidden = !isPaid.value || isFree;
     payment.element.hidden = isPaid.value || !payment.value;
     const hint = isMailed
       ? "The email says how to pay."

@@ -1,0 +1,115 @@
+// @ts-check
+// Fills the form of a new order with the server's copy of an earlier one.
+
+import { ApiError, api } from "../../lib/api.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { formatMoney } from "../../lib/format.js";
+import { warningNotice } from "../error_notice.js";
+import { getItems } from "../products/item_api.js";
+import { formatList } from "../words.js";
+import { getOrder } from "./order_api.js";
+import { orderName } from "./order_labels.js";
+
+/** A form's link to the order that it copies, and the notices about that order. */
+export class OrderCopy {
+  status = h("div");
+  element = h("div", { class: "stack new-copy" }, this.status);
+  /** @type {{ copied_from?: string, replaces?: boolean }} Further arguments of `create_order`. */
+  link = {};
+
+  constructor(/** @type {import("./new_order_form.js").OrderForm} */ form) {
+    this.form = form;
+  }
+
+  /** Fill the form. With `lines` in the query, take only the customer and the delivery. */
+  async load(/** @type {URLSearchParams} */ query) {
+    const { lines, buyer, terms } = this.form;
+    const id = query.get("copy") ?? "";
+    const other = query.has("lines") && parseLines(query.get("lines") ?? "");
+    const path = `/orders/${encodeURIComponent(id)}/copy`;
+    const [copy, order] = await Promise.all([api("GET", path), getOrder(id)]);
+    const { handed_over, shipping_method, copied_from } = copy.arguments;
+    const given = other ? { lines: other, handed_over, shipping_method } : copy.arguments;
+    const ids = given.lines.map((/** @type {any} */ line) => line.item);
+    const items = await getItems(ids, lines.context.seesHidden);
+    const missing = other ? [] : [...copy.missing];
+    for (const { item, quantity, price, discount } of given.lines) {
+      const isSame = (/** @type {any} */ line) => line.item === item;
+      if (items.has(item)) lines.add(items.get(item), quantity).showAmounts(price, discount);
+      else missing.push(order.lines.find(isSame) ?? { name: item });
+    }
+    buyer.show(copy.arguments);
+    if (order.payment_method?.id === "bank_transfer") terms.paidBy.showValue("transfer");
+    terms.show(given);
+    this.link = { copied_from, replaces: given.replaces || undefined };
+    this.name = `order ${orderName(order)}`;
+    this.total = other ? undefined : formatMoney(copy.original_total, order);
+    if (terms.mayCharge) lines.list.after(button("Set all prices to 0", () => this.#makeFree()));
+    if (copy.copies.length > 0) this.element.append(copiesNotice(copy.copies));
+    const gone = `No longer available: ${formatList(missing.map(({ name }) => `“${name}”`))}.`;
+    if (missing.length > 0) this.element.append(warningNotice("Some products were left out", gone));
+    if (given.replaces) {
+      const payment = given.paid ? `, and takes over its payment of ${this.total}` : "";
+      this.#say(`This order replaces the cancelled ${this.name}${payment}.`, this.#plainButton());
+    } else if (copy.cannot_replace && !other) {
+      setChildren(this.status, this.refusal(copy.cannot_replace.message));
+      this.form.element.hidden = this.form.inputs.disabled = true;
+    }
+  }
+
+  /** Create a notice that says why the original cannot be replaced, and offers a plain copy. */
+  refusal(/** @type {string} */ message) {
+    return warningNotice(`This copy cannot replace ${this.name}`, message, this.#plainButton());
+  }
+
+  #plainButton() {
+    return button("Make a plain copy", () => {
+      const { form } = this;
+      if (form.isSending) return;
+      this.link.replaces = undefined;
+      form.element.hidden = form.inputs.disabled = false;
+      form.terms.clearPayment();
+      form.problem.replaceChildren();
+      form.update();
+      this.#say(`This plain copy takes no payment from ${this.name}, and must be paid separately.`);
+      this.status.firstChild.focus();
+    });
+  }
+
+  #say(/** @type {string} */ text, /** @type {unknown} */ action = null) {
+    const content = h("div", { class: "stack-s" }, h("p", {}, text), action);
+    setChildren(this.status, h("div", { class: "notice accent", tabindex: -1 }, content));
+  }
+
+  #makeFree() {
+    const { lines, terms } = this.form;
+    for (const row of lines.rows.values()) row.showAmounts(0, 0);
+    terms.price.showValue(0);
+    this.form.update();
+  }
+}
+
+function button(/** @type {string} */ label, /** @type {() => void} */ onclick) {
+  return h("div", {}, h("button", { class: "button small", onclick }, label));
+}
+
+function copiesNotice(/** @type {any[]} */ copies) {
+  const links = copies.map((copy) => {
+    const label = `Order ${orderName(copy)}${copy.status === "cancelled" ? " (cancelled)" : ""}`;
+    return h("a", { href: `#orders/${copy.id}` }, label);
+  });
+  const list = h("div", { class: "row" }, links);
+  return warningNotice("This order has been copied before", "Check that you need another.", list);
+}
+
+function parseLines(/** @type {string} */ text) {
+  try {
+    /** @type {any[]} */
+    const lines = JSON.parse(text);
+    if (lines.every(({ item, quantity }) => typeof item === "string" && Number.isInteger(quantity)))
+      return lines.map(({ item, quantity }) => ({ item, quantity }));
+  } catch {
+    // The error below covers this case too.
+  }
+  throw new ApiError("bad_request", "This link is damaged. Start again from the order's page.");
+}
