@@ -108,7 +108,8 @@ def _refund_problems(tables: Tables, order: OrderRow) -> Iterator[str]:
 def check_codes(inventory: ReplayedGroup, section: ReportSection) -> None:
     """Check each discount code's count of uses against the orders that use it.
 
-    A count may exceed its code's limit, because staff can lower the limit.
+    A count may exceed its code's limit, because staff can lower the limit, and because
+    a successor inherits its original's code unchecked.
     """
     with section.reading(f"{inventory.name}: its discount codes"):
         held: Counter[str] = Counter()

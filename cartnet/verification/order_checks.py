@@ -16,7 +16,35 @@ if TYPE_CHECKING:
     from cartnet.verification.report import ReportSection
     from cartnet.verification.shop_checks import ReplayedGroup
 
+SUCCESSOR_CHECKS: Final = (
+    (
+        "has several uncancelled successors",
+        "WITH RECURSIVE chain (original, successor, status) AS ("
+        " SELECT DISTINCT copied_from, copied_from, 'cancelled' FROM orders"
+        " WHERE copied_from NOT NULL UNION SELECT original, log_index, o.status"
+        " FROM chain JOIN orders o ON copied_from = successor"
+        """ WHERE staff_entry LIKE '%"replaces":true%')"""
+        " SELECT original FROM chain WHERE status IS NOT 'cancelled'"
+        " GROUP BY original HAVING COUNT(*) > 1",
+    ),
+    (
+        "has a payment that is both refunded and moved",
+        "SELECT log_index FROM payments JOIN order_events ON order_index = log_index"
+        " GROUP BY log_index HAVING MAX(what IN ('refunded', 'refund_done')) AND"
+        " (MAX(what = 'refund_moved') OR moves_to IN (SELECT log_index FROM orders))",
+    ),
+    (
+        "has a payment that does not fit its successor, or went elsewhere",
+        "SELECT p.log_index FROM payments p JOIN orders s ON s.log_index = moves_to"
+        " WHERE s.total <> amount OR EXISTS (SELECT 1 FROM order_events"
+        " WHERE order_index = p.log_index AND what = 'refund_moved'"
+        " AND note <> COALESCE(s.number, 0))",
+    ),
+)
+"""The violations of guarantee P9. A promised payment need not have moved yet."""
+
 _ORDER_CHECKS: Final = (
+    *SUCCESSOR_CHECKS,
     (
         "has a total that is not the sum of its lines and shipping",
         "SELECT log_index FROM orders o WHERE breakdown IS NULL"

@@ -189,13 +189,13 @@ def price_order(
     :param lines: the items as :func:`on_sale` or :func:`at_staff_price` returns them,
         with their quantities.
     :param choice: the customer's ``country``, ``region``, ``postcode`` and
-        ``shipping_method``, and the staff's ``shipping_price``, ``handed_over`` and
-        ``paid``. Each may be absent.
+        ``shipping_method``, and the staff's ``shipping_price``, ``handed_over``,
+        ``paid`` and ``staff_discount``. Each may be absent.
     :param code: a discount code that has neither expired nor run out.
     """
-    code = code or {}
+    code = choice.get("staff_discount", code or {})
     values = [item["price"] * quantity for item, quantity in lines]
-    discounts, reasons = _discount(lines, values, code)
+    discounts, reasons = share_discount(lines, values, code)
     goods = [value - off for value, off in zip(values, discounts, strict=True)]
     method = _choose_shipping(lines, sum(goods), settings, choice, code)
     if isinstance(method, set):
@@ -221,10 +221,16 @@ def price_order(
     return Amounts(sum(gross), priced, method.get("id"), shipping, taxes, local.name)
 
 
-def _discount(
+def share_discount(
     lines: Sequence[tuple[Json, int]], values: list[int], code: Json
 ) -> tuple[list[int], set[str]]:
-    """Return each line's share of the discount, and any reasons to refuse the code."""
+    """Return each line's share of the discount, and any reasons to refuse it.
+
+    :param code: a code's terms, or the staff's ``percent`` or ``amounts`` by line.
+    """
+    if amounts := code.get("amounts"):
+        fits = all(off <= value for off, value in zip(amounts, values, strict=True))
+        return amounts, set() if fits else {"discount_too_large"}
     selected = {
         at: values[at] for at, (item, _) in enumerate(lines) if is_selected(item, code)
     }

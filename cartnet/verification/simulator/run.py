@@ -400,6 +400,11 @@ class Simulation:
             equal, CONVERGENCE_SECONDS_MAX, self.checks.unconverged, healed
         )
         self._wait_until(
+            "P9 promised payments move",
+            CONVERGENCE_SECONDS_MAX,
+            partial(convergence.promised_payments, self.cluster),
+        )
+        self._wait_until(
             "L1 import jobs are merged or discarded",
             SCHEDULED_WORK_SECONDS_MAX,
             partial(catalogue.unfinished_import, self.cluster),

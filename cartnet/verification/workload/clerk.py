@@ -39,8 +39,10 @@ class Clerk(WorkloadClient):
     :ivar stopping: set this to stop after the current operation.
     """
 
+    role = "clerk"
+
     def __init__(self, context: ClientContext, profile: LoadProfile) -> None:
-        super().__init__(f"{context.scope.prefix}clerk", context)
+        super().__init__(f"{context.scope.prefix}{self.role}", context)
         self.stopping = False
         self._think_seconds = THINK_TIME_FACTOR * profile.think_seconds
         self._password = profile.operator_password
@@ -116,6 +118,10 @@ class Clerk(WorkloadClient):
             args["shipping_price"] = random.choice((0, 777))
         if self._has_seen_settings and random.random() < 0.5:
             args["discount_code"] = random.choice([*CODES, WELCOME_CODE, WELCOME_CODE])
+        elif random.random() < 0.2:
+            args["discount_percent"] = random.choice(("10", "33.3", "100"))
+        elif random.random() < 0.3:
+            random.choice(lines)["discount"] = random.choice((1, 333))
         return args
 
     async def _random_operation(self, order: dict[str, Any]) -> None:

@@ -33,7 +33,7 @@ class LoadProfile:
     :ivar visit_stripe: opens the URL of a payment page. Without it, the owner offers no
         card payments.
     :ivar books: whether an accountant starts series of invoice numbers and issues
-        invoices, and a clerk enters and corrects orders.
+        invoices, and clerks enter, correct and copy orders.
     :ivar withdrawal: whether the owner offers the withdrawal form.
     :ivar bulk_edits: whether the operator edits several items in one call.
     :ivar imports: whether an importer runs jobs that make the catalogue large.

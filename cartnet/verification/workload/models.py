@@ -438,8 +438,10 @@ def _rejected_checkout_steps(error: Any, args: dict[str, Any]) -> Iterator[Step]
             lines = details["lines"]
             fits = all(prices.get(line["item"]) == line["price"] for line in lines)
             total = sum(line["quantity"] * line["price"] for line in lines)
-            # Shipping and tax can raise the total, and only a code can lower it.
-            is_plausible = total <= details["total"] or "discount_code" in args
+            total -= sum(line.get("discount", 0) for line in args.get("lines", ()))
+            # Shipping and tax can raise the total, and only a discount can lower it.
+            has_discount = "discount_code" in args or "discount_percent" in args
+            is_plausible = total <= details["total"] or has_discount
             return stock if fits and is_plausible else None
 
         yield has_prices

@@ -10,6 +10,7 @@ from twisted.python.failure import Failure
 from cartnet.verification.workload.accountant import Accountant
 from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.clerk import Clerk
+from cartnet.verification.workload.copier import Copier
 from cartnet.verification.workload.device import Device
 from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.importer import Importer
@@ -60,7 +61,7 @@ class Workload:
     subscribers and a client that sends test writes. Options in the run's profile add
     more clients: ``terms`` adds a merchant and an order feed reader, ``settings`` an
     owner, ``offers`` a marketer, ``imports`` an importer and a subscriber to single
-    items, and ``books`` an accountant and a clerk.
+    items, and ``books`` an accountant and two clerks.
 
     :ivar hosts: the names of the clients' hosts.
     :ivar scope: the accounts and items that the clients may use.
@@ -118,11 +119,13 @@ class Workload:
             context = self._context(self._register_host("marketer"))
             self.marketer = Marketer(context, profile)
         self._accountant: Accountant | None = None
-        self._clerk: Clerk | None = None
+        self._clerks: list[Clerk] = []
         if profile.books:
             context = self._context(self._register_host("accountant"))
             self._accountant = Accountant(context, profile)
-            self._clerk = Clerk(self._context(self._register_host("clerk")), profile)
+            for kind in Clerk, Copier:
+                context = self._context(self._register_host(kind.role))
+                self._clerks.append(kind(context, profile))
         self._importer: Importer | None = None
         if profile.imports:
             context = self._context(self._register_host("importer"))
@@ -174,7 +177,7 @@ class Workload:
             self.owner,
             self.marketer,
             self._accountant,
-            self._clerk,
+            *self._clerks,
             self._importer,
         )
         return [*self.devices, *(each for each in staff if each is not None)]

@@ -15,6 +15,7 @@ product has no switch for it. Read in this order::
     offers.py       mutants of dated sales, the tax table, codes' rules and categories
     books.py        mutants of invoices, credit notes and their ledger
     staff_orders.py  mutants of staff orders, once-only codes and the orders' index
+    copies.py       mutants of copies, successors, exchanges and staff's discounts
     withdrawals.py  mutants of the acknowledgement of withdrawals
     offsite.py      mutants of the off-site backup
     service.py      mutants of handlers, coordinators, clients and feeds
@@ -24,6 +25,7 @@ product has no switch for it. Read in this order::
     books_scripts.py  the same, for the books' job
     stripe_scripts.py  the same, for debits and disputes
     staff_scripts.py  the same, for staff orders
+    copy_scripts.py  the same, for copies, successors and exchanges
     plans.py        each mutant's fault profile, expected checks and search budget
     search.py       runs a profile with one seed after another until a mutant is caught
     __main__.py     searches for all of them: python -m tests.simulator.mutants

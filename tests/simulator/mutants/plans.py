@@ -16,6 +16,7 @@ from cartnet.verification.simulator.disk import DiskSpeed
 from cartnet.verification.simulator.offsite.options import OffsiteOptions
 from tests.simulator.mutants import (
     books_scripts,
+    copy_scripts,
     scripts,
     shard_scripts,
     staff_scripts,
@@ -43,6 +44,7 @@ SINGLE = {"lb": 1, "s1": 1, "it": 1}
 TWO_SHARDS = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
 SLOW_DISK = DiskSpeed(job=0.000_3, sync=0.02)
 HOLD = Terms(payment_seconds=2)
+MARKET: dict[str, Any] = {"sizes": SINGLE, "users": 0}
 MARKETER: dict[str, Any] = {
     "sizes": SINGLE,
     "terms": HOLD,
@@ -160,6 +162,11 @@ PROFILES: dict[str, Profile] = {
         staff_scripts.erase_while_indexing, sizes=SINGLE, users=0
     ),
     "welcome code": scripted(staff_scripts.reuse_welcome_code, sizes=SINGLE, users=0),
+    "twenty successors": scripted(copy_scripts.race_to_replace, users=0),
+    "interrupted move": scripted(copy_scripts.kill_leader_before_move, users=0),
+    "chain of successors": scripted(copy_scripts.replace_along_chain, **MARKET),
+    "inherited code": scripted(copy_scripts.replace_with_spent_code, **MARKET),
+    "two exchanges": scripted(copy_scripts.exchange_twice, **MARKET),
     "repeated refusal": scripted(scripts.repeat_refused_call, sizes=SINGLE),
     "slow checkout": scripted(scripts.shop_during_checkout, sizes=SINGLE),
     "wrong total": scripted(scripts.check_out_at_wrong_total, sizes=SINGLE),
@@ -400,4 +407,16 @@ PLANS = {
     "M421": Plan("marketer alone", "C2 C3"),
     "M430": Plan("starved partitions", "L1 bootstrap,"),
     "M431": Plan("starved leader hears nobody", "L1"),
+    "M440": Plan("accountant", "uncancelled"),
+    "M441": Plan("chain of successors", "uncancelled"),
+    "M442": Plan("interrupted move", "refunded"),
+    "M443": Plan("interrupted move", "elsewhere,"),
+    "M444": Plan("interrupted move", "promised"),
+    "M445": Plan("twenty successors", "uncancelled"),
+    "M446": Plan("two exchanges", "exchanges"),
+    "M447": Plan("chain of successors", "P3"),
+    "M448": Plan("chain of successors", "P10"),
+    "M449": Plan("marketer", "C1"),
+    "M450": Plan("inherited code", "C1"),
+    "M451": Plan("accountant", "P10"),
 }

@@ -15,6 +15,7 @@ from cartnet.verification.simulator.checks import (
     books,
     catalogue,
     convergence,
+    copies,
     money,
     offers,
     operations,
@@ -257,6 +258,7 @@ class ClusterChecks:
         unacknowledged = operations.check(
             workload.history, self._tally, shards, inventory
         )
+        copies.check_totals(workload.history, inventory, self._tally)
         assert self._effect_times is not None, (
             "call track_history() before the final checks"
         )

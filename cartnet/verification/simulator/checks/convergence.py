@@ -48,6 +48,12 @@ def pending_restocks(cluster: SimulatedCluster) -> str | None:
     )
 
 
+def promised_payments(cluster: SimulatedCluster) -> str | None:
+    """Describe a shard that has yet to move a payment to a successor, if any."""
+    sql = "SELECT SUM(due) FROM payments JOIN orders o ON o.log_index = moves_to"
+    return _describe_first_nonzero(cluster, "payments to move", sql)
+
+
 def stock_holds(cluster: SimulatedCluster) -> str | None:
     """Describe a shard that holds stock for an unpaid order, if any."""
     for group, cursor in _shards(cluster):

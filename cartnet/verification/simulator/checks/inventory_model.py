@@ -84,6 +84,8 @@ class InventoryModel(LogModel):
     :ivar sold_items: the items that the last entry sold.
     :ivar sold: the units of each item allocated to orders and not restocked.
     :ivar allocations: the stock allocated to each order.
+    :ivar tax_terms: a value for each order, which is equal for two with the same items
+        and address if no setting or tax rate changed between them.
     :ivar restocks: the restocks, by order and refund. The refund is None for the
         restock of a whole order.
     :ivar restocked_units: the units of each order that are back in stock.
@@ -91,7 +93,8 @@ class InventoryModel(LogModel):
     :ivar code_uses: the discount code that each order currently counts towards.
     :ivar single_uses: the code and address of those uses that cannot be repeated.
     :ivar sales: the new sales in the last entry, as the production code decided them.
-        Only sales under saved settings are included.
+        Only sales under saved settings are included. One whose code had to be checked
+        also has the number of that code's ``earlier_uses``.
     :ivar batch: the kinds of decision that the last entry made, if it was a batch.
     :ivar feed: the shard id and event number of each order feed event, from offset 1.
     :ivar subscriber_offsets: the last feed offset delivered to each subscriber.
@@ -109,6 +112,7 @@ class InventoryModel(LogModel):
         self.table: Table = {}
         self.sold: dict[str, int] = defaultdict(int)
         self.allocations: dict[OrderKey, Purchase] = {}
+        self.tax_terms: dict[OrderKey, object] = {}
         self.restocks: dict[tuple[OrderKey, int | None], RestockModel] = {}
         self.restocked_units: dict[OrderKey, Counter[str]] = defaultdict(Counter)
         self.settings: dict[str, Any] = {}
@@ -446,7 +450,7 @@ class InventoryModel(LogModel):
             assert decision is not None
             if self.version >= versions.V8:  # Version 7 taxes shipping differently.
                 self._price(decision, cart, chosen, tax_batch)
-            purchase = self._accept_amounts(decision, priced)
+            purchase = self._accept_amounts(decision, priced, chosen)
         else:
             purchase = _flat_purchase(priced, chosen, shipping, shipping_free_from, tax)
         if purchase is None or expected_total not in (None, purchase.total):
@@ -457,9 +461,15 @@ class InventoryModel(LogModel):
             purchase = purchase._replace(number=self._last_order_number)
         if name and self._is_used(code, chosen, decision or {}):
             self.code_uses[order] = name
-            if code.get("once_per_customer"):
+            is_first = (name, chosen["email"]) not in self.single_uses.values()
+            if code.get("once_per_customer") and chosen["email"] and is_first:
                 self.single_uses[order] = name, chosen["email"]
         self.allocations[order] = purchase
+        self.tax_terms[order] = (
+            (self._settings_version, self.offers.tax_batch, chosen["postcode"]),
+            (tax, self.version >= versions.V8),
+            [self.offers.tax_history(item) for item, _ in requested],
+        )
         for item, count in requested:
             price, stock = self.table[item]
             self.table[item] = price, adjusted(stock, -count)
@@ -478,6 +488,8 @@ class InventoryModel(LogModel):
 
     def _is_used(self, code: Json, choice: Json, decision: Json) -> bool:
         """Return whether an allocated order counts towards its code."""
+        if "staff_discount" in choice:  # A successor inherits any code that exists.
+            return bool(code)
         if self.version < versions.V10 or not code.get("free_shipping"):
             return True
         if choice.get("handed_over") or choice.get("shipping_price") is not None:
@@ -493,7 +505,7 @@ class InventoryModel(LogModel):
         choice: Json,
         tax_batch: str | None,
     ) -> None:
-        name = choice.get("discount_code", "")
+        name = _applied_code(choice)
         code = self.offers.codes.get(name, {})
         expected = price_order(cart, self.settings, choice, code, self.offers.tax_table)
         if name and not code:
@@ -513,11 +525,13 @@ class InventoryModel(LogModel):
         )
 
     def _accept_amounts(
-        self, decision: dict[str, Any], lines: list[tuple[str, int, int]]
+        self, decision: dict[str, Any], lines: list[tuple[str, int, int]], choice: Json
     ) -> Purchase | None:
         """Return the purchase as the production code priced it, or None if refused."""
         if decision["type"] != "taken":
             return None
+        if code := _applied_code(choice):
+            decision["earlier_uses"] = [*self.code_uses.values()].count(code)
         self.sales.append(decision)
         return Purchase.from_decision(decision)._replace(lines=lines)
 
@@ -546,6 +560,11 @@ class InventoryModel(LogModel):
                 self.table[item] = price, min(stock + count, STOCK_MAX)
 
 
+def _applied_code(choice: Json) -> str:
+    """Return the code whose terms apply. A successor only records its original's."""
+    return "" if "staff_discount" in choice else str(choice.get("discount_code", ""))
+
+
 def _flat_purchase(
     lines: list[tuple[str, int, int]],
     choice: Json,
@@ -554,7 +573,13 @@ def _flat_purchase(
     tax: int | None,
 ) -> Purchase | None:
     """Price an order with flat shipping and one included tax rate, or refuse it."""
-    total = sum(count * price for _, count, price in lines)
+    values = [count * price for _, count, price in lines]
+    cart = [({"id": item}, count) for item, count, _ in lines]
+    given = choice.get("staff_discount", {})
+    shares, reasons = price_model.share_discount(cart, values, given)
+    if reasons:
+        return None
+    total = sum(values) - sum(shares)
     if choice.get("handed_over"):
         if total and not choice["paid"]:
             return None

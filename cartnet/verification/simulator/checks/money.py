@@ -64,6 +64,8 @@ def check_confirmations(
             operation.outcome == "refused"
             and operation.error is not None
             and operation.error.code == "conflict"
+            # This asks staff whether the successor already has the payment.
+            and operation.error.details.get("reason") != "already_replaced"
         )
         if is_upgraded and is_answered and operation.call == "confirm_payment":
             tally.require(

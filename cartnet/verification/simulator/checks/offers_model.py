@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from itertools import groupby
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.verification import price_model
@@ -48,6 +49,12 @@ class OffersModel:
         """Return an item with its price at a time; by default, as reads show it."""
         at = self.shown_at if at is None else at
         return price_model.on_sale(self.items[item], self.sales.values(), at)
+
+    def tax_history(self, item: str) -> list[object]:
+        """Return the successive values of an item's fields that affect its tax."""
+        fields = "tax", "tax_class", "requires_shipping"
+        values = (each and _given(each, fields) for _, each in self.edits[item])
+        return [value for value, _ in groupby(values)]
 
     def resolve(self, change: Json, now: int) -> dict[str, Any]:
         """Return a change without any sale price that it merely writes back."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
 from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
@@ -57,6 +58,7 @@ class PaymentModel:
     :ivar event: the number of the event that recorded the payment.
     :ivar due: whether a refund is due.
     :ivar provider: ``stripe``, or None if the payment was confirmed by a call.
+    :ivar moves_to: the id of the last successor to which it was promised.
     """
 
     reference: str
@@ -64,6 +66,7 @@ class PaymentModel:
     event: int
     due: bool = False
     provider: str | None = None
+    moves_to: str = ""
 
 
 @dataclass
@@ -85,6 +88,8 @@ class OrderModel:
     :ivar pays_on_delivery: whether the customer chose to pay on delivery.
     :ivar is_clearing: whether a payment that takes days is under way.
     :ivar holders: those who keep the order from being packed and shipped.
+    :ivar is_reduced: whether staff gave it a discount without a code.
+    :ivar refunded: the lines of all its refunds.
     """
 
     user: str
@@ -107,6 +112,15 @@ class OrderModel:
     is_clearing: bool = False
     holders: list[str] = field(default_factory=list)
     is_erased: bool = False
+    is_reduced: bool = False
+    currency: str | None = None
+    refunded: list[dict[str, Any]] = field(default_factory=list)
+
+    @property
+    def follows(self) -> str:
+        """The id of the order that it replaces or exchanges units of; else empty."""
+        is_follow_up = "replaces" in self.entry or "returned" in self.entry
+        return self.entry["copied_from"] if is_follow_up else ""
 
     @property
     def request(self) -> tuple[str, str | None]:
@@ -155,6 +169,40 @@ class ShardOrdersModel:
 
     def begin(self, name: str, order: OrderModel) -> None:
         self.known[name] = self.begun[name] = order
+        if "replaces" in order.entry and (payment := self.known[order.follows].payment):
+            payment.moves_to = name
+
+    def may_follow(self, new: OrderModel, command: dict[str, Any]) -> bool:
+        """Return whether the original's state allows a successor or an exchange."""
+        old = self.known[new.follows]
+        if "returned" in new.entry:
+            gone, left = [*old.refunded], Counter(dict(old.lines))
+            for each in (*self.known.values(), new):
+                if each.follows == new.follows and each.status != "cancelled":
+                    gone += each.entry.get("returned", ())
+            for line in gone:
+                left[line["item"]] -= line["quantity"]
+            fits = all(left[line["item"]] >= 0 for line in new.entry["returned"])
+            return fits and old.delivery == "shipped"
+        if "returned" in old.entry or self._has_live_relative(old):
+            return False
+        return (payment := old.payment) is None or (
+            payment.due
+            and not (payment.provider or old.has_refunds)
+            and payment.moves_to not in self.known
+            and old.currency in (None, command.get("currency"))
+            and "paid_by" in new.entry
+            and command["expected_total"] == payment.amount
+        )
+
+    def _has_live_relative(self, order: OrderModel) -> bool:
+        """Return whether it, or an order linked by replacements, is uncancelled."""
+
+        def first(each: OrderModel) -> OrderModel:
+            return first(self.known[each.follows]) if "replaces" in each.entry else each
+
+        live = [each for each in self.known.values() if each.status != "cancelled"]
+        return any(first(each) is first(order) for each in live)
 
     def unpaid_units(self, user: str, item: str) -> int:
         return sum(
@@ -245,8 +293,10 @@ class ShardOrdersModel:
         if order is None or not order.has_saved_settings:
             return
         index = (int(name.rpartition("-")[2]),)
-        count = "SELECT COUNT(*) FROM refunds WHERE order_index = ?"
-        order.has_refunds = cursor.execute(count, index).fetchone()[0] > 0
+        sql = "SELECT credit FROM refunds WHERE order_index = ?"
+        refunds = [json.loads(credit) for (credit,) in cursor.execute(sql, index)]
+        order.has_refunds = bool(refunds)
+        order.refunded = [line for each in refunds for line in each.get("lines", ())]
         if order.has_refunds and order.payment is not None:
             due = "SELECT due FROM payments WHERE log_index = ?"
             order.payment.due = cursor.execute(due, index).fetchone() == (1,)
@@ -367,12 +417,15 @@ class ShardOrdersModel:
         reference, amount = command["reference"], command["amount"]
         if amount != order.purchase.total or order.payment is not None:
             return
+        is_doubtful = by == "operator" and not command.get("another_payment")
+        is_late = order.status == "cancelled"
+        if is_late and is_doubtful and self._has_live_relative(order):
+            return
         # The event is called "settled" if the order was placed before it was paid.
         kind = "settled" if order.status == "placed" else "paid"
         if order.status == "unpaid":
             order.status, order.held_until = "placed", None
         self._record(command["order"], date, kind, by, reference)
-        is_late = order.status == "cancelled"
         order.payment = PaymentModel(
             reference, amount, len(self.events), is_late, command.get("provider")
         )
@@ -380,6 +433,8 @@ class ShardOrdersModel:
     def _refund(
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
     ) -> None:
+        if order.payment is not None and order.payment.moves_to in self.known:
+            return
         is_whole = command.get("refund") in (None, "cancellation")
         if is_whole and order.payment is not None and order.payment.due:
             order.payment.due = False
@@ -389,6 +444,9 @@ class ShardOrdersModel:
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
     ) -> None:
         payment = order.payment
+        successor = self.known.get(payment.moves_to) if payment else None
+        if successor and command["to"] != getattr(successor.purchase, "number", None):
+            return
         if payment and payment.due and not (payment.provider or order.has_refunds):
             payment.due = False
             self._record(command["order"], date, "refund_moved", by, str(command["to"]))

@@ -82,7 +82,7 @@ class ShardModel(LogModel):
                     self._sessions[command["session"]] = user
             case "close_session":
                 self._sessions.pop(command["session"], None)
-            case "begin_staff_order":
+            case "begin_staff_order" | "begin_follow_up":
                 self._begin_staff_order(index, command)
             case "erase_guest_order":
                 if getattr(self.outcome.result, "erased", 0):
@@ -182,7 +182,9 @@ class ShardModel(LogModel):
             self.keys[entry["by"], key] = "create_order"
             lines = [(line["item"], line["quantity"]) for line in command["lines"]]
             order = OrderModel(user, key, lines, command.get("contact"), entry)
-            self.orders.begin(f"{self.group_id}-{index}", order)
+            order.is_reduced = "staff_discount" in command["choice"]
+            if not order.follows or self.orders.may_follow(order, command):
+                self.orders.begin(f"{self.group_id}-{index}", order)
 
     def _finish_checkout(
         self, order: str, decision: dict[str, Any], payment_seconds: int = 0
@@ -202,6 +204,7 @@ class ShardModel(LogModel):
             model.pays_on_delivery = method.get("id") == "on_delivery"
             if "seller" in breakdown:
                 model.has_saved_settings = True
+                model.currency = breakdown.get("currency")
                 payment_seconds = breakdown.get("payment_seconds", 0)
         self.orders.finish(
             order,

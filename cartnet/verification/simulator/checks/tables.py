@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, assert_never
 
 from cartnet.base import versions
 from cartnet.base.arithmetic import normalise_percent
-from cartnet.verification.simulator.checks import catalogue, lookups, offers
+from cartnet.verification.simulator.checks import catalogue, copies, lookups, offers
 from cartnet.verification.simulator.checks.directory_model import DirectoryModel
 from cartnet.verification.simulator.checks.inventory_model import InventoryModel
 from cartnet.verification.simulator.checks.shard_model import ShardModel
@@ -52,6 +52,8 @@ def check_entry(model: GroupModel, cursor: Any, index: int, tally: Tally) -> Non
             tally.reached["a batch of allocations"] += bool(model.batch)
             tally.reached["a batch with different decisions"] += len(model.batch) > 1
         case ShardModel():
+            if model.version >= versions.V11:
+                copies.check_entry(model, cursor, index, tally)
             _check_accounts(model, cursor, index, tally)
             _check_carts(model, cursor, index, tally)
             _check_holds(model, cursor, index, tally)
@@ -170,11 +172,11 @@ def _check_sale(
             {rate for _, rate, _ in breakdown.get("shipping", ())} <= rates,
             *details,
         )
-    if (code := breakdown.get("discount_code")) is not None:
+    if (code := breakdown.get("discount_code")) and "earlier_uses" in sale:
         limit = model.offers.codes.get(code, {"uses": 0}).get("uses")
         tally.require(
             "P2 a code is never used more often than allowed",
-            limit is None or [*model.code_uses.values()].count(code) <= limit,
+            limit is None or sale["earlier_uses"] < limit,
             *details,
         )
 
@@ -323,7 +325,7 @@ def check_orders(model: ShardModel, cursor: Any, tally: Tally) -> None:
         dict(lines),
     )
     for name, _, _, ordered, (total, _, shipping, _), *_ in found:
-        if model.orders.known[name].has_saved_settings:
+        if (order := model.orders.known[name]).has_saved_settings or order.is_reduced:
             continue  # It may have a discount, or tax on top. See invariant P1.
         tally.require(
             "O2 a total is the sum of its lines and its shipping",

@@ -1,0 +1,90 @@
+"""A workload client that copies, replaces and exchanges orders."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from typing_extensions import override
+
+from cartnet.base.timeouts import gather
+from cartnet.verification.workload.clerk import Clerk
+from cartnet.verification.workload.operator import NAME
+
+_Order = dict[str, Any]
+
+
+class Copier(Clerk):
+    """A second clerk, who enters the server's drafts and races against them."""
+
+    role = "copier"
+
+    @override
+    async def _enter_order(self) -> None:
+        """Leave new orders to the first clerk."""
+
+    @override
+    async def _random_operation(self, order: _Order) -> None:
+        random, family = self.random, [order]
+        if order["delivery"] == "shipped" and random.random() < 0.7:
+            await gather(self._exchange(order) for _ in range(2))
+            return
+        while order["total"] is not None and not self.stopping:
+            if random.random() < 0.8:
+                await self._cancel(order)
+            if "payment" not in order and random.random() < 0.5:
+                await self._pay(order)
+            draft = await self.call(NAME, "get_order_copy", {"order": order["id"]})
+            if draft.outcome != "ok":
+                return
+            args = draft.response["arguments"]
+            racers = [self._enter(args) for _ in range(random.randint(1, 2))]
+            family += filter(None, await gather([*racers, self._interfere(order)]))
+            if random.random() < 0.5:
+                return
+            order = random.choice(family)
+
+    async def _exchange(self, order: _Order) -> None:
+        old = self.random.choice(order["lines"])["item"]
+        new = self.random.choice((old, old, self.random.choice(self.scope.items)))
+        returned, lines = ([{"item": item, "quantity": 1}] for item in (old, new))
+        args = {"order": order["id"], "returned": returned, "lines": lines}
+        quote = await self.call(NAME, "quote_exchange", args)
+        if quote.outcome == "ok" and await self._enter(quote.response["arguments"]):
+            self.tally.reached["an exchange was even"] += quote.response["is_even"]
+
+    async def _enter(self, args: dict[str, Any]) -> _Order | None:
+        """Enter a draft, often as paid. Return the new order, if there is one."""
+        quote = await self.call(NAME, "quote_order", args)
+        if quote.outcome == "ok" and self.random.random() < 0.5:
+            total = quote.response["total"]
+            args = {"paid": {"by": "cash"}, "expected_total": total, **args}
+        done = await self.call(NAME, "create_order", args, key=self.new_key())
+        await self.maybe_reuse_key(done)
+        if done.error is not None and (reason := done.error.details.get("reason")):
+            self.tally.reached[f"a copy was refused with {reason}"] += 1
+        return dict(done.response) if done.outcome == "ok" else None
+
+    async def _interfere(self, order: _Order) -> None:
+        """Act as a colleague who does not know that the order is being copied."""
+        own = {"order": order["id"]}
+        await self.pause(self.random.expovariate(self.random.choice((20, 200))))
+        match self.random.randrange(5):
+            case 0 | 1 if "payment" not in order and self.random.random() < 0.5:
+                await self._pay(order)
+            case 0 | 1:
+                await self.call(NAME, "confirm_refund", own, key=self.new_key())
+            case 2:
+                await self.call(NAME, "move_payment", {**own, "to": 999_999})
+            case _:
+                read = await self.call(NAME, "get_order", own)
+                await gather(map(self._cancel, (read.response or {}).get("copies", ())))
+
+    async def _cancel(self, order: _Order) -> None:
+        args = {"order": order["id"], "restock": self.random.random() < 0.7}
+        await self.call(NAME, "cancel_order", args, key=self.new_key())
+
+    async def _pay(self, order: _Order) -> None:
+        args = {"order": order["id"], "amount": order["total"], "reference": "late"}
+        if self.random.random() < 0.2:
+            args["another_payment"] = True
+        await self.call(NAME, "confirm_payment", args, key=self.new_key())
