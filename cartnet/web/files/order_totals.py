@@ -42,6 +42,8 @@ class _Total:
     last_at: int = 0
 
     def add(self, older: _Total) -> None:
+        pairs = zip(self.labels, older.labels, strict=True)
+        self.labels = tuple(own or earlier for own, earlier in pairs)
         self.units += older.units
         self.refunded_units += older.refunded_units
         self.sales += older.sales
@@ -64,7 +66,7 @@ class _Total:
 class TotalsFile(NamedTuple):
     """A file with one row for each key and currency, highest sales first.
 
-    :ivar titles: the titles of the text columns, which the newest order fills.
+    :ivar titles: the titles of the text columns. Each gets its latest non-empty value.
     :ivar split: yields an order's shares, each with the key of its row.
     :ivar right: a right that the file needs besides ``orders``.
     """
@@ -127,8 +129,11 @@ def _by_product(order: Order) -> Iterator[tuple[str, _Total]]:
 def _by_buyer(order: Order) -> Iterator[tuple[str, _Total]]:
     contact, refunds = order.contact or Contact(), order.refunds
     user = None if is_guest(order.user or "") else order.user
-    country = order.address.country if order.address else None
-    labels = contact.email, contact.name, user, contact.phone, contact.address, country
+    billing = order.billing_address
+    postal, name = billing or order.address, billing.name if billing else contact.name
+    address = order.billing_label or contact.address
+    country = postal.country if postal else None
+    labels = contact.email, name, user, contact.phone, address, country
     if not any(labels):  # The buyer has been erased, or gave no details.
         return
     share = _Total(

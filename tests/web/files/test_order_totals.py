@@ -14,6 +14,7 @@ from cartnet.web.files.csv_format import CsvFormat
 from cartnet.web.files.order_totals import TOTALS_FILES
 from cartnet.web.files.shop_client import ShopClient
 from tests.shop.books.bookshop import ADDRESS, Bookshop
+from tests.shop.staff_orders.entries import CASH_SALE, enter
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
 pytestmark = pytest.mark.standard
@@ -103,6 +104,15 @@ def test_payment_on_delivery_counts_once_paid_with_added_tax(shop, rates):
     shop.refund(order, lines=[{"item": "@pot", "quantity": 1}])
     rows = shop.export("product-sales", "SKU", "Name", "Sales", "Refunded")
     assert rows[-1] == ["'@pot", "'=Pot", "11.90", "11.90"]
+
+
+def test_gift_and_sale_without_a_name_do_not_rename_the_buyer(shop):
+    aunt = ADDRESS | {"name": "May", "country": "FR"}
+    shop.run(2)
+    shop.pay(shop.buy(address=aunt, billing_address=ADDRESS))
+    shop.run(2)
+    enter(shop, CASH_SALE, contact={"email": "ada@example.com"})
+    assert shop.export("buyers", "Name", "Country") == [["Ada Lovelace", "DE"]]
 
 
 def test_currencies_are_not_added_together(shop):

@@ -18,7 +18,7 @@ import { ReplicaDetail } from "./cluster/replica_detail.js";
 import { Replicas } from "./cluster/replicas.js";
 import { Timeline } from "./cluster/timeline.js";
 import { ImportPage } from "./imports/import.js";
-import { NewOrder } from "./orders/new_order.js";
+import { NewOrder } from "./new_order/new_order.js";
 import { OrderDetail } from "./orders/order_detail.js";
 import { Orders } from "./orders/orders.js";
 import { RestoreReview } from "./orders/restore_review.js";

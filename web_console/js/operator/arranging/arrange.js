@@ -11,7 +11,7 @@ import { toast } from "../../lib/toast.js";
 import { combobox } from "../combobox.js";
 import { errorNotice } from "../error_notice.js";
 import { icon } from "../icons.js";
-import { describeItem } from "../orders/new_order_lines.js";
+import { describeItem } from "../new_order/new_order_lines.js";
 import { Poller } from "../poller.js";
 import { findItems, findWhile } from "../products/item_api.js";
 import { titleOf } from "../products/item_values.js";

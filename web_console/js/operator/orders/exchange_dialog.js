@@ -17,7 +17,7 @@ import {
   sendExchange,
   showExchange,
 } from "./exchange_request.js";
-import { describeItem } from "./new_order_lines.js";
+import { describeItem } from "../new_order/new_order_lines.js";
 import { listUnits, restockField } from "./order_copies.js";
 import { exchangesOf, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";

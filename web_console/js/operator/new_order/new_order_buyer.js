@@ -12,8 +12,8 @@ import { combobox } from "../combobox.js";
 import { fieldRow, reportEdit, SelectField } from "../fields.js";
 import { CheckboxField, TextField } from "../form_dialog.js";
 import { placeFields } from "../settings/place_fields.js";
-import { findOrders } from "./order_api.js";
-import { addressFields } from "./order_corrections.js";
+import { findOrders } from "../orders/order_api.js";
+import { addressFields } from "../orders/order_corrections.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
 

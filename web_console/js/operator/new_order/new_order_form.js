@@ -15,7 +15,7 @@ import { OrderCopy } from "./new_order_copy.js";
 import { OrderLines } from "./new_order_lines.js";
 import { storeRequest } from "./new_order_request.js";
 import { OrderTerms, PAID_BY } from "./new_order_terms.js";
-import { includedTaxes } from "./order_detail.js";
+import { includedTaxes } from "../orders/order_detail.js";
 
 const NEW_TOTAL = "The total has changed. Check it, and create the order again.";
 const NOT_REPLACEABLE =

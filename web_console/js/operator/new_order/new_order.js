@@ -11,7 +11,7 @@ import { backLink } from "../sections.js";
 import { loadCountries } from "../settings/place_fields.js";
 import { OrderForm } from "./new_order_form.js";
 import { readRequest } from "./new_order_request.js";
-import { orderName } from "./order_labels.js";
+import { orderName } from "../orders/order_labels.js";
 import { Scanner } from "./scanner.js";
 
 /**
