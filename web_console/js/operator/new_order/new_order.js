@@ -7,11 +7,11 @@ import { h, icon, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { errorNotice } from "../error_notice.js";
+import { orderName } from "../orders/order_labels.js";
 import { backLink } from "../sections.js";
 import { loadCountries } from "../settings/place_fields.js";
 import { OrderForm } from "./new_order_form.js";
 import { readRequest } from "./new_order_request.js";
-import { orderName } from "../orders/order_labels.js";
 import { Scanner } from "./scanner.js";
 
 /**

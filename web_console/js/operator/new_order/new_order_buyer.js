@@ -11,9 +11,9 @@ import { findBuyers } from "../accounts/buyer_api.js";
 import { combobox } from "../combobox.js";
 import { fieldRow, reportEdit, SelectField } from "../fields.js";
 import { CheckboxField, TextField } from "../form_dialog.js";
-import { placeFields } from "../settings/place_fields.js";
 import { findOrders } from "../orders/order_api.js";
 import { addressFields } from "../orders/order_corrections.js";
+import { placeFields } from "../settings/place_fields.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
 

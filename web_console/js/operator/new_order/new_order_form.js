@@ -9,13 +9,13 @@ import { totalParts } from "../../lib/invoice.js";
 import { errorNotice } from "../error_notice.js";
 import { fieldRow } from "../fields.js";
 import { showFieldError } from "../form_dialog.js";
+import { includedTaxes } from "../orders/order_detail.js";
 import { buyerFields } from "./new_order_buyer.js";
 import { confirmPrices, invoiceNotice } from "./new_order_checks.js";
 import { OrderCopy } from "./new_order_copy.js";
 import { OrderLines } from "./new_order_lines.js";
 import { storeRequest } from "./new_order_request.js";
 import { OrderTerms, PAID_BY } from "./new_order_terms.js";
-import { includedTaxes } from "../orders/order_detail.js";
 
 const NEW_TOTAL = "The total has changed. Check it, and create the order again.";
 const NOT_REPLACEABLE =

@@ -9,6 +9,7 @@ import { combobox } from "../combobox.js";
 import { warningNotice } from "../error_notice.js";
 import { areValid, integerField, SelectField } from "../fields.js";
 import { CheckboxField, openFormDialog } from "../form_dialog.js";
+import { describeItem } from "../new_order/new_order_lines.js";
 import { findItems, isTracked } from "../products/item_api.js";
 import {
   mayRetry,
@@ -17,7 +18,6 @@ import {
   sendExchange,
   showExchange,
 } from "./exchange_request.js";
-import { describeItem } from "../new_order/new_order_lines.js";
 import { listUnits, restockField } from "./order_copies.js";
 import { exchangesOf, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
