@@ -63,15 +63,23 @@ def combine(sources: list[Source]) -> BuyerDetails:
 
 
 def most_trusted(sources: list[Source]) -> list[Source]:
-    """Return the most trusted sources that add any detail, latest first."""
+    """Return the most trusted sources that add any detail, latest first.
+
+    If none has a name, as after a sale at a stall, an unpaid order supplies only that.
+    """
     trust = max((each.trust for each in sources), default=0)
     kept: list[Source] = []
     known = BuyerDetails(name=None)
-    for source in sorted(sources, key=lambda each: each.position, reverse=True):
+    latest = sorted(sources, key=lambda each: each.position, reverse=True)
+    for source in latest:
         if source.trust == trust:
             earlier, known = known, fill(known, source.details)
             if known != earlier or not kept:
                 kept.append(source)
+    named = next((each for each in latest if each.trust and each.details.name), None)
+    if named is not None and not known.name:
+        name_only = BuyerDetails(name=named.details.name)
+        kept.append(Source(named.trust, named.position, name_only))
     return kept
 
 

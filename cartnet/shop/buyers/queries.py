@@ -54,8 +54,8 @@ _IS_PAID: Final = f"""status IS NULL AND COALESCE(
   COALESCE(breakdown, '') NOT LIKE '%"payment_method":{{%')"""
 
 _SOURCE: Final = f"""placed_at, log_index, contact, found_by, CASE
-  WHEN status = 'cancelled' THEN 0 WHEN delivery = 'shipped' OR {_IS_PAID} THEN 2
-  ELSE 1 END"""
+  WHEN delivery IN ('shipped', 'returned') OR {_IS_PAID} THEN 2
+  WHEN status = 'cancelled' THEN 0 ELSE 1 END"""
 """The columns of a :class:`Source`. The last one is its trust."""
 
 _OF_BUYER: Final = f"""SELECT {_SOURCE}, currency, decimals, CASE WHEN {_IS_PAID}

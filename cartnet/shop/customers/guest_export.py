@@ -105,7 +105,8 @@ class GuestExport:
 
     def _is_own(self, withdrawal: Withdrawal) -> bool:
         if isinstance(self._args, ExportOrderArgs):
-            return withdrawal.order == self._args.order
+            # An unverified statement may come from a stranger who mistyped a number.
+            return withdrawal.verified and withdrawal.order == self._args.order
         return is_same_address(withdrawal.email, self._args.email)
 
     async def _add_withdrawals(self, page: GuestData) -> GuestData:

@@ -60,6 +60,20 @@ def test_shipped_beats_unpaid_which_beats_cancelled(shop):
     assert found(shop)[2] == ADDRESS
 
 
+def test_returned_order_beats_a_strangers_unpaid_one(shop):
+    own = shop.pay(buy(shop, shop.ada, ADDRESS))["id"]
+    shop.staff("ship_order", order=own)
+    shop.staff("cancel_order", order=own)
+    buy(shop, shop.bob, STRANGER)
+    assert found(shop)[2] == ADDRESS
+
+
+def test_stall_sale_keeps_the_name_of_an_unpaid_order(shop):
+    buy(shop, shop.ada, ADDRESS)
+    enter(shop, CASH_SALE, contact={"email": EMAIL})
+    assert found(shop) == ("Ada Lovelace", None, None)
+
+
 def test_vat_id_stays_with_its_address(shop):
     buy(shop, shop.ada, AUNT, vat_id="DE123456789")
     assert shop.staff("find_buyers")["buyers"][0]["vat_id"] == "DE123456789"

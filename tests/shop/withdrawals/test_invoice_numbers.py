@@ -55,8 +55,8 @@ def test_match(shop, prefix, email, contract, number):
 
 def test_export_of_an_order_has_only_its_withdrawals(shop):
     order = shop.buy()
-    for contract in ("Order 1", "a mug"):
-        shop.ask("withdraw", name="Ada", email=STRANGER, contract=contract)
+    for email, contract in (ADA, "Order 1"), (STRANGER, "1"), (STRANGER, "a mug"):
+        shop.ask("withdraw", name="Ada", email=email, contract=contract)
     shop.run(2)
 
     data = shop.staff("export_order", order=order["id"])

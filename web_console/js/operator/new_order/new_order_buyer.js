@@ -118,19 +118,19 @@ function customerSearch(/** @type {(found: any) => void} */ pick) {
 /** @returns {Promise<any>} all that is known about a result of the search */
 async function loadDetails(/** @type {any} */ found) {
   const { email, user } = found;
+  if (user) return loadAccount(found);
   const [buyer] = email ? (await findBuyers({ text: email, limit: 1 })).buyers : [];
-  if (buyer && buyer.email === email.toLowerCase()) return buyer;
-  // An account may have ordered with another email address, or with none.
-  const [order] = user ? (await findOrders({ user, limit: 1 })).orders : [];
-  if (!order) return found;
+  return buyer && buyer.email === email.toLowerCase() ? buyer : found;
+}
+
+/** Take an account's details from its own orders only, since it can give any email address. */
+async function loadAccount(/** @type {any} */ { user, email }) {
+  /** @type {any[]} */
+  const orders = (await findOrders({ user })).orders;
+  const order = orders.find(({ status }) => status === "placed") ?? orders[0] ?? {};
   const { contact, vat_id, billing_address: address = order.address } = order;
-  const details = await loadDetails({
-    ...contact,
-    name: address?.name ?? contact?.name,
-    address,
-    vat_id,
-  });
-  return { ...details, email: email ?? details.email };
+  const name = address?.name ?? contact?.name;
+  return { name, email: email ?? contact?.email, phone: contact?.phone, address, vat_id };
 }
 
 function addressLine(/** @type {any} */ { name, company, line1, line2, city } = {}) {
