@@ -32,9 +32,22 @@ EVENTS_PER_PART: Final = 500
 LINES_PER_PART: Final = 2000
 """The number of order lines after which a part ends early, to limit its size."""
 
+_IS_DUPLICATE: Final = f"""o.is_follow_up = 1 AND EXISTS (
+    SELECT 1 FROM payments WHERE log_index = o.copied_from AND moves_to = o.log_index)
+  OR o.status = 'cancelled'
+  AND NOT EXISTS (SELECT 1 FROM orders WHERE log_index = p.moves_to) AND EXISTS (
+    SELECT 1 FROM order_events WHERE order_index = o.log_index AND what = '{MOVED}')
+"""  # noqa: S608 (made of constants)
+"""The condition for a payment that counts on another order.
+
+A successor's payment counts on the original, which received it. A payment that staff
+have moved by hand counts on the order that they moved it to.
+"""
+
 _EVENTS: Final = f"""SELECT e.at, e.order_index, e.number, e.what,
   o.status, o.currency, o.decimals, o.breakdown, o.staff_entry, o.refunds,
   p.event, p.amount, p.provider, CASE WHEN {IS_TEST_PAYMENT} THEN 1 ELSE 0 END,
+  CASE WHEN {_IS_DUPLICATE} THEN 1 ELSE 0 END,
   CASE WHEN e.what IN {FIRST_EVENT_KINDS} THEN (
     SELECT COUNT(*) FROM order_lines WHERE log_index = e.order_index) ELSE 0 END,
   CASE WHEN o.refunds > 0 THEN (
@@ -70,6 +83,7 @@ class _Event(NamedTuple):
     amount: int
     provider: str | None
     is_test: int
+    is_duplicate: int
     lines: int
     change: int | None
 
@@ -123,9 +137,8 @@ def _sum_money(
 
 
 def _received(event: _Event) -> int:
-    if event.what == MOVED:
-        return -event.amount  # The other order has recorded the same money again.
-    return event.amount if event.number == event.payment_event else 0
+    is_payment = event.number == event.payment_event
+    return event.amount if is_payment and not event.is_duplicate else 0
 
 
 def _paid_back(event: _Event, refunds: Sequence[RefundRow]) -> int:

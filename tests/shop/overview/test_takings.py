@@ -73,6 +73,18 @@ def test_a_moved_payment_counts_once(shop):
     assert sold(shop) == [("Mug", 1)]
 
 
+def test_moving_yesterdays_cash_leaves_todays_alone(shop):
+    mistake, right, replaced = [enter(shop, CASH_SALE) for _ in range(3)]
+    shop.skip(DAY)
+    for order in (mistake, replaced):
+        shop.staff("cancel_order", order=order["id"])
+    shop.staff("move_payment", order=mistake["id"], to=right["number"])
+    draft = shop.staff("get_order_copy", order=replaced["id"])
+    enter(shop, draft["arguments"], paid={"by": "other"})
+
+    assert money(shop) == {"cash": (0, 0, 3980, 0)}
+
+
 def test_best_sellers_are_paid_and_kept(shop, monkeypatch):
     shop.buy(units={"mug": 50})
     shop.pay(shop.buy(shop.bob, {"book": 1}))

@@ -16,6 +16,7 @@ const REFRESH_MS = 30_000;
 const PERIODS = [7, 30, 90];
 const DEFAULT_PERIOD = 30;
 const HELD_ORDERS_COUNTED = 20;
+const TAKINGS_ORDERS_MAX = 10_000; // Adding up more would delay the whole overview.
 const LOW_STOCK_URL = "#items?show=low";
 const LOW_STOCK_ROWS = 5;
 const METHOD_NAMES = {
@@ -113,8 +114,10 @@ export class SalesOverview {
         listUnmatchedPayments(this.account),
         describeHeldOrders(),
       ]);
+      const period = overview.sales.flatMap(({ days }) => days.slice(-this.#days));
+      const isBusy = period.reduce((sum, { orders }) => sum + orders, 0) > TAKINGS_ORDERS_MAX;
       // A shard runs one read at a time, so asking earlier could make the overview time out.
-      const takings = await loadTakings(this.#days);
+      const takings = await loadTakings(isBusy ? 1 : this.#days);
       if (loadId !== this.#loadId) return;
       this.problem.replaceChildren();
       this.#show({ ...overview, takings }, unmatched.length, held);
