@@ -496,7 +496,7 @@ def test_an_unknown_barcode_leaves_a_price_as_it_was_typed(browsers, shop):
 def test_typing_is_not_taken_for_a_scan(browsers, shop):
     page = open_form(browsers, shop, "MUG")
     for label, text, gaps in [
-        ("Postcode", "10435", HUMAN_GAPS),  # It is also an SKU.
+        ("Postcode", "10435", [100]),  # It is also an SKU.
         ("City", "CAP-RED", HUMAN_GAPS),
         ("Name", "Tea", [100]),
         ("Phone number", "030123456789", [100]),

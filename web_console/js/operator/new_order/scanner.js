@@ -82,6 +82,8 @@ export class Scanner {
     if (!code) return timeStamp - this.#scannedAt < FAST_GAP_MS && swallow(event);
     const isSearch = target === lines.search.input;
     const isBarcode = /^\d{8,}$/.test(code);
+    // A person may type a price or a postcode evenly, and it may equal a SKU.
+    const isLikely = isFast || isBarcode || (isEven && !/^[\d.,]+$/.test(code));
     const isCertain =
       (isFast && code.length >= 4) ||
       !target.matches(FIELDS) ||
@@ -95,7 +97,7 @@ export class Scanner {
       lines.scan(code);
     } else if (isSearch) {
       if (key === "Tab") this.#lookUp(code, keys, event); // The field handles Enter itself.
-    } else if (isFast || isEven || isBarcode || (target.matches("select") && code.length >= 3)) {
+    } else if (isLikely || (target.matches("select") && code.length >= 3)) {
       if (key === "Enter" && target.matches("select")) swallow(event); // It would open the list.
       this.#lookUp(code, keys, event);
     }
