@@ -13,6 +13,7 @@ from cartnet.shop.catalogue.calls import GET_ITEMS
 from cartnet.shop.orders.calls import GET_ORDER
 from cartnet.shop.orders.fulfilment import PENDING
 from cartnet.shop.pricing.handlers import bind_price_lines
+from cartnet.shop.settings.calls import GET_SETTINGS
 from cartnet.shop.shards.probe import PROBE_SECONDS_MAX
 from cartnet.shop.staff_orders import calls
 from cartnet.shop.staff_orders.calls import StaffOrderArgs, to_requested
@@ -136,7 +137,10 @@ class StaffOrderRoutes:
         lookup = GET_ITEMS(ids=tuple(ids), all=True)
         inventory = self._routes.forwarder.inventory
         found = await send(inventory.call, lookup, resend=True, deadline=deadline)
-        settings = await self._settings.get(deadline)
+        # The cached settings may be older than the original.
+        read = GET_SETTINGS()
+        saved = await send(inventory.call, read, resend=True, deadline=deadline)
+        settings = saved if saved.version else self._settings.from_file
         return Drafter(
             original,
             {item.id: item for item in found.items},

@@ -62,8 +62,9 @@ is down and then used a cached result.
 """
 
 HEAD_START_SECONDS: Final = HTTP_QUEUE_SECONDS_MAX - 0.5
-"""An urgent call is queued as if it had arrived this much earlier. Unlike a strict
-priority, a head start cannot starve the other calls.
+"""An urgent call is queued as if it had arrived this much earlier. So a checkout waits
+only briefly even behind the longest queue. If urgent calls alone saturate the shop, the
+other calls are refused, and retried.
 """
 
 
