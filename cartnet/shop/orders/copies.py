@@ -82,7 +82,7 @@ def check_not_replaced(copies: Iterable[ListedCopy]) -> CommandRejected | None:
             details = {"successor": copy.id, "number": copy.number}
             return stored_rejection(
                 "conflict",
-                f"This order has been replaced by {name}. Look at that one first.",
+                f"The cancelled order was replaced by {name}. Look at that one first.",
                 {"reason": "already_replaced", **details},
             )
     return None

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Final
 
@@ -82,14 +83,10 @@ class Drafter:
         if unknown := [line.item for line in wanted if line.item not in self.items]:
             message = f'There is no item "{unknown[0]}". Choose another.'
             raise ApiError("not_found", message, {"item": unknown[0]})
-        # A returned item that has left the catalogue counts at its price in the order.
-        prices = {line.item: line.price or 0 for line in self.original.lines}
-        prices |= {item.id: item.price for item in self.items.values()}
-        returned_value = sum([prices[line.item] * line.quantity for line in returned])
-        new_value = sum([prices[line.item] * line.quantity for line in wanted])
+        old, new = self._values_by_tax(returned), self._values_by_tax(wanted)
         lines = [msgspec.to_builtins(line) for line in wanted]
         arguments = self._plain_arguments(lines)
-        if is_even := returned_value == new_value:
+        if is_even := old == new:
             for line in lines:
                 line["price"] = 0
             self._set_shipping_price(arguments, 0)
@@ -97,11 +94,26 @@ class Drafter:
         elif self.original.staff_entry and self.original.staff_entry.returned:
             raise ApiError(
                 "conflict",
-                "The prices differ, but this order is an exchange, and holds no money"
-                " to refund. Refund the first order instead, and enter a new one.",
+                "This needs a refund, but this order is an exchange, and holds no"
+                " money. Refund the first order instead, and enter a new one.",
                 {"reason": "is_exchange"},
             )
-        return ExchangeQuote(is_even, returned_value, new_value, arguments)
+        return ExchangeQuote(is_even, old.total(), new.total(), arguments)
+
+    def _values_by_tax(self, units: Sequence[RequestedLine]) -> Counter[object]:
+        """Add up some units at today's prices, separately for each kind of tax.
+
+        The original's invoice stays right only if an exchange keeps each of these sums.
+        """
+        ordered = {line.item: line for line in self.original.lines}
+        values: Counter[object] = Counter()
+        for each in units:
+            if (item := self.items.get(each.item)) is not None:
+                values[item.tax or item.tax_class] += item.price * each.quantity
+            else:  # It has left the catalogue.
+                line = ordered[each.item]
+                values[line.tax_class] += (line.price or 0) * each.quantity
+        return values
 
     def _plain_arguments(self, lines: list[dict[str, Any]]) -> dict[str, Any]:
         """Return the arguments that deliver some lines to the original's buyer."""

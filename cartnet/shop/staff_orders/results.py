@@ -42,6 +42,7 @@ class OrderCopy(msgspec.Struct, frozen=True):
 class ExchangeQuote(msgspec.Struct, frozen=True):
     """The values of the returned and the new units, at today's prices.
 
+    :ivar is_even: Whether the values are equal, and are taxed alike.
     :ivar arguments: The arguments for ``create_order``. If the exchange is even, that
         order is free. Otherwise it has today's prices, and the returned units need a
         refund.

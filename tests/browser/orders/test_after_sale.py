@@ -192,6 +192,30 @@ def test_paying_a_replaced_order_needs_a_confirmation(browsers, visit, shop):
     assert fetch_order(shop, original)["payment"]["refund"] == "due"
 
 
+def test_a_colleague_learns_that_the_refund_now_pays_for_a_copy(visit, shop):
+    original = ship(shop)
+    shop.operator.call("cancel_order", {"order": original["id"]})
+    page = visit(original)
+    page.get_by_role("button", name="Mark as refunded").first.click()
+    modal = dialog(page, "as refunded")
+    successor = copy_order(shop, original, payment_method=None)
+
+    modal.get_by_role("button", name="Mark as refunded").click()
+
+    expect(modal).to_contain_text(f"now pays for order {successor['number']}")
+
+
+def test_a_scan_adds_a_product_to_an_exchange(visit, shop):
+    page = visit(ship(shop))
+    click_action(page, "Exchange")
+    modal = dialog(page, "Exchange items")
+    modal.get_by_role("combobox").click()
+
+    page.keyboard.type("BLUE\nBLUE\n")
+
+    expect(card(modal, "The customer gets").get_by_label("Blue cap")).to_have_value("2")
+
+
 def test_an_even_exchange_is_a_free_order(visit, shop, smtp):
     original = ship(shop)
     page = visit(original)

@@ -48,6 +48,13 @@ def test_todays_prices_decide(shop, shipped):
     assert quote(shop, shipped)["is_even"]
 
 
+@pytest.mark.parametrize("tax", [{"tax_class": "reduced"}, {"tax": "7"}])
+def test_equal_price_with_another_tax_is_uneven(shop, shipped, tax):
+    shop.staff("change_item", item="cup", **tax)
+
+    assert not quote(shop, shipped)["is_even"]
+
+
 def test_removed_item_can_be_returned_but_not_ordered(shop, shipped):
     shop.staff("remove_item", item="mug")
 

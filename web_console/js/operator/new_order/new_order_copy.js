@@ -59,6 +59,7 @@ export class OrderCopy {
 
   /** Create a notice that says why the original cannot be replaced, and offers a plain copy. */
   refusal(/** @type {string} */ message) {
+    this.status.replaceChildren();
     return warningNotice(`This copy cannot replace ${this.name}`, message, this.#plainButton());
   }
 

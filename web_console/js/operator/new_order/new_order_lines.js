@@ -25,7 +25,7 @@ export class OrderLines {
     this.context = context;
     this.search = combobox("Add a product", {
       placeholder: "Search or scan",
-      search: (text) => this.#find(text),
+      search: (text) => find(text, context.seesHidden),
       describe: (item) => [
         describeItem(item, isTracked(item) && ` · ${formatInteger(item.stock)} in stock`),
         formatMoney(item.price),
@@ -61,30 +61,11 @@ export class OrderLines {
     reportEdit(this.list);
   }
 
-  /** @returns {Promise<any[]>} */
-  async #find(/** @type {string} */ text) {
-    return (await findItems({ text: text || undefined, all: this.context.seesHidden })).items;
-  }
-
-  /** Return all items that a text finds, and the one whose SKU or barcode it is. */
-  async #match(/** @type {string} */ text) {
-    // Scanners report a 12-digit UPC with or without a leading zero.
-    const digits = text.replace(/^0+(?=\d{7,13}$)/, "");
-    const found = await this.#find(text);
-    const all = digits === text || found.length ? found : await this.#find(digits);
-    const matches = [
-      all.filter(({ id }) => id === text),
-      all.filter(({ id }) => id.toLowerCase() === text.toLowerCase()),
-      all.filter(({ gtin }) => gtin?.replace(/^0+(?=\d{7})/, "") === digits),
-    ].find(({ length }) => length === 1);
-    return { all, item: matches?.[0] };
-  }
-
   /** Add the item with this SKU or barcode, or else list what the text finds. */
   scan(/** @type {string} */ text) {
     const { input } = this.search;
     this.#enqueue(`“${text}” was not added, because the search failed. Try again.`, async () => {
-      const { all, item } = await this.#match(text.trim());
+      const { all, item } = await matchCode(text.trim(), this.context.seesHidden);
       if (item) this.#pick(item);
       else if (all.length && !input.value && input.matches(":focus")) this.search.show(all);
       else toast(`“${text}” was not added, because it matches no single product.`);
@@ -95,7 +76,7 @@ export class OrderLines {
   scanIfKnown(/** @type {string} */ text, /** @type {() => void} */ onKnown) {
     const failure = `The search failed. If you scanned “${text}”, correct the field and try again.`;
     return this.#enqueue(failure, async () => {
-      const { item } = await this.#match(text);
+      const { item } = await matchCode(text, this.context.seesHidden);
       if (!item || (item.id !== text && /\D/.test(text))) return;
       onKnown();
       this.#pick(item);
@@ -109,6 +90,25 @@ export class OrderLines {
     });
     return this.scans;
   }
+}
+
+/** @returns {Promise<any[]>} */
+async function find(/** @type {string} */ text, /** @type {boolean} */ withHidden) {
+  return (await findItems({ text: text || undefined, all: withHidden })).items;
+}
+
+/** Return all items that a text finds, and the one whose SKU or barcode it is. */
+export async function matchCode(/** @type {string} */ text, /** @type {boolean} */ withHidden) {
+  // Scanners report a 12-digit UPC with or without a leading zero.
+  const digits = text.replace(/^0+(?=\d{7,13}$)/, "");
+  const found = await find(text, withHidden);
+  const all = digits === text || found.length ? found : await find(digits, withHidden);
+  const matches = [
+    all.filter(({ id }) => id === text),
+    all.filter(({ id }) => id.toLowerCase() === text.toLowerCase()),
+    all.filter(({ gtin }) => gtin?.replace(/^0+(?=\d{7})/, "") === digits),
+  ].find(({ length }) => length === 1);
+  return { all, item: matches?.[0] };
 }
 
 export function describeItem(/** @type {any} */ item, /** @type {unknown} */ stock) {

@@ -9,7 +9,7 @@ import { combobox } from "../combobox.js";
 import { warningNotice } from "../error_notice.js";
 import { areValid, integerField, SelectField } from "../fields.js";
 import { CheckboxField, openFormDialog } from "../form_dialog.js";
-import { describeItem } from "../new_order/new_order_lines.js";
+import { describeItem, matchCode } from "../new_order/new_order_lines.js";
 import { findItems, isTracked } from "../products/item_api.js";
 import {
   mayRetry,
@@ -112,15 +112,25 @@ function productSearch(list, { account }) {
   const all = account.hasPermission("catalogue");
   const stock = (/** @type {any} */ item) =>
     isTracked(item) ? ` · ${formatInteger(item.stock)} in stock` : "";
-  const { element } = combobox("Add a product", {
+  const pick = (/** @type {any} */ item) => {
+    const field = list.add({ item: item.id, name: item.name }, stock(item));
+    field.showValue((field.value ?? 0) + 1);
+  };
+  const search = combobox("Add a product", {
     placeholder: "Name, SKU or barcode",
     search: async (text) => (await findItems({ text: text || undefined, all })).items,
     describe: (item) => [describeItem(item, stock(item)), formatMoney(item.price)],
-    pick: (item) => {
-      const field = list.add({ item: item.id, name: item.name }, stock(item));
-      field.showValue((field.value ?? 0) + 1);
+    pick,
+    enter: async (text) => {
+      search.showValue("");
+      search.show();
+      const match = await matchCode(text, all).catch(() => null);
+      if (match?.item) pick(match.item);
+      else if (match?.all.length) search.show(match.all);
+      else search.showError(match ? "Nothing was found." : "The search failed. Try again.");
     },
   });
+  const { element } = search;
   // Enter picks a product, and must not submit the dialog.
   element.onkeydown = (/** @type {KeyboardEvent} */ { key }) => key !== "Enter";
   return element;
@@ -190,9 +200,10 @@ function explainUneven(order, returned, lines, notice, { refund }) {
     description:
       order.total === 0 && "This order was free. Refund any money on the order that was paid.",
     content: warningNotice(
-      "Today's prices differ",
+      "Today's prices or tax classes differ",
       "First refund what the customer paid for the returned items. The new order then opens, to " +
-        "be paid in full. Each step can email the customer. Nothing has been changed or sent yet.",
+        "be paid in full. If you pay the refund yourself, come back and mark it as refunded. " +
+        "Each step can email the customer. Nothing has been changed or sent yet.",
       h("p", {}, "Or ", h("a", { href }, "enter the new order without a refund"), "."),
     ),
     confirmLabel: "Start with the refund …",

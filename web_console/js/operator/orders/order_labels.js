@@ -76,6 +76,9 @@ export function exchangesOf(/** @type {{ copies?: any[] }} */ { copies = [] }) {
  * same.
  */
 export function describeChange(before, after) {
+  const move = ({ changes }) => changes?.find(({ what }) => what === "refund_moved");
+  if (move(after) && !move(before))
+    return `must not be refunded, because its payment now pays for order ${move(after).note}`;
   const [state] = statusLabel(after);
   if (state !== statusLabel(before)[0]) return `is now “${state}”`;
   if (after.refunds?.length > (before.refunds?.length ?? 0)) return "has a new refund";

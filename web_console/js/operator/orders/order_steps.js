@@ -348,7 +348,8 @@ function confirmPayment(order, done) {
     notice,
     description: `Confirm that you have received the full ${formatMoney(order.total, order)}.${
       order.status === "cancelled"
-        ? " The order is cancelled, so it will be listed under “Refund due”."
+        ? " The order is cancelled, so it will be listed under “Refund due”, and the customer is " +
+          "promised a refund. To deliver after all, click “Copy to new order” instead."
         : ""
     }`,
     fields: [
