@@ -94,6 +94,9 @@ def list_keys(tables: Tables, args: OrderKeysArgs) -> OrderKeys:
     is_walked = total > max(_SORTED_MAX, 4 * args.count)
     # Adding 0 keeps the database from walking a whole index in search of a few orders.
     source, plus = (walked, "") if is_walked else (counted, " + 0")
+    if is_walked and args.sort == "placed_at":
+        # SQLite 3.54 would otherwise read the index of numbers, and sort every order.
+        where = where.replace("number IS NOT NULL", "number + 0 IS NOT NULL")
     keys = select(
         f"SELECT {args.sort}, number FROM {source} {where}"
         f" ORDER BY {args.sort}{plus} {direction}, number {direction} LIMIT ?",
