@@ -22,6 +22,7 @@ INSIDE = {
     "TaxCleanupJob",
     "TokenExpiryJob",
     "OrderIndexJob",
+    "PaymentMoveJob",
     "ProductIndexJob",
     "SalesJob",
     "DocumentMailJob",
