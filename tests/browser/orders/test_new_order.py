@@ -447,8 +447,10 @@ def test_a_scan_adds_its_item_from_every_control(browsers, shop, pace, end, is_p
 
     for count, control in enumerate(controls.element_handles(), 1):
         where = control.evaluate("each => each.outerHTML.slice(0, 200)")
+        control.evaluate("(each, count) => { each.dataset.control = count; }", count)
         for code, name in [("CAP-RED", "Cap"), (TEA_UPC, "Green tea")]:
-            control.evaluate("each => { each.focus(); each.select?.(); }")
+            focus(page.locator(f"[data-control='{count}']"))
+            control.evaluate("each => each.select?.()")
             send_keys(page, code, end, gaps)
             expect(field(line(page, name), "Quantity"), where).to_have_value(str(count))
         total = f"{(original['total'] + count * 550) / 100:.2f}"
