@@ -7,22 +7,19 @@ import re
 from collections.abc import Iterator
 from contextlib import suppress
 from functools import partial
-from typing import IO, Final, NoReturn
-from xml.parsers import expat
+from typing import IO, Final
 
 from cartnet.base.limits import IMPORT_COLUMNS_MAX, IMPORT_ROW_CHARACTERS_MAX
 from cartnet.importer.rows.encodings import decode, display_name
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import Sheet, TextFile
+from cartnet.importer.rows.xml_records import check_depth, parse_records
 
 _ROOT: Final = re.compile(r"<(\w+:)?(rss|feed|RDF|channel)[\s>]")
 _DECLARED_ENCODING: Final = re.compile(r"<\?xml[^<>]*encoding=[\"']([\w-]+)")
-_FORBIDDEN: Final = re.compile("[\x01-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
-"""The characters that XML does not allow, but that find their way into descriptions."""
 
 _PRODUCT_ELEMENTS: Final = ("item", "entry")
 _LIST_ELEMENT: Final = "additional_image_link"
-_DEPTH_MAX: Final = 100
 
 
 def read_feed(text: TextFile) -> Sheet:
@@ -74,46 +71,20 @@ def _rows(file: IO[bytes], encoding: str) -> Iterator[tuple[int, list[str]]]:
 
 
 def _products(file: IO[bytes], encoding: str) -> Iterator[dict[str, str]]:
-    parser = expat.ParserCreate()
-    collector = _ProductCollector()
-    parser.buffer_text = True
-    parser.StartElementHandler = collector.start
-    parser.EndElementHandler = collector.end
-    parser.CharacterDataHandler = collector.add_text
-    parser.EntityDeclHandler = _reject_entity
-    pending = 0
-    try:
-        for number, chunk in enumerate(decode(file, encoding)):
-            parser.Parse(_FORBIDDEN.sub(" ", chunk if number else chunk.lstrip()))
-            # Count the characters read since the last complete product. A limit on them
-            # keeps the parser's buffer small.
-            pending = 0 if collector.products else pending + len(chunk)
-            if pending > IMPORT_ROW_CHARACTERS_MAX:
-                raise UnreadableFile(
-                    f"line {parser.CurrentLineNumber}: expected at most"
-                    f" {IMPORT_ROW_CHARACTERS_MAX} characters for one product"
-                )
-            yield from collector.products
-            collector.products.clear()
-        parser.Parse("", True)
-    except expat.ExpatError as error:
-        raise UnreadableFile(
-            f"line {error.lineno}, column {error.offset + 1}: the feed is not valid XML"
-            f" ({expat.ErrorString(error.code)}); it may be cut off, or have & in place"
-            " of &amp;"
-        ) from None
-    yield from collector.products
-
-
-def _reject_entity(*_: object) -> NoReturn:
-    raise UnreadableFile("a feed must not declare entities")
+    return parse_records(
+        decode(file, encoding),
+        _ProductCollector(),
+        IMPORT_ROW_CHARACTERS_MAX,
+        document="feed",
+        record="product",
+    )
 
 
 class _ProductCollector:
     """Collects the texts of the elements directly inside each product's element."""
 
     def __init__(self) -> None:
-        self.products: list[dict[str, str]] = []
+        self.records: list[dict[str, str]] = []
         self._product: dict[str, str] = {}
         self._depth = 0  # The product's own element has the depth 1.
         self._parts: list[str] = []
@@ -121,8 +92,7 @@ class _ProductCollector:
     def start(self, name: str, _: dict[str, str]) -> None:
         if self._depth or name.rpartition(":")[2] in _PRODUCT_ELEMENTS:
             self._depth += 1
-        if self._depth > _DEPTH_MAX:
-            raise UnreadableFile(f"expected at most {_DEPTH_MAX} nested elements")
+        check_depth(self._depth)
         self._parts = [] if self._depth <= 2 else self._parts
         self._parts.append(" ")
 
@@ -132,7 +102,7 @@ class _ProductCollector:
 
     def end(self, name: str) -> None:
         if self._depth == 1:
-            self.products.append(self._product)
+            self.records.append(self._product)
             self._product = {}
         elif self._depth == 2:
             prefix, _, title = name.rpartition(":")

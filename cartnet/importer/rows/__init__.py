@@ -19,6 +19,8 @@ Read in this order::
     csv_rows.py     splits CSV into cells
     workbooks.py    reads Excel and LibreOffice workbooks
     old_excel.py    reads the files of Excel 2 to 4
+    xml_records.py  parses untrusted XML as a stream of records
+    wxr.py          reads the posts of WordPress's own export
     appearance.py   finds the hidden rows and the number formats of a workbook
     corrections.py  applies the user's corrections to the cells
     letters.py      converts between the positions and the letters of columns
