@@ -71,13 +71,8 @@ def _rows(file: IO[bytes], encoding: str) -> Iterator[tuple[int, list[str]]]:
 
 
 def _products(file: IO[bytes], encoding: str) -> Iterator[dict[str, str]]:
-    return parse_records(
-        decode(file, encoding),
-        _ProductCollector(),
-        IMPORT_ROW_CHARACTERS_MAX,
-        document="feed",
-        record="product",
-    )
+    chunks = decode(file, encoding)
+    return parse_records(chunks, _ProductCollector(), IMPORT_ROW_CHARACTERS_MAX, "feed")
 
 
 class _ProductCollector:

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from io import SEEK_END
 from itertools import islice
 from typing import IO, TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
 from cartnet.base.limits import (
+    IMPORT_FILE_BYTES_MAX,
     IMPORT_JOB_PART_ITEMS_MAX,
     IMPORT_PART_BYTES_MAX,
     IMPORT_PART_DELIMITERS_MAX,
@@ -24,10 +26,12 @@ from cartnet.importer.plan.comparison import Comparison, Query, Summary
 from cartnet.importer.plan.copied_pictures import CopiedPictures
 from cartnet.importer.plan.newer_fields import fields_since, left_out_notice
 from cartnet.importer.plan.report import Outcome, Report
+from cartnet.importer.plan.slugs import NO_SLUGS, SlugImport
 from cartnet.importer.products.parsed_file import IMPORT_ERRORS_SHOWN_MAX, ParsedFile
 from cartnet.importer.products.reader import FileReader
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import quoted
+from cartnet.importer.rows.wxr import HEAD_BYTES, is_wxr
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
 
@@ -69,6 +73,7 @@ class ImportPlan:
     parsed: ParsedFile
     _reader: FileReader
     _comparison: Comparison
+    _slugs: SlugImport | None = None  # It replaces those three for a WordPress export.
 
     def __init__(
         self,
@@ -99,6 +104,12 @@ class ImportPlan:
     def _read(
         self, file: IO[bytes], currency: Currency, today: date
     ) -> Iterator[float]:
+        size = file.seek(0, SEEK_END)
+        file.seek(0)
+        if size <= IMPORT_FILE_BYTES_MAX and is_wxr(file.read(HEAD_BYTES)):
+            self._slugs = SlugImport(self._scratch)
+            yield from self._slugs.read(file, size)
+            return
         reader = FileReader(file, self._options, currency, today, self._scratch)
         self._reader = reader
         yield from self._read_sheets()
@@ -123,20 +134,22 @@ class ImportPlan:
 
         If so, the caller must read and compare the file again.
         """
+        if self._slugs:
+            return False
         if readings := self._comparison.prices.better_readings():
             self._reader.use_readings(readings)
             self._steps = self._read_sheets()
         return bool(readings)
 
     def has_tax_classes(self) -> bool:
-        return self.parsed.has_tax_classes
+        return not self._slugs and self.parsed.has_tax_classes
 
     def next_links(self, copies: dict[str, str]) -> list[str]:
         """Return the next batch of the file's picture links to look up in the shop.
 
         ``copies`` maps the links of the previous batch to the shop's copies of them.
         """
-        return self._copies.next_links(self.parsed.table, copies)
+        return [] if self._slugs else self._copies.next_links(self.parsed.table, copies)
 
     def begin_comparison(
         self,
@@ -150,8 +163,10 @@ class ImportPlan:
         :param tax_classes: the classes for which the shop has a rate.
         :param has_sales: whether the shop has any sale.
         """
-        reader = self._reader
         self._parts = iter(())
+        if self._slugs:
+            return self._slugs.begin_comparison(), 0
+        reader = self._reader
         self._has_compared = True
         self._comparison = Comparison(
             self.parsed,
@@ -169,7 +184,7 @@ class ImportPlan:
 
     def compare_page(self, page: bytes) -> Query | None:
         """Compare a page from ``list_items``, and return the next query, if any."""
-        return self._comparison.add_page(_decode_page(page))
+        return (self._slugs or self._comparison).add_page(_decode_page(page))
 
     def compare_items(self, found: list[bytes]) -> Query | None:
         """Compare the items found for a query's ``ids``. Return the next query."""
@@ -184,7 +199,7 @@ class ImportPlan:
 
         :raises UnreadableFile: if the catalogue would become too large.
         """
-        return self._comparison.summary()
+        return (self._slugs or self._comparison).summary()
 
     def drop_fields(self, version: int) -> None:
         """Leave out the fields of a format version that the shop does not have yet."""
@@ -197,7 +212,7 @@ class ImportPlan:
 
         :param for_job: whether the parts are for an import job, not a small import.
         """
-        changes = self._comparison.changes()
+        changes = iter(self._slugs.items) if self._slugs else self._comparison.changes()
         if self._dropped_fields:
             items = (msgspec.json.decode(each, type=StagedItem) for each in changes)
             changes = (
@@ -215,6 +230,8 @@ class ImportPlan:
 
     def report(self, name: str) -> Report:
         """Build the report on the file ``name``, without the counts of its changes."""
+        if self._slugs:
+            return self._slugs.report(name, self._notices)
         parsed = self.parsed
         bad_rows, notices = parsed.errors, [*parsed.notices, *self._notices]
         if self._has_compared:
@@ -248,6 +265,9 @@ class ImportPlan:
             notices += self._copies.notices()
             notices[:0] = self._removal_notices()
             notices += self._comparison.notices(has_errors=bool(errors.count))
+            header = parsed.header
+            if header.source == "WooCommerce" and "handle" not in header.positions:
+                notices += [NO_SLUGS] if self.summary().counts.added else []
             if self._options.preview or not errors.count:
                 outcomes = self._comparison.outcomes.first
         return Report(

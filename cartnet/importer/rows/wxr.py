@@ -48,13 +48,8 @@ def read_posts(file: IO[bytes], types: Collection[str] | None = None) -> Iterato
 
     :raises UnreadableFile: if the file is malformed or exceeds a limit.
     """
-    posts = parse_records(
-        _decode(file),
-        _PostCollector(),
-        WXR_POST_CHARACTERS_MAX,
-        document="WordPress export",
-        record="post",
-    )
+    chunks = _decode(file)
+    posts = parse_records(chunks, _PostCollector(), WXR_POST_CHARACTERS_MAX, "file")
     return (post for post in posts if types is None or post.type in types)
 
 
@@ -98,23 +93,12 @@ class _PostCollector:
             case ["item", "postmeta"]:
                 values = self._meta.setdefault(texts.pop("meta_key", ""), [])
                 values.append(texts.pop("meta_value", ""))
-            case ["item" | "postmeta", field]:
-                texts.setdefault(field, "".join(self._parts).strip())
+            # Plugins add elements such as <media:title> after the post's own.
+            case ["item" | "postmeta", field] if field not in texts:
+                texts[field.removeprefix("post_")] = "".join(self._parts).strip()
             case [_, "item"]:
-                self.records.append(self._build_post())
+                texts["slug"] = unquote(texts.get("name", ""))
+                fields = {each: texts.get(each, "") for each in Post._fields[:-1]}
+                self.records.append(Post(**fields, meta=self._meta))
                 self._texts, self._meta = {}, {}
         self._path.pop()
-
-    def _build_post(self) -> Post:
-        text = self._texts.get
-        return Post(
-            id=text("post_id", ""),
-            parent=text("post_parent", ""),
-            type=text("post_type", ""),
-            status=text("status", ""),
-            title=text("title", ""),
-            slug=unquote(text("post_name", "")),
-            link=text("link", ""),
-            excerpt=text("excerpt", ""),
-            meta=self._meta,
-        )

@@ -30,14 +30,9 @@ class Collector(Protocol[T]):
 
 
 def parse_records(
-    chunks: Iterable[str],
-    collector: Collector[T],
-    characters_max: int,
-    *,
-    document: str,
-    record: str,
+    chunks: Iterable[str], collector: Collector[T], characters_max: int, document: str
 ) -> Iterator[T]:
-    """Yield a document's records. ``document`` and ``record`` name them in messages.
+    """Yield a document's records. Messages call it by the noun ``document``.
 
     :raises UnreadableFile: if the XML is malformed or declares entities, or if a record
         has more than about ``characters_max`` characters.
@@ -63,7 +58,7 @@ def parse_records(
             if pending > characters_max:
                 raise UnreadableFile(
                     f"line {parser.CurrentLineNumber}: expected at most"
-                    f" {characters_max} characters for one {record}"
+                    f" {characters_max} characters for one product or post"
                 )
             yield from collector.records
             collector.records.clear()

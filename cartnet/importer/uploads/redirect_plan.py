@@ -10,6 +10,7 @@ import msgspec
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import printable, shorten
 from cartnet.importer.uploads.redirect_table import TableRow, read_redirects
+from cartnet.shop.redirects.listings import match_listing
 from cartnet.shop.redirects.lookup import REDIRECT_CHAIN_MAX
 from cartnet.shop.redirects.paths import (
     digest_of,
@@ -100,11 +101,11 @@ class RedirectPlan(NamedTuple):
 
 
 def plan_upload(
-    data: bytes, own_hosts: Collection[str], stored: Iterable[Redirect]
+    data: bytes, hosts: Collection[str], stored: Iterable[Redirect], other_sites: bool
 ) -> RedirectPlan | UnreadableFile:
     """Return the redirects to store and the report, or why the file is of no use."""
     try:
-        rows = read_redirects(data, own_hosts)
+        rows = read_redirects(data, hosts, other_sites)
     except UnreadableFile as error:
         return UnreadableFile(str(error))
     before = {digest_of(each.source): each.target for each in stored}
@@ -124,7 +125,8 @@ def plan_upload(
     for row in wanted.values():
         chain = _chain(row.target, after)
         pages = tuple(filter(_may_be_page, chain))
-        chains.append(Chain(row.row, row.source, chain[-1], pages))
+        if chain[-1].startswith("/"):  # Another site's pages cannot be checked.
+            chains.append(Chain(row.row, row.source, chain[-1], pages))
     changes = [
         row for digest, row in wanted.items() if before.get(digest) != row.target
     ]
@@ -190,7 +192,8 @@ def _explain_missing(address: str) -> str:
 
 
 def _may_be_page(address: str) -> bool:
-    return bool(_PAGE.fullmatch(path_of(address)) or handles_in(address))
+    path = path_of(address)
+    return bool(_PAGE.fullmatch(path) or handles_in(path) or match_listing(path))
 
 
 def _problem(row: TableRow | Chain, reason: str) -> RedirectProblem:

@@ -11,8 +11,10 @@ from cartnet.importer.fields.columns.column_names import is_known_title
 from cartnet.importer.fields.feeds import read_feed
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import Row, read_sheets
-from cartnet.shop.redirects.calls import REDIRECT_CHARACTERS_MAX
-from cartnet.shop.redirects.paths import digest_of, to_ascii
+from cartnet.importer.rows.wxr import is_wxr, read_posts
+from cartnet.shop.api.field_types import is_valid
+from cartnet.shop.redirects.calls import REDIRECT_CHARACTERS_MAX, Target
+from cartnet.shop.redirects.paths import digest_of, handles_in, to_ascii
 from cartnet.shop.redirects.rules import REDIRECTS_MAX
 
 if TYPE_CHECKING:
@@ -27,6 +29,11 @@ _TARGET_TITLE: Final = re.compile(
 _PATTERN_MARKS: Final = {("regex", "1"), ("regex", "true"), ("format", "regex")}
 _DISABLED_MARKS: Final = {("status", "disabled"), ("command", "delete")}
 _MARKS: Final = _PATTERN_MARKS | _DISABLED_MARKS
+_PATTERN: Final = re.compile(
+    r"\*|\A\^|\(\.\+|\]\+\)|/\??\$\Z"  # Wildcards and regular expressions.
+    r"|\{\w+[}:?]|[/=]:[a-zA-Z]|/(<[\w:]+>|\[[\w.]+\]|%[a-z_]+%)(?![\w%-])"
+)
+"""Matches wildcards, and placeholders such as {a}, <a>, :a, [a] and %a%."""
 
 _URL: Final = re.compile(r"(https?:)?//", re.IGNORECASE)
 _HOST_AND_PATH: Final = re.compile(r"([\w-]+\.)+(?!php/|html?/|aspx?/)[a-z]{2,}/", re.I)
@@ -66,11 +73,14 @@ class _BadRow(Exception):
     """A row cannot be used. The message is a sentence for the owner."""
 
 
-def read_redirects(data: bytes, own_hosts: Collection[str]) -> list[TableRow]:
+def read_redirects(
+    data: bytes, own_hosts: Collection[str], other_sites: bool
+) -> list[TableRow]:
     """Return the redirects in a file's visible sheets, one for each row.
 
     :param own_hosts: the host names of this shop. A redirect's new address may be a
         full URL if its host is one of these, or occurs among the file's old addresses.
+    :param other_sites: whether to accept the URLs of other hosts too, as they are.
     :raises UnreadableFile: if the file cannot be read, or has no redirects.
     """
     sheets = read_sheets(BytesIO(data), is_title=is_known_title, read_xml=read_feed)
@@ -80,16 +90,30 @@ def read_redirects(data: bytes, own_hosts: Collection[str]) -> list[TableRow]:
         if not sheet.is_hidden
         for cells in _find_cells(sheet.rows())
     )
-    found = list(islice(all_cells, REDIRECTS_MAX + 1))
+    rows = _find_permalinks(data) if is_wxr(data) else all_cells
+    found = list(islice(rows, REDIRECTS_MAX + 1))
     if len(found) > REDIRECTS_MAX:
         raise UnreadableFile(f"it has more than {REDIRECTS_MAX} redirects")
-    if not found:
+    if not found and not is_wxr(data):
         raise UnreadableFile(
             "it has no redirects: put old addresses such as /about-us into the first"
             " column, and new ones such as /pages/about into the second"
         )
     hosts = {_bare(host) for host in own_hosts} | {_host(each.source) for each in found}
-    return [_to_row(cells, hosts) for cells in found]
+    return [_to_row(cells, hosts, other_sites) for cells in found]
+
+
+def _find_permalinks(data: bytes) -> Iterator[_Cells]:
+    """Yield the custom and former addresses of a WordPress export's products."""
+    posts = [p for p in read_posts(BytesIO(data), ["product"]) if p.status == "publish"]
+    for number, post in enumerate(posts, 1):
+        if post.slug not in handles_in(to_ascii(_split(post.link)[1])):
+            yield _Cells(number, post.link, f"/product/{post.slug}")
+    # These come last, because another product may have taken over a former slug.
+    for number, post in enumerate(posts, 1):
+        base = post.link[:REDIRECT_CHARACTERS_MAX].rstrip("/").rpartition("/")[0]
+        for slug in filter(None, post.meta.get("_wp_old_slug", ())):
+            yield _Cells(number, f"{base}/{slug}/", f"/product/{post.slug}")
 
 
 def _find_cells(rows: Iterable[tuple[int, Row]]) -> Iterator[_Cells]:
@@ -134,30 +158,35 @@ def _is_address(cell: str) -> bool:
     return cell.startswith("/") or bool(_URL.match(cell) or _HOST_AND_PATH.match(cell))
 
 
-def _to_row(cells: _Cells, hosts: Collection[str]) -> TableRow:
+def _to_row(cells: _Cells, hosts: Collection[str], other_sites: bool) -> TableRow:
     try:
-        source, target = _check(cells, hosts)
+        source, target = _check(cells, hosts, other_sites)
     except _BadRow as problem:
         return TableRow(cells.row, cells.source, problem=str(problem))
     return TableRow(cells.row, source, target, digest_of(source))
 
 
-def _check(cells: _Cells, hosts: Collection[str]) -> tuple[str, str]:
-    """Return the source and the target of a row as paths, or raise ``_BadRow``."""
+def _check(cells: _Cells, hosts: Collection[str], other_sites: bool) -> tuple[str, str]:
+    """Return the source and the target of a row, or raise ``_BadRow``."""
     if cells.marks & _DISABLED_MARKS:
         raise _BadRow("The file marks this redirect as disabled.")
-    if cells.marks & _PATTERN_MARKS or "*" in cells.source or cells.source[:1] == "^":
+    if cells.marks & _PATTERN_MARKS or _PATTERN.search(cells.source):
         raise _BadRow("Patterns are not supported. List each old address.")
     if not cells.source:
         raise _BadRow("The old address is missing.")
     if not _is_address(cells.target):
         raise _BadRow("The new address must start with a slash, as in /pages/about.")
-    if (host := _host(cells.target)) and host not in hosts:
+    source, path = _path(cells.source).partition("#")[0], _path(cells.target)
+    if not (host := _host(cells.target)) or host in hosts:
+        return source, path
+    if not other_sites:
         raise _BadRow(
             "The new address is on another site. If it is in this shop, remove"
-            " everything before its path."
+            " everything before its path. Otherwise allow redirects to other sites."
         )
-    return _path(cells.source).partition("#")[0], _path(cells.target)
+    if not is_valid(url := to_ascii(cells.target), Target):
+        raise _BadRow("Write another site's address as in https://blog.example/news.")
+    return source, url
 
 
 def _split(address: str) -> tuple[str, str]:

@@ -33,14 +33,26 @@ REQUESTED_CHARACTERS_MAX: Final = 4_000
 (its name in URLs), percent-encoded.
 """
 
+# Reject //host and /\host, which browsers treat as links to another site.
+_PATH: Final = r"/([!-.0-\[\]-~][!-\[\]-~]*)?"
+_URL: Final = r"https?://[A-Za-z0-9][A-Za-z0-9.-]*(:[0-9]{1,5})?([/?#][!-\[\]-~]*)?"
+
 ShopPath = Annotated[
     str,
     Meta(
-        # Reject //host and /\host, which browsers treat as links to another site.
-        pattern=r"\A/([!-.0-\[\]-~][!-\[\]-~]*)?\Z",
+        pattern=rf"\A{_PATH}\Z",
         max_length=REDIRECT_CHARACTERS_MAX,
         description=f"a percent-encoded path of at most {REDIRECT_CHARACTERS_MAX}"
         " characters that starts with one slash and has no backslash",
+    ),
+]
+Target = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A({_PATH}|{_URL})\Z",
+        max_length=REDIRECT_CHARACTERS_MAX,
+        description="a percent-encoded path that starts with one slash, or an http(s)"
+        f" URL, of at most {REDIRECT_CHARACTERS_MAX} characters without a backslash",
     ),
 ]
 RequestedPath = Annotated[
@@ -56,7 +68,7 @@ RequestedPath = Annotated[
 
 class RedirectArgs(Arguments, frozen=True):
     source: ShopPath
-    target: ShopPath
+    target: Target
 
 
 class PutRedirectsArgs(Arguments, frozen=True):
@@ -96,7 +108,7 @@ FIND_REDIRECT: Final = Call(
     "find_redirect",
     FindRedirectArgs,
     "anyone",
-    "Find the `item` or the `target` path to which an old URL redirects",
+    "Find the `item`, or the `target` path or URL, to which an old URL redirects",
     RedirectTarget,
     http="GET /redirects/find",
     errors=("not_found",),

@@ -21,9 +21,9 @@ from cartnet.base.limits import ITEM_NAME_CHARACTERS_MAX
 _TRACKING: Final = re.compile(r"utm_\w+|gclid|fbclid|msclkid|srsltid|mc_[ce]id")
 """The query parameters that search engines, adverts and newsletters add to links."""
 
+LANGUAGE: Final = r"(?:/[a-z]{2}(?:-[a-z]{2,4})?)?"  # Such as /de or /en-ca.
 _PRODUCT: Final = re.compile(
-    r"(?:/[a-z]{2}(?:-[a-z]{2,4})?)?"  # A language or market, such as /en-ca.
-    r"(?:/collections/[^/]+)?"
+    rf"{LANGUAGE}(?:/collections/[^/]+)?"
     # WooCommerce translates this word into the language of the shop.
     r"/(?:products?|produkt|produit|producto|prodotto|produto)"
     r"/(?P<handle>[^/]+)/?",

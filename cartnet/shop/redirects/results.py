@@ -6,7 +6,7 @@ import msgspec
 
 
 class Redirect(msgspec.Struct, frozen=True):
-    """A redirect from an old address to a path in this shop."""
+    """A redirect from an old address to a path in this shop, or to a URL."""
 
     source: str
     target: str
@@ -47,7 +47,7 @@ class MissingTargets(msgspec.Struct, frozen=True):
 
 
 class RedirectTarget(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The place to which an old address leads: an item's page, or else a path."""
+    """The place to which an old address leads: an item's page, a path or a URL."""
 
     item: str | None = None
     target: str | None = None

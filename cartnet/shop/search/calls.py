@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Awaitable, Callable
 from typing import Annotated, Final, Literal
 
 from msgspec import Meta
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.call import Call
+from cartnet.shop.api.call import BoundCall, Call
 from cartnet.shop.api.field_types import Category, Flag, ItemId, Label, Stock
 from cartnet.shop.api.marks import Omittable, Trusted
 from cartnet.shop.search import cursors
@@ -186,3 +187,15 @@ LIST_ITEM_IDS: Final = Call(
 )
 
 CALLS: Final = (FIND_ITEMS, LIST_CATEGORIES, GET_STOCK_SUMMARY, LIST_ITEM_IDS)
+
+
+async def list_categories(
+    send: Callable[[BoundCall[Categories]], Awaitable[Categories]], limit: int = 0
+) -> list[str]:
+    """Return the paths of all visible categories, or of the first ``limit``."""
+    page = await send(LIST_CATEGORIES())
+    found = list(page.categories)
+    while page.next is not None and not 0 < limit <= len(found):
+        page = await send(LIST_CATEGORIES(after=page.next))
+        found += page.categories
+    return [each.path for each in found[: limit or None]]

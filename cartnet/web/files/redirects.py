@@ -8,20 +8,19 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from cartnet.base.categories import CATEGORY_SEPARATOR
+from cartnet.base.categories import parse_category_url
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_PART_BYTES_MAX
-from cartnet.base.path_segments import decode_segment
 from cartnet.shop.redirects.calls import (
     CHECK_REDIRECT_TARGETS,
     LIST_REDIRECTS,
     PUT_REDIRECTS,
     RedirectArgs,
 )
-from cartnet.shop.redirects.paths import path_of
+from cartnet.shop.redirects.listings import ListingIndex, match_listing
 from cartnet.shop.redirects.results import Redirect
 from cartnet.shop.redirects.rules import REDIRECTS_MAX, REDIRECTS_PER_CALL_MAX, TOO_MANY
-from cartnet.shop.search.calls import LIST_CATEGORIES
+from cartnet.shop.search.calls import list_categories
 from cartnet.web.files.csv_format import CSV_TYPE, CsvFormat
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import header, read_query, reject_cross_origin
@@ -55,13 +54,13 @@ class RedirectFileHandlers:
     async def upload(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Add the redirects of the uploaded file, and respond with a report."""
         reject_cross_origin(request)
-        read_query(request, ())
+        other_sites = read_query(request, ("other_sites",)).get("other_sites") == "true"
         assert request.content is not None, "the body has been received"
         data = request.content.read()  # Twisted closes it if the client disconnects.
         shop = ShopClient(self._calls, self._environment.clock, request)
         stored = await self._list(shop)
         hosts = [header(request, "Host") or "", urlsplit(self._config.url or "").netloc]
-        plan = await self._plan(data, hosts, stored)
+        plan = await self._plan(data, hosts, stored, other_sites)
         if len(stored) + plan.report.added > REDIRECTS_MAX:
             TOO_MANY.raise_()
         for number, part in enumerate(_split(plan.changes)):
@@ -81,7 +80,7 @@ class RedirectFileHandlers:
         reject_cross_origin(request)
         read_query(request, ())
         shop = ShopClient(self._calls, self._environment.clock, request)
-        # Every cell starts with a slash, so none is taken for a formula.
+        # Every cell starts with a slash or "http", so none is taken for a formula.
         rows = [(each.source, each.target) for each in await self._list(shop)]
         encode = CsvFormat(",", ".").encode
         headers = {
@@ -92,7 +91,7 @@ class RedirectFileHandlers:
         return respond(request, body, headers=headers)
 
     async def _plan(
-        self, data: bytes, hosts: Sequence[str], stored: Sequence[Redirect]
+        self, data: bytes, hosts: list[str], stored: list[Redirect], other_sites: bool
     ) -> RedirectPlan:
         """Parse an uploaded file, and return the redirects to store and a report.
 
@@ -103,8 +102,9 @@ class RedirectFileHandlers:
         from cartnet.web.files.upload_reader import read_upload
 
         is_costly = len(stored) > _STORED_IN_PROCESS_MAX
+        args = data, hosts, stored, other_sites
         return await read_upload(
-            self._environment, plan_upload, data, hosts, stored, is_costly=is_costly
+            self._environment, plan_upload, *args, is_costly=is_costly
         )
 
     async def _find_missing(self, shop: ShopClient, targets: list[str]) -> set[str]:
@@ -116,19 +116,10 @@ class RedirectFileHandlers:
             for part in _split(targets):
                 check = CHECK_REDIRECT_TARGETS(targets=tuple(part))
                 missing.update((await shop.send(check, waits=False)).missing)
-            paths = ((t, path) for t in targets if (path := _category_in(t)))
-            if named := await self._environment.in_thread(dict, paths):
-                known = await self._list_categories(shop)
-                missing.update(t for t, path in named.items() if path not in known)
+            known = await list_categories(lambda call: shop.send(call, waits=False))
+            lists = _missing_lists(targets, set(known))
+            await self._environment.in_thread(missing.update, lists)
         return missing
-
-    async def _list_categories(self, shop: ShopClient) -> set[str]:
-        page = await shop.send(LIST_CATEGORIES(), waits=False)
-        categories = list(page.categories)
-        while page.next is not None:
-            page = await shop.send(LIST_CATEGORIES(after=page.next), waits=False)
-            categories += page.categories
-        return {each.path for each in categories}
 
     async def _list(self, shop: ShopClient) -> list[Redirect]:
         page = await shop.send(LIST_REDIRECTS(), first=True, waits=False)
@@ -139,12 +130,13 @@ class RedirectFileHandlers:
         return redirects
 
 
-def _category_in(address: str) -> str:
-    """Return the path of the category whose page is at an address, or ""."""
-    if not address.startswith("/categories/"):
-        return ""
-    segments = filter(None, path_of(address).split("/")[2:])
-    return CATEGORY_SEPARATOR.join(map(decode_segment, segments))
+def _missing_lists(targets: list[str], categories: set[str]) -> Iterator[str]:
+    """Yield the targets that name a missing category, by its new or old address."""
+    index = ListingIndex(categories)
+    for target in targets:
+        path, listing = parse_category_url(target)[0], match_listing(target)
+        if (path and path not in categories) or (listing and not index.find(listing)):
+            yield target
 
 
 def _split(values: Sequence[T]) -> Iterator[list[T]]:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.redirects.calls import FIND_REDIRECT, REQUESTED_CHARACTERS_MAX
+from cartnet.shop.redirects.listings import ListingIndex, match_listing
 from cartnet.shop.redirects.paths import path_of, to_ascii
+from cartnet.shop.search.calls import list_categories
 from cartnet.web.http.responses import respond
 from cartnet.web.pages.catalogue import PAGE_WAIT_SECONDS_MAX
 from cartnet.web.pages.urls import item_url
@@ -19,9 +21,12 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
+REDIRECT_CATEGORIES_MAX: Final = 5_000
+"""The most categories among which an old category's address is looked up."""
+
 
 class Moved(NamedTuple):
-    """A permanent redirect to a path in this shop."""
+    """A permanent redirect to a path in this shop, or to a URL that staff stored."""
 
     location: str
 
@@ -47,6 +52,21 @@ async def find_redirect(
     address = to_ascii(request.path + mark + query)
     if len(address) > REQUESTED_CHARACTERS_MAX:
         address = path_of(address)
+    moved = await _look_up(address, catalogue, seconds)
+    if moved or not (listing := match_listing(address)):
+        return moved
+    # WooCommerce can also put its products at /shop/SLUG and /shop/CATEGORY/SLUG.
+    if listing["shop"] and (slug := listing["levels"].rpartition("/")[2]):
+        moved = await _look_up(f"/product/{slug}", catalogue, seconds)
+        if moved and moved.location.startswith("/items/"):
+            return moved
+    index = ListingIndex(await list_categories(catalogue.read, REDIRECT_CATEGORIES_MAX))
+    return Moved(target) if (target := index.find(listing)) else None
+
+
+async def _look_up(
+    address: str, catalogue: CatalogueReader, seconds: float
+) -> Moved | None:
     try:
         found = await catalogue.read(FIND_REDIRECT(path=address), seconds)
     except ApiError as error:

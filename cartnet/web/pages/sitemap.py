@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from cartnet.base.categories import category_levels, category_url
 from cartnet.base.errors import ApiError
 from cartnet.shop.pages.calls import LIST_PAGES
-from cartnet.shop.search.calls import LIST_CATEGORIES, LIST_ITEM_IDS
+from cartnet.shop.search.calls import LIST_ITEM_IDS, list_categories
 from cartnet.web.http.requests import HttpCaller, header
 from cartnet.web.http.responses import respond
 from cartnet.web.pages.catalogue import CatalogueReader
@@ -124,13 +124,8 @@ async def _page_paths(reader: CatalogueReader) -> list[str]:
 
 
 async def _category_paths(reader: CatalogueReader) -> list[str]:
-    paths, after = ["/"], None
-    while True:
-        found = await reader.read(LIST_CATEGORIES(after=after))
-        paths += [category_url(category_levels(c.path)) for c in found.categories]
-        after = found.next
-        if after is None or len(paths) > SITEMAP_CATEGORIES_MAX:
-            return paths[: 1 + SITEMAP_CATEGORIES_MAX]
+    paths = await list_categories(reader.read, SITEMAP_CATEGORIES_MAX)
+    return ["/", *(category_url(category_levels(path)) for path in paths)]
 
 
 async def _item_paths(reader: CatalogueReader, part: int) -> list[str]:

@@ -9,12 +9,13 @@ from cartnet.importer.uploads.redirect_plan import plan_upload
 from cartnet.shop.redirects.results import Redirect
 
 
-def plan(text, *stored, encoding="utf-8"):
+def plan(text, *stored, encoding="utf-8", other_sites=False, missing=()):
     before = [Redirect(*each) for each in stored]
-    planned = plan_upload(text.encode(encoding), ["new.example:8080"], before)
+    data = text.encode(encoding)
+    planned = plan_upload(data, ["new.example:8080"], before, other_sites)
     if isinstance(planned, UnreadableFile):
         return planned
-    return planned.changes, planned.complete_report(set())
+    return planned.changes, planned.complete_report(set(missing))
 
 
 @pytest.mark.parametrize(
@@ -47,6 +48,15 @@ def test_files_as_people_save_them(text, encoding):
         ("/b", "must start with a slash"),
         (",/b", "is missing"),
         ("/b/*,/", "Patterns"),
+        ("/journal/{post}/,/pages/{post}", "Patterns"),
+        ("/b/{id:int},/", "Patterns"),
+        ("/b/:slug,/pages/:slug", "Patterns"),
+        ("/b/<int:id>/,/", "Patterns"),
+        ("/b/[...slug],/", "Patterns"),
+        ("/b/%postname%/,/", "Patterns"),
+        ("/b/(.+),/pages/$1", "Patterns"),
+        ("/b/([0-9]+),/pages/$1", "Patterns"),
+        ("/b/?$,/", "Patterns"),
         ("/b.+,/,1", "Patterns"),
         ("/b,/,0,disabled", "disabled"),
         (f"/{'ü' * 200},/", "at most 1000"),
@@ -70,13 +80,34 @@ def test_redirect_may_correct_the_spelling_of_a_page():
     assert (len(rows), report.skipped, report.warnings) == (2, (), ())
 
 
+@pytest.mark.parametrize(
+    "source", ["/a_(b)", "/a?f[b]=1", "/under-10$", "/tag:a", "/%ea%b0%80", "/St.+Ives"]
+)
+def test_punctuation_is_no_pattern(source):
+    assert plan(f"{source},/")[0] == [Redirect(source, "/")]
+
+
+def test_other_sites_can_be_allowed():
+    text = (
+        "/blog,https://blog.example/blog?ü\n/news,/blog\n"
+        "https://old.example/a,https://old.example/pages/a\n"
+        '/b,https://new.example@other.example/\n/c,"https://a.example/\nb: c"\n'
+        "/d,///other.example\n"
+    )
+    changes, report = plan(text, other_sites=True)
+    targets = ["https://blog.example/blog?%C3%BC", "/blog", "/pages/a"]
+    assert [each.target for each in changes] == targets
+    assert (report.skipped_count, report.warnings) == (3, ())
+
+
 def test_own_url_cannot_smuggle_another_host():
     changes, _ = plan("/a,https://new.example//other.example/b")
     assert changes == [Redirect("/a", "/other.example/b")]
 
 
 def test_target_without_a_page_is_stored_with_a_warning():
-    changes, report = plan("/a,/collections/x\n/b,/a\n/c,/products/c\n/d,/c\n")
+    text = "/a,/collections/x\n/b,/a\n/c,/products/c\n/d,/c\n"
+    changes, report = plan(text, missing=["/collections/x"])
     assert len(changes) == 4
     assert [each.source for each in report.warnings] == ["/a", "/b"]
     assert "/collections/x" in report.warnings[1].reason

@@ -80,7 +80,8 @@ class UploadTests(SynchronousTestCase):
         places = ("/items", "/products", "/categories/F%C3%BCr%20dich")
         good = [*(f"{at}/cap?a=1" for at in places), "/pages/us", "/items/moved"]
         dead = [f"{at}/{name}" for at in places for name in ("hat", "x", "%00")]
-        dead += ["/items/CAP2", "/pages/them", "/dead/0"]
+        good += ["/collections/fur-dich", "/collections/all"]
+        dead += ["/items/CAP2", "/pages/them", "/dead/0", "/collections/hat"]
         rows = [f"/good/{at},{target}" for at, target in enumerate(good)]
         rows += [f"/dead/{at},{target}" for at, target in enumerate(dead)]
         # The page of an item that exists wins over a redirect from its address.

@@ -89,11 +89,47 @@ class RedirectTests(PagesTestCase):
         self.check({"/products/hat": "/items/hat", "/old-hat": "/items/hat"})
         self.check({"/api/v1/x": 404})
 
+    def test_old_categories(self) -> None:
+        names = "Coffee Mugs", "Men > Hats", "Women > Hats", "Öl & Tee", "Men > Чай"
+        for number, name in enumerate(names):
+            self.put(str(number), category=name, handle=f"h{number}")
+        self.put("draft", category="Secret", hidden=True)
+        mugs, hats = "/categories/Coffee%20Mugs", "/categories/Women/Hats"
+        self.check(
+            {
+                "/collections/all": "/products",
+                "/shop/": "/products",
+                "/shop/page/2/": "/products",
+                "/collections/coffee-mugs": mugs,
+                "/en-ca/collections/coffee-mugs/blue?page=2": mugs,
+                "/shop/coffee-mugs/": mugs,
+                "/product-category/women/hats/page/3/": hats,
+                "/product-category/women/hats-women/": hats,
+                "/produkt-kategorie/oel-tee/": "/categories/%C3%96l%20%26%20Tee",
+                "/collections/%d1%87%d0%b0%d0%b9": "/categories/Men/%D0%A7%D0%B0%D0%B9",
+                "/shop/men/hats/h1/": "/items/1",
+                "/collections/hats": 404,
+                "/collections/secret": 404,
+                "/collections/%00%ff": 404,
+                "/collections/men/products/gone": 404,
+                "/shop/men/gone/": 404,
+            }
+        )
+        stored = ["/shop", "/collections/coffee-mugs", "/shop/men/hats/h1"]
+        self.redirect(dict.fromkeys(stored, "/search"))
+        self.check(dict.fromkeys(stored, "/search"))
+
+    def test_other_site_gets_nothing_from_the_request(self) -> None:
+        url = "https://blog.example/blog"
+        self.redirect({"/blog": url, "/search": url})
+        self.check({"/blog/?to=//a.example%0d%0a": url, "/blog/x": 404, "/search": 200})
+
     @pytest.mark.full
-    def test_target_is_in_this_shop(self) -> None:
+    def test_target_is_a_plain_path_or_url(self) -> None:
         for target in (
             *("//evil.example", "/\\evil.example", "/\t/evil.example", "/a\r\nb: c"),
-            *("https://evil.example", "javascript:1", "", " /a"),
+            *("https://a@evil.example", "javascript:1", "", " /a", "https:///a"),
+            *("https://a.example/\r\nb: c", "https://a.example\n", "https://a\\b"),
         ):
             self.assertEqual(self.redirect({"/a": target}), 400, target)
 

@@ -287,10 +287,8 @@ export class ImportPage {
     const summary = request ?? reportSummary(report);
     this.#shownLayout = this.#chosenLayout;
     this.problem.replaceChildren();
-    this.grid.show(this.#layout, rowRemarks(report), [
-      h("strong", {}, summary),
-      !request && firstItem(report),
-    ]);
+    const result = [h("strong", {}, summary), !request && firstItem(report)];
+    if (report.preview) this.grid.show(this.#layout, rowRemarks(report), result);
     const preview = (options) => this.#choose(options);
     const focused = document.activeElement?.id;
     const hadFocus = this.report.contains(document.activeElement);
@@ -325,7 +323,7 @@ export class ImportPage {
           this.#headingFields(report),
           this.#keepStockField(report),
           this.#offeredFields(report),
-          this.#replaceField(removed),
+          report.source !== "WordPress" && this.#replaceField(removed),
           this.#confirmationField(report),
           errorCount > 0
             ? h("p", { class: "muted" }, "Deal with the errors above to continue.")
@@ -473,7 +471,7 @@ export class ImportPage {
     this.#isImporting = isImporting;
     this.report.ariaBusy = null;
     this.report.hidden = isImporting;
-    this.grid.element.hidden = isImporting;
+    this.grid.element.hidden = isImporting || !this.#layout.preview;
     this.remembered.hidden = isImporting;
     this.zone.button.hidden = isImporting;
     if (isImporting) {

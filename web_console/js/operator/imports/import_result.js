@@ -7,8 +7,8 @@ import { badRowList, importNotices } from "./import_report.js";
 
 const LARGE_IMPORT = 10_000; // The number of items from which search takes a while to catch up.
 
-/** Return whether a notice says that pictures are still on another server. */
-const isAboutPictures = ({ text }) => text.includes("copy-pictures");
+/** Return whether a notice names a next step: to copy pictures, or to keep old addresses. */
+const isNextStep = ({ text }) => /copy-pictures|\bslugs\b/.test(text);
 
 /**
  * Create the summary of a finished import.
@@ -38,7 +38,7 @@ export function importResult(report, sheets, onMore, onAnother) {
         { class: "row" },
         viewLink,
         h("a", { class: "button", href: "/" }, "View shop"),
-        sheets.some(({ fields }) => fields.includes("handle")) &&
+        (report.source === "WordPress" || sheets.some(({ fields }) => fields.includes("handle"))) &&
           h("a", { class: "button", href: "#redirects" }, "View redirects"),
         h(
           "button",
@@ -53,6 +53,6 @@ export function importResult(report, sheets, onMore, onAnother) {
       ),
     ),
     badRowList(report),
-    importNotices({ notices: report.notices.filter(isAboutPictures) }),
+    importNotices({ notices: report.notices.filter(isNextStep) }),
   ];
 }

@@ -9,12 +9,12 @@ import { toast } from "../../lib/toast.js";
 import { DropZone } from "../drop_zone.js";
 import { errorNotice } from "../error_notice.js";
 import { openFormDialog } from "../form_dialog.js";
+import { FILE_TYPES } from "../imports/import_file.js";
 import { formatBytes } from "../numbers.js";
 import { searchField, table } from "../sections.js";
 import { upload } from "../upload.js";
 import { addressText, readable, redirectReport } from "./redirects_report.js";
 
-const FILE_TYPES = ".csv,.tsv,.txt,.xlsx,.xls,.ods,text/csv";
 const SEARCH_DELAY_MS = 250;
 
 /** The Redirects view. */
@@ -38,6 +38,7 @@ export class Redirects {
       onFiles: ([file]) => this.#upload(file),
       children: [instructions()],
     });
+    this.otherSites = h("input", { type: "checkbox" });
     this.problem = h("div", { role: "alert" });
     this.report = h("div", { class: "stack", tabindex: -1, hidden: true });
     this.search = searchField("Search addresses", () => {
@@ -56,6 +57,7 @@ export class Redirects {
     this.element = h(
       "div",
       { class: "stack" },
+      h("label", { class: "check" }, this.otherSites, "Allow the file to redirect to other sites"),
       this.zone.element,
       this.problem,
       this.report,
@@ -136,8 +138,9 @@ export class Redirects {
         const limit = formatBytes(REDIRECT_FILE_BYTES_MAX);
         throw new ApiError("too_large", `The file is larger than ${limit}. Split it into parts.`);
       }
+      const query = this.otherSites.checked ? "?other_sites=true" : "";
       // Drop the file's MIME type, because browsers report many different ones for spreadsheets.
-      const report = await upload("/redirects.csv", new Blob([file]));
+      const report = await upload(`/redirects.csv${query}`, new Blob([file]));
       setChildren(this.report, redirectReport(file.name, report));
       this.report.hidden = false;
       this.report.focus();
@@ -202,7 +205,7 @@ function instructions() {
       "p",
       { class: "muted small" },
       "Products need no redirect if their import from Shopify or WooCommerce had their " +
-        "handle or slug.",
+        "handle or slug. For their former slugs, drop WordPress’s own export here.",
     ),
   );
 }

@@ -1,0 +1,51 @@
+"""Matches Shopify's and WooCommerce's addresses of product lists with this shop's."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Iterable
+from typing import Final
+from urllib.parse import unquote
+
+from cartnet.base.categories import category_levels, category_url
+from cartnet.shop.redirects.paths import LANGUAGE, path_of
+from cartnet.shop.search.text import fold
+
+_LISTING: Final = re.compile(
+    rf"{LANGUAGE}/(?:collections(?P<collection>/[^/]+)?(?:/[^/]+)?"  # And a tag.
+    r"|(?:(?P<shop>shop|store|boutique|tienda|negozio|loja|winkel)"
+    r"|produ[ck]t-[ck]ategor(?:y|ie)|categori[ae]-prod(?:uit|ucto|otto|uto))"
+    r"(?P<levels>(?:/[^/]+)*?)(?:/page/\d+)?)/?",
+    re.IGNORECASE,
+)
+_IGNORED: Final = re.compile(r"[\W_]|(?<=[aou])e")
+"""The characters in which a slug may differ from a name. German slugs spell ä as ae."""
+
+
+def match_listing(address: str) -> re.Match[str] | None:
+    return _LISTING.fullmatch(path_of(address))
+
+
+class ListingIndex:
+    """Finds the page for an old list's address, given the paths of all categories."""
+
+    def __init__(self, categories: Iterable[str]) -> None:
+        self._found: dict[str, list[list[str]]] = defaultdict(list)
+        for levels in map(category_levels, categories):
+            # WordPress appends the parent's slug to a slug that is taken.
+            names = levels[-1], " ".join(reversed(levels[-2:]))
+            for key in {f"/{_key(' '.join(levels))}", *map(_key, names)} - {"", "/"}:
+                self._found[key].append(levels)
+
+    def find(self, listing: re.Match[str]) -> str | None:
+        path = unquote(listing["collection"] or listing["levels"] or "")
+        if path.lower() in ("", "/all"):
+            return "/products"
+        name = path.rpartition("/")[2]
+        found = self._found.get(f"/{_key(path)}") or self._found.get(_key(name), [])
+        return category_url(found[0]) if len(found) == 1 else None
+
+
+def _key(text: str) -> str:
+    return _IGNORED.sub("", fold(text))
