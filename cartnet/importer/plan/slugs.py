@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from sqlite3 import Connection
 from typing import IO, Final
 
-import msgspec
+from msgspec.json import encode
 
 from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.fields.notices import Column, Notice, Sample, abbreviate
@@ -27,8 +27,8 @@ NO_SLUGS: Final = Notice(
     warning=True,
 )
 _ONLY_HANDLES: Final = Notice(
-    "This file only sets handles, which redirect your products' old addresses. Upload"
-    " it under Settings, Redirects too, for former slugs and custom permalinks."
+    "This file only makes your products' old addresses work. If you ever changed their"
+    " slugs or permalinks in WordPress, upload it under Settings, Redirects too."
 )
 
 
@@ -47,7 +47,7 @@ class SlugImport:
             if count % 1_000 == 0:
                 yield file.tell() / size
             sku = post.meta.get("_sku", [""])[0]
-            key = f"id {sku if is_valid(sku, ItemId) else post.id}"
+            key = f"sku {sku}" if is_valid(sku, ItemId) else f"post {post.id}"
             if post.type == "product_variation" and post.status != "trash":
                 self._add_key(key, post.parent)
             elif post.type == "product" and post.status != "trash":
@@ -74,14 +74,14 @@ class SlugImport:
             # The file may lack the variations, and items that shared a SKU have ids
             # that were derived from their names.
             name = derive_id(item.title or item.group) if item.group else item.id
-            product = find(f"id {item.id}") or find(f"name {name}")
-            if product and (slug := self._slugs.get(product)):
+            by_id = find(f"sku {item.id}") or find(f"post {item.id}")
+            slug = self._slugs.get(by_id or find(f"name {name}") or "none")
+            if slug and (by_id or item.handle in (None, slug)):
                 self._used[slug] = True
                 self._changed += slug != item.handle
                 self._unchanged += slug == item.handle
                 if slug != item.handle or not self.items:  # An import needs one item.
-                    change = StagedItem(item.id, handle=slug)
-                    self.items.append(msgspec.json.encode(change))
+                    self.items.append(encode(StagedItem(item.id, handle=slug)))
         return None if page.next is None else Query(page.next)
 
     def summary(self) -> Summary:

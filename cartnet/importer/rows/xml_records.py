@@ -39,7 +39,7 @@ def parse_records(
     """
 
     def reject_entity(*_: object) -> NoReturn:
-        raise UnreadableFile(f"a {document} must not declare entities")
+        raise UnreadableFile(f"a {document} must not declare entities: export it again")
 
     parser = expat.ParserCreate()
     parser.buffer_text = True

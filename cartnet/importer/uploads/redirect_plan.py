@@ -9,6 +9,7 @@ import msgspec
 
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import printable, shorten
+from cartnet.importer.rows.wxr import is_wxr
 from cartnet.importer.uploads.redirect_table import TableRow, read_redirects
 from cartnet.shop.redirects.listings import match_listing
 from cartnet.shop.redirects.lookup import REDIRECT_CHAIN_MAX
@@ -109,6 +110,8 @@ def plan_upload(
     except UnreadableFile as error:
         return UnreadableFile(str(error))
     before = {digest_of(each.source): each.target for each in stored}
+    if is_wxr(data):  # The owner has not written these rows, so keep her own targets.
+        rows = [row._replace(target=before.get(row.digest, row.target)) for row in rows]
     wanted, skipped = _usable_rows(rows)
     after = before | {digest: row.target for digest, row in wanted.items()}
     # Repeat until no loop is left. Skipping a row keeps the stored redirect for its

@@ -30,10 +30,10 @@ _PATTERN_MARKS: Final = {("regex", "1"), ("regex", "true"), ("format", "regex")}
 _DISABLED_MARKS: Final = {("status", "disabled"), ("command", "delete")}
 _MARKS: Final = _PATTERN_MARKS | _DISABLED_MARKS
 _PATTERN: Final = re.compile(
-    r"\*|\A\^|\(\.\+|\]\+\)|/\??\$\Z"  # Wildcards and regular expressions.
-    r"|\{\w+[}:?]|[/=]:[a-zA-Z]|/(<[\w:]+>|\[[\w.]+\]|%[a-z_]+%)(?![\w%-])"
+    r"\*|\A\^|\(\.\+|\]\+\)|/\??\$\Z|[?&](?!utm_)\w+=\{\w+\}|\A[^?#]*"
+    r"(\{[^/{}]+\}|%7B\w+%7D|/:[a-zA-Z]|/(<[\w:]+>|\[[\w.]+\]|%[a-z_]+%)(?![\w%-]))"
 )
-"""Matches wildcards, and placeholders such as {a}, <a>, :a, [a] and %a%."""
+"""Matches wildcards, regular expressions, and placeholders: {a}, :a, <a>, [a], %a%."""
 
 _URL: Final = re.compile(r"(https?:)?//", re.IGNORECASE)
 _HOST_AND_PATH: Final = re.compile(r"([\w-]+\.)+(?!php/|html?/|aspx?/)[a-z]{2,}/", re.I)
@@ -112,7 +112,8 @@ def _find_permalinks(data: bytes) -> Iterator[_Cells]:
     # These come last, because another product may have taken over a former slug.
     for number, post in enumerate(posts, 1):
         base = post.link[:REDIRECT_CHARACTERS_MAX].rstrip("/").rpartition("/")[0]
-        for slug in filter(None, post.meta.get("_wp_old_slug", ())):
+        former = [] if "?" in post.link else post.meta.get("_wp_old_slug", [])
+        for slug in filter(None, former):
             yield _Cells(number, f"{base}/{slug}/", f"/product/{post.slug}")
 
 

@@ -19,8 +19,8 @@ _LISTING: Final = re.compile(
     r"(?P<levels>(?:/[^/]+)*?)(?:/page/\d+)?)/?",
     re.IGNORECASE,
 )
-_IGNORED: Final = re.compile(r"[\W_]|(?<=[aou])e")
-"""The characters in which a slug may differ from a name. German slugs spell ä as ae."""
+_KEY_PART: Final = re.compile(r"\d+|(?!(?<=[aou])e)[^\W_]")
+"""A number or a letter, except the e with which German slugs spell ä, ö and ü."""
 
 
 def match_listing(address: str) -> re.Match[str] | None:
@@ -48,4 +48,4 @@ class ListingIndex:
 
 
 def _key(text: str) -> str:
-    return _IGNORED.sub("", fold(text))
+    return " ".join(_KEY_PART.findall(fold(text)))

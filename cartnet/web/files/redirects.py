@@ -21,7 +21,7 @@ from cartnet.shop.redirects.listings import ListingIndex, match_listing
 from cartnet.shop.redirects.results import Redirect
 from cartnet.shop.redirects.rules import REDIRECTS_MAX, REDIRECTS_PER_CALL_MAX, TOO_MANY
 from cartnet.shop.search.calls import list_categories
-from cartnet.web.files.csv_format import CSV_TYPE, CsvFormat
+from cartnet.web.files.csv_format import CSV_TYPE, CsvFormat, parse_flag
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.requests import header, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
@@ -54,7 +54,7 @@ class RedirectFileHandlers:
     async def upload(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Add the redirects of the uploaded file, and respond with a report."""
         reject_cross_origin(request)
-        other_sites = read_query(request, ("other_sites",)).get("other_sites") == "true"
+        other_sites = parse_flag(read_query(request, ("other_sites",)), "other_sites")
         assert request.content is not None, "the body has been received"
         data = request.content.read()  # Twisted closes it if the client disconnects.
         shop = ShopClient(self._calls, self._environment.clock, request)

@@ -7,8 +7,9 @@ from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
 from cartnet.base.errors import ApiError
 from cartnet.shop.redirects.calls import FIND_REDIRECT, REQUESTED_CHARACTERS_MAX
 from cartnet.shop.redirects.listings import ListingIndex, match_listing
-from cartnet.shop.redirects.paths import path_of, to_ascii
+from cartnet.shop.redirects.paths import digest_of, path_of, to_ascii
 from cartnet.shop.search.calls import list_categories
+from cartnet.web.http.requests import header
 from cartnet.web.http.responses import respond
 from cartnet.web.pages.catalogue import PAGE_WAIT_SECONDS_MAX
 from cartnet.web.pages.urls import item_url
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-REDIRECT_CATEGORIES_MAX: Final = 5_000
+REDIRECT_CATEGORIES_MAX: Final = 2_000
 """The most categories among which an old category's address is looked up."""
 
 
@@ -52,7 +53,9 @@ async def find_redirect(
     address = to_ascii(request.path + mark + query)
     if len(address) > REQUESTED_CHARACTERS_MAX:
         address = path_of(address)
-    moved = await _look_up(address, catalogue, seconds)
+    moved, host = await _look_up(address, catalogue, seconds), header(request, "Host")
+    if moved and digest_of(moved.location) == digest_of(f"https://{host}{address}"):
+        return None  # The other site's domain has become this shop's.
     if moved or not (listing := match_listing(address)):
         return moved
     # WooCommerce can also put its products at /shop/SLUG and /shop/CATEGORY/SLUG.

@@ -23,7 +23,7 @@ def upload(page, text):
 
 def test_owner_moves_from_wordpress(browsers, shop):
     page = open_page(browsers, shop, "import")
-    for text, next_step in ((PRODUCTS, "has no slugs"), (EXPORT, "only sets handles")):
+    for text, next_step in ((PRODUCTS, "has no slugs"), (EXPORT, "only makes your")):
         upload(page, text)
         page.get_by_role("button", name="Import 6 items").click()
         expect(page.get_by_role("region", name="Imported")).to_be_visible()

@@ -50,6 +50,8 @@ def test_files_as_people_save_them(text, encoding):
         ("/b/*,/", "Patterns"),
         ("/journal/{post}/,/pages/{post}", "Patterns"),
         ("/b/{id:int},/", "Patterns"),
+        ("/b/{{ post-name }},/", "Patterns"),
+        ("/b?id={id},/", "Patterns"),
         ("/b/:slug,/pages/:slug", "Patterns"),
         ("/b/<int:id>/,/", "Patterns"),
         ("/b/[...slug],/", "Patterns"),
@@ -81,7 +83,7 @@ def test_redirect_may_correct_the_spelling_of_a_page():
 
 
 @pytest.mark.parametrize(
-    "source", ["/a_(b)", "/a?f[b]=1", "/under-10$", "/tag:a", "/%ea%b0%80", "/St.+Ives"]
+    "source", ["/a_(b)", "/a?f[b]=:c&utm_term={d}", "/under-10$", "/tag:a", "/%ea%b0%80", "/St.+Ives"]
 )
 def test_punctuation_is_no_pattern(source):
     assert plan(f"{source},/")[0] == [Redirect(source, "/")]

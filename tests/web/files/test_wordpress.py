@@ -51,6 +51,15 @@ class MoveTests(PagesTestCase):
         self.upload(export(cups[0]))
         self.assertEqual(self.handles(), {"CUP-S": "cup-13", "15": "cup-13"})
 
+    def test_owners_handles_and_redirects_stay(self) -> None:
+        self.put("own", group="Mug", option="S", handle="my-mug")
+        self.put("1")
+        text = export(post(1, "Mug", "mug"), post(2, "Jam", "jam", "1", old="jelly"))
+        self.upload(text)
+        self.assertEqual(self.handles(), {"own": "my-mug", "1": "jam"})
+        self.upload("/produkt/jelly,/search", "redirects.csv")
+        self.assertEqual(self.upload(text, "redirects.csv")["changed"], 0)
+
     def test_former_slugs_and_custom_permalinks(self) -> None:
         self.upload(PRODUCTS)
         self.upload(EXPORT)

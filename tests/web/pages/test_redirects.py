@@ -94,6 +94,7 @@ class RedirectTests(PagesTestCase):
         for number, name in enumerate(names):
             self.put(str(number), category=name, handle=f"h{number}")
         self.put("draft", category="Secret", hidden=True)
+        self.put("bib", category="1-2 years")
         mugs, hats = "/categories/Coffee%20Mugs", "/categories/Women/Hats"
         self.check(
             {
@@ -109,6 +110,7 @@ class RedirectTests(PagesTestCase):
                 "/collections/%d1%87%d0%b0%d0%b9": "/categories/Men/%D0%A7%D0%B0%D0%B9",
                 "/shop/men/hats/h1/": "/items/1",
                 "/collections/hats": 404,
+                "/collections/12-years": 404,
                 "/collections/secret": 404,
                 "/collections/%00%ff": 404,
                 "/collections/men/products/gone": 404,
@@ -122,6 +124,8 @@ class RedirectTests(PagesTestCase):
     def test_other_site_gets_nothing_from_the_request(self) -> None:
         url = "https://blog.example/blog"
         self.redirect({"/blog": url, "/search": url})
+        loop = self.console.request("GET", "/blog/", Host="blog.example")
+        self.assertEqual(loop.status, 404)
         self.check({"/blog/?to=//a.example%0d%0a": url, "/blog/x": 404, "/search": 200})
 
     @pytest.mark.full
