@@ -83,7 +83,15 @@ def test_redirect_may_correct_the_spelling_of_a_page():
 
 
 @pytest.mark.parametrize(
-    "source", ["/a_(b)", "/a?f[b]=:c&utm_term={d}", "/under-10$", "/tag:a", "/%ea%b0%80", "/St.+Ives"]
+    "source",
+    [
+        "/a_(b)",
+        "/a?f[b]=:c&utm_term={d}",
+        "/under-10$",
+        "/tag:a",
+        "/%ea%b0%80",
+        "/St.+Ives",
+    ],
 )
 def test_punctuation_is_no_pattern(source):
     assert plan(f"{source},/")[0] == [Redirect(source, "/")]

@@ -20,10 +20,8 @@ class MoveTests(PagesTestCase):
         return response.get("report", response)
 
     def handles(self):
-        items = self.send("GET", "/api/v1/inventory").json["items"]
-        paths = {each["id"]: f"/api/v1/inventory/{each['id']}" for each in items}
-        found = {k: self.send("GET", v).json.get("handle") for k, v in paths.items()}
-        return {item: handle for item, handle in found.items() if handle}
+        items = self.call("list_items")["items"]
+        return {each["id"]: each["handle"] for each in items if each.get("handle")}
 
     def test_export_sets_only_handles(self) -> None:
         self.assertIn("no slugs", str(self.upload(PRODUCTS)["notices"]))
@@ -31,7 +29,9 @@ class MoveTests(PagesTestCase):
 
         report = self.upload(EXPORT, "catalogue?replace=true")
 
-        self.assertEqual([report[k] for k in ("added", "changed", "removed")], [0, 6, 0])
+        self.assertEqual(
+            [report[k] for k in ("added", "changed", "removed")], [0, 6, 0]
+        )
         self.assertRegex(report["notices"][0]["text"], "need redirects: hamper$")
         self.get("/items/own")
         for text in (EXPORT, PRODUCTS):
