@@ -9,7 +9,9 @@ import msgspec
 
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import printable, shorten
+from cartnet.importer.rows.wxr import is_wxr
 from cartnet.importer.uploads.redirect_table import TableRow, read_redirects
+from cartnet.shop.redirects.listings import match_listing
 from cartnet.shop.redirects.lookup import REDIRECT_CHAIN_MAX
 from cartnet.shop.redirects.paths import (
     digest_of,
@@ -100,14 +102,16 @@ class RedirectPlan(NamedTuple):
 
 
 def plan_upload(
-    data: bytes, own_hosts: Collection[str], stored: Iterable[Redirect]
+    data: bytes, hosts: Collection[str], stored: Iterable[Redirect], other_sites: bool
 ) -> RedirectPlan | UnreadableFile:
     """Return the redirects to store and the report, or why the file is of no use."""
     try:
-        rows = read_redirects(data, own_hosts)
+        rows = read_redirects(data, hosts, other_sites)
     except UnreadableFile as error:
         return UnreadableFile(str(error))
     before = {digest_of(each.source): each.target for each in stored}
+    if is_wxr(data):  # The owner has not written these rows, so keep her own targets.
+        rows = [row._replace(target=before.get(row.digest, row.target)) for row in rows]
     wanted, skipped = _usable_rows(rows)
     after = before | {digest: row.target for digest, row in wanted.items()}
     # Repeat until no loop is left. Skipping a row keeps the stored redirect for its
@@ -124,7 +128,8 @@ def plan_upload(
     for row in wanted.values():
         chain = _chain(row.target, after)
         pages = tuple(filter(_may_be_page, chain))
-        chains.append(Chain(row.row, row.source, chain[-1], pages))
+        if chain[-1].startswith("/"):  # Another site's pages cannot be checked.
+            chains.append(Chain(row.row, row.source, chain[-1], pages))
     changes = [
         row for digest, row in wanted.items() if before.get(digest) != row.target
     ]
@@ -190,7 +195,8 @@ def _explain_missing(address: str) -> str:
 
 
 def _may_be_page(address: str) -> bool:
-    return bool(_PAGE.fullmatch(path_of(address)) or handles_in(address))
+    path = path_of(address)
+    return bool(_PAGE.fullmatch(path) or handles_in(path) or match_listing(path))
 
 
 def _problem(row: TableRow | Chain, reason: str) -> RedirectProblem:
