@@ -15,7 +15,7 @@ from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, Positive, SingleLine, Timestamp, Total
-from cartnet.shop.api.marks import Logged, Trusted
+from cartnet.shop.api.marks import Logged, Needs, Trusted
 from cartnet.shop.discounts import rules
 from cartnet.shop.discounts.commands import PutDiscount, RemoveDiscount
 from cartnet.shop.discounts.results import Discount, Discounts
@@ -98,6 +98,7 @@ class PutDiscountArgs(SelectionArgs, frozen=True):
     uses: Positive | None = None
     shipping_methods: _MethodIds | None = None
     once_per_customer: Flag | None = None
+    if_absent: Annotated[Flag, Needs(versions.V11, "if_absent")] | None = None
     by: Trusted[SingleLine] | None = None
 
     def __post_init__(self) -> None:
@@ -118,7 +119,8 @@ class PutDiscountArgs(SelectionArgs, frozen=True):
         """Return the format version that all processes need for this code."""
         if self.once_per_customer is not None:
             return versions.V10
-        given = [getattr(self, name) for name in PutDiscount.optional_key_fields]
+        names = set(PutDiscount.optional_key_fields) - {"if_absent"}
+        given = [getattr(self, name) for name in names]
         return versions.V7 if all(each is None for each in given) else versions.V9
 
 
@@ -133,7 +135,7 @@ PUT_DISCOUNT: Final = Call(
     "staff",
     "Create a discount code, or replace its terms. Give one of `percent`, `amount`"
     " and `free_shipping`. The selection, `shipping_methods` and `once_per_customer`"
-    " are kept if omitted",
+    " are kept if omitted. With `if_absent`, an existing code is a `conflict`",
     Discount,
     http="PUT /discounts/{code}",
     errors=("not_found", "conflict", "too_large"),

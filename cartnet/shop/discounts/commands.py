@@ -19,6 +19,7 @@ class PutDiscount(StaffCommand, frozen=True, tag="put_discount"):
     Each of ``optional_key_fields`` keeps its stored value if it is null.
 
     :ivar salt: A random value, which is stored unless the code has a salt already.
+    :ivar if_absent: Whether to reject the command if the code exists.
     """
 
     since = versions.V7
@@ -40,6 +41,7 @@ class PutDiscount(StaffCommand, frozen=True, tag="put_discount"):
         "exclude_reduced",
         "shipping_methods",
         "once_per_customer",
+        "if_absent",
     )
     locks = (Lock.DISCOUNT,)
 
@@ -59,6 +61,7 @@ class PutDiscount(StaffCommand, frozen=True, tag="put_discount"):
     shipping_methods: Annotated[tuple[str, ...] | None, Since(versions.V9)] = None
     once_per_customer: Annotated[bool | None, Since(versions.V10)] = None
     salt: Annotated[str | None, Since(versions.V10)] = None
+    if_absent: Annotated[bool | None, Since(versions.V11)] = None
 
 
 class RemoveDiscount(KeyedCommand, frozen=True, tag="remove_discount"):

@@ -38,6 +38,7 @@ so that the list of codes fits in one response.
 """
 
 UNKNOWN: Final = stored_rejection("not_found", "There is no such discount code.")
+EXISTS: Final = stored_rejection("conflict", "The shop already has this code.")
 TOO_MANY: Final = stored_rejection(
     "too_large",
     f"There can be at most {DISCOUNTS_MAX} discount codes. Remove one first.",
@@ -94,6 +95,8 @@ def put(tables: Tables, command: PutDiscount) -> CommandRejected | None:
         tables.cursor.execute("SELECT COUNT(*) FROM discounts WHERE removed = 0")
         if tables.cursor.fetchone()[0] >= DISCOUNTS_MAX:
             return TOO_MANY
+    elif command.if_absent:
+        return EXISTS
     else:
         selection, methods = selection_of(old), old.shipping_methods
     selection = selection.updated(command)

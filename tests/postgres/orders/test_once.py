@@ -78,3 +78,13 @@ class OnceTests(TwoProcessTestCase):
         await self.inventory.propose(RemoveDiscount(None, None, "TEN"))
         rows = await self.inventory.read(lambda t: t.select(CodeUseRow, "TRUE"))
         self.assertEqual(rows, [])
+
+    async def test_only_one_process_creates_an_absent_code(self) -> None:
+        await self.open()
+        command = replace(put_code(), code="NEW", if_absent=True)
+
+        results = await gatherResults(
+            [each.groups["it"].propose(command) for each in self.processes]
+        )
+
+        self.assertEqual(sorted(each.code for each in results), ["NEW", "conflict"])
