@@ -46,6 +46,7 @@ include-operation-id = [
     "refund_order", "put_discount", "change_settings", "find_items", "create_shard",
     "send_test_mail", "mark_order", "import_redirects", "confirm_refund",
     "import_tax_table", "import_shipments", "export_shipments", "annotate_order",
+    "import_discounts",
 ]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 

@@ -1,4 +1,4 @@
-"""Reads the uploads other than catalogues: redirects, tax rates and tracking numbers.
+"""Reads the uploads other than catalogues, such as redirects and tax rates.
 
 Read in this order::
 
@@ -12,4 +12,7 @@ Read in this order::
     label_marks.py      recognises voided labels and return labels
     shipment_rows.py    reads the tracking numbers in a label tool's export
     recipients.py       compares the recipient of a label with that of an order
+    discount_terms.py   reads the terms of one discount code
+    discount_rows.py    finds the codes in a file, and their restrictions
+    discount_plan.py    decides which codes to create
 """

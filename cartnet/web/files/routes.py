@@ -14,6 +14,7 @@ from cartnet.importer.fields.columns.column_names import FIELDS
 from cartnet.importer.fields.options import IMPORT_HEADER_ROW_MAX
 from cartnet.importer.plan.report import Report
 from cartnet.importer.rows.encodings import COMMON_ENCODING_NAMES
+from cartnet.importer.uploads.discount_plan import DiscountReport
 from cartnet.importer.uploads.redirect_plan import RedirectReport
 from cartnet.importer.uploads.shipment_rows import ShipmentReport
 from cartnet.importer.uploads.tax_plan import TaxTableReport
@@ -307,6 +308,20 @@ FILE_ROUTES: Final = (
         content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
         size=f"at most {uploads.TAX_FILE_BYTES_MAX} bytes",
         tag="tax-table",
+    ),
+    FileRoute(
+        "post",
+        uploads.DISCOUNTS,
+        "import_discounts",
+        "Create the discount codes in a Shopify export, a WordPress export or a list",
+        DiscountReport,
+        query={
+            "check": {**_FLAG, "description": "check the file, without importing"},
+            "trust_minimums": {**_FLAG, "description": "accept unclear minimums"},
+        },
+        content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
+        size=f"at most {uploads.DISCOUNT_FILE_BYTES_MAX} bytes",
+        tag="discounts",
     ),
     *(
         FileRoute(method, SAMPLE, f"{verb}_sample", summary, SampleStatus, query=query)

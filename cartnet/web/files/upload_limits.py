@@ -38,6 +38,9 @@ REDIRECT_FILE_BYTES_MAX: Final = 32 * 1024**2
 TAX_FILE_BYTES_MAX: Final = 32 * 1024**2
 """The largest file of tax rates that can be uploaded."""
 
+DISCOUNT_FILE_BYTES_MAX: Final = 32 * 1024**2
+"""The largest file of discount codes that can be uploaded."""
+
 SHIPMENT_FILE_BYTES_MAX: Final = 8 * 1024**2
 """The largest file of tracking numbers that can be uploaded."""
 
@@ -45,6 +48,7 @@ APP_BODY_BYTES_MAX: Final = 1024**2
 """The largest request body in WooCommerce's API."""
 
 CATALOGUE: Final = "/api/v1/catalogue"
+DISCOUNTS: Final = "/api/v1/discounts.csv"
 PICTURES: Final = "/api/v1/pictures"
 REDIRECTS: Final = "/api/v1/redirects.csv"
 SHIPMENTS: Final = "/api/v1/shipments.csv"
@@ -52,6 +56,7 @@ TAX_TABLE: Final = "/api/v1/tax-table"
 
 _BYTES_MAX: Final = {
     (b"POST", CATALOGUE.encode()): IMPORT_FILE_BYTES_MAX,
+    (b"POST", DISCOUNTS.encode()): DISCOUNT_FILE_BYTES_MAX,
     (b"POST", PICTURES.encode()): UPLOADED_PICTURE_BYTES_MAX,
     (b"POST", REDIRECTS.encode()): REDIRECT_FILE_BYTES_MAX,
     (b"POST", SHIPMENTS.encode()): SHIPMENT_FILE_BYTES_MAX,

@@ -29,6 +29,7 @@ from cartnet.web.files import books_export, shipment_export
 from cartnet.web.files import upload_limits as uploads
 from cartnet.web.files.assets import AssetHandlers, redirect_to_operator
 from cartnet.web.files.catalogue import CatalogueFileHandlers
+from cartnet.web.files.discounts import upload_discounts
 from cartnet.web.files.document_pdf import DOCUMENT_PDF, PdfDownload
 from cartnet.web.files.document_zip import DOCUMENTS_ZIP, ZipDownload
 from cartnet.web.files.downloads import CsvDownload
@@ -162,6 +163,8 @@ class HttpApp:
         self._add_route("GET", uploads.REDIRECTS, redirects.download)
         tax_table = TaxTableUpload(calls, environment)
         self._add_route("POST", uploads.TAX_TABLE, tax_table.upload)
+        discounts = partial(upload_discounts, calls, environment)
+        self._add_route("POST", uploads.DISCOUNTS, discounts)
         if inventory is not None:
             rows = partial(shipment_export.generate_shipments, inventory)
             labels = csv_download("shipments", rows, shipment_export.FILTERS, dates=())

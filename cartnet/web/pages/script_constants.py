@@ -54,6 +54,7 @@ from cartnet.shop.settings.sample import SAMPLE_BRAND, SAMPLE_CURRENCY, SAMPLE_S
 from cartnet.shop.settings.validation import BANK_TRANSFER_DAYS_DEFAULT
 from cartnet.web.definitions import HISTORY_SECONDS_MAX
 from cartnet.web.files.upload_limits import (
+    DISCOUNT_FILE_BYTES_MAX,
     REDIRECT_FILE_BYTES_MAX,
     SHIPMENT_FILE_BYTES_MAX,
     TAX_FILE_BYTES_MAX,
@@ -141,6 +142,7 @@ CONSTANTS: Final[dict[str, object]] = {
     "STANDARD_CLASS": STANDARD_CLASS,
     "TAX_CLASS_CHARACTER": field_types.TAX_CLASS_CHARACTER,
     "TAX_CLASS_CHARACTERS_MAX": field_types.TAX_CLASS_CHARACTERS_MAX,
+    "DISCOUNT_FILE_BYTES_MAX": DISCOUNT_FILE_BYTES_MAX,
     "SHIPMENT_FILE_BYTES_MAX": SHIPMENT_FILE_BYTES_MAX,
     "TAX_FILE_BYTES_MAX": TAX_FILE_BYTES_MAX,
     # Invoices

@@ -178,6 +178,7 @@ def buy_as_guest(call: Client, shop: Bookshop) -> None:
     call("view_order", id=order["id"], access_key=order["access_key"])
     call("list_discounts")
     call("remove_discount", code="SPRING")
+    call("import_discounts", file=b"Code,Discount\nTEN,10%\nODD,10\n")
 
     call("confirm_payment", id=order["id"], amount=order["total"], reference="r1")
     call("cancel_order", id=order["id"])

@@ -34,6 +34,7 @@ const SUBPAGES = {
   redirects: "settings",
   "tax-table": "settings",
   tracking: "orders",
+  "upload-codes": "discounts",
   withdrawals: "orders",
 };
 
@@ -108,6 +109,7 @@ export class Navigation {
   mayOpen(hash) {
     const { name } = parseHash(hash);
     if (OPERATOR_VIEWS.includes(name)) return this.account.isOperator;
+    if (name === "upload-codes") return this.#allowedTabs.includes("settings");
     return name === "account" || this.#allowedTabs.includes(tabOf(name, this.#allowedTabs));
   }
 

@@ -28,6 +28,7 @@ import { GoogleFeed } from "./products/google_feed.js";
 import { ProductPage } from "./products/product_page.js";
 import { Products } from "./products/products.js";
 import { SalesOverview } from "./sales_overview.js";
+import { DiscountUpload } from "./settings/discount_upload.js";
 import { Discounts } from "./settings/discounts.js";
 import { Redirects } from "./settings/redirects.js";
 import { PAGES, pageOf } from "./settings/settings_menu.js";
@@ -144,6 +145,7 @@ export class Views {
       "restore-review": () => new RestoreReview(shop, this.account),
       "tax-table": () => new TaxTable(),
       tracking: () => new TrackingUpload(),
+      "upload-codes": () => new DiscountUpload(shop),
       withdrawals: () => new Withdrawals(shop),
       people: () => new CustomerDetail(id, { shop, account: this.account }),
       buyers: () => new BuyerDetail(id, { shop, retitle: onTitle }),

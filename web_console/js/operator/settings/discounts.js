@@ -60,7 +60,8 @@ class DiscountCodes {
     const note =
       "A code gives a percentage or an amount off, or free shipping. It comes on top of a sale, " +
       "unless it leaves out reduced products.";
-    const card = section("codes", "Discount codes", note, body, this.create);
+    const upload = h("a", { class: "button", href: "#upload-codes" }, "Upload codes");
+    const card = section("codes", "Discount codes", note, body, [upload, this.create]);
     this.element = h("div", { class: "stack" }, this.problem, card, this.count);
   }
 
@@ -118,21 +119,14 @@ class DiscountCodes {
       "Discounts",
       ["Code", "Discount", "State", "Used", "Valid", ""],
       discounts.map((discount) => {
-        const { code, minimum, used, uses } = discount;
+        const { code, used, uses } = discount;
         const [tone, state] = stateOf(discount);
-        const selection = describeSelection(discount);
         return [
           h("bdi", { class: "mono wrap-anywhere" }, code),
-          [
-            describeValue(discount),
-            selection !== describeSelection({}) &&
-              h("div", { class: "hint wrap-anywhere" }, selection),
-            minimum > 0 && h("div", { class: "hint" }, `Orders from ${formatMoney(minimum)}`),
-            discount.once_per_customer && h("div", { class: "hint" }, "Once per customer"),
-          ],
+          describeTerms(discount),
           h("span", { class: `badge ${tone}` }, state),
           uses === null ? formatInteger(used) : `${formatInteger(used)} of ${formatInteger(uses)}`,
-          this.#describePeriod(discount),
+          describePeriod(this.shop, discount),
           h(
             "div",
             { class: "row-s" },
@@ -142,15 +136,6 @@ class DiscountCodes {
         ];
       }),
     );
-  }
-
-  /** Describe the period by its first and last day, or with times if it has parts of days. */
-  #describePeriod({ starts_at: start, ends_at: end }) {
-    const { shop } = this;
-    const format = (time, lastSecond = time) =>
-      shop.isMidnight(time) ? shop.formatDate(lastSecond) : shop.formatDateTime(time);
-    if (end === null) return start === null ? "Always" : `From ${format(start)}`;
-    return `${start === null ? "Until" : `${format(start)} to`} ${format(end, end - 1)}`;
   }
 
   #edit(discount) {
@@ -167,6 +152,25 @@ class DiscountCodes {
       this.#load();
     });
   }
+}
+
+/** Describe the period by its first and last day, or with times if it has parts of days. */
+export function describePeriod(shop, { starts_at: start, ends_at: end }) {
+  const format = (time, lastSecond = time) =>
+    shop.isMidnight(time) ? shop.formatDate(lastSecond) : shop.formatDateTime(time);
+  if (end === null) return start === null ? "Always" : `From ${format(start)}`;
+  return `${start === null ? "Until" : `${format(start)} to`} ${format(end, end - 1)}`;
+}
+
+export function describeTerms(discount) {
+  const { minimum } = discount;
+  const selection = describeSelection(discount);
+  return [
+    describeValue(discount),
+    selection !== describeSelection({}) && h("div", { class: "hint wrap-anywhere" }, selection),
+    minimum > 0 && h("div", { class: "hint" }, `Orders from ${formatMoney(minimum)}`),
+    discount.once_per_customer && h("div", { class: "hint" }, "Once per customer"),
+  ];
 }
 
 function describeValue({ percent, amount, shipping_methods: methods }) {

@@ -1,0 +1,96 @@
+"""Decides which discount codes of a file to create."""
+
+from __future__ import annotations
+
+from collections import Counter
+from itertools import islice
+from typing import Any, Final
+
+import msgspec
+
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.rows.text import SCIENTIFIC_ID, printable, shorten
+from cartnet.importer.uploads import discount_rows
+from cartnet.importer.uploads.discount_terms import Cells, Skipped, parse_terms
+from cartnet.shop.api.field_types import is_valid
+from cartnet.shop.discounts.calls import DiscountCode, PutDiscountArgs, normalise_code
+from cartnet.shop.discounts.results import Discount
+from cartnet.shop.discounts.rules import DISCOUNTS_MAX, EXISTS, TOO_MANY
+from cartnet.shop.settings.model import Settings
+
+DISCOUNT_ROWS_MAX: Final = 50_000
+"""The most codes in an uploaded file, including those that are skipped."""
+
+_UNCLEAR_MINIMUMS: Final = {
+    "shopify": "The file does not say whether the minimum counts money or items.",
+    "woocommerce": "The file does not say whether the minimum includes tax.",
+}
+
+
+class DiscountReport(msgspec.Struct):
+    """The codes that a file creates, and the others by their reason for skipping."""
+
+    discounts: list[Discount]
+    skipped: dict[str, list[str]]
+    notices: list[str]
+    imported: bool = False
+    has_unclear_minimums: bool = False
+
+    def skip(self, code: str, reason: str) -> None:
+        self.skipped.setdefault(reason, []).append(printable(shorten(code, 60)))
+
+
+def plan_upload(
+    data: bytes, shop: Settings, stored: set[str], now: float, trusts_minimums: bool
+) -> DiscountReport | UnreadableFile:
+    """Return the preview of an upload, or why the file is of no use."""
+    try:
+        rows = list(islice(discount_rows.read_rows(data), DISCOUNT_ROWS_MAX + 1))
+    except UnreadableFile as error:
+        return UnreadableFile(str(error))
+    if len(rows) > DISCOUNT_ROWS_MAX:
+        return UnreadableFile(f"it has more than {DISCOUNT_ROWS_MAX} codes")
+    if not rows:
+        return UnreadableFile("it has no coupons, and no columns Code and Discount")
+    report = DiscountReport([], {}, [])
+    counts = Counter(normalise_code(cells["code"]) for cells in rows)
+    for cells in rows:
+        code = normalise_code(cells["code"])
+        try:
+            if code in stored:
+                raise Skipped(EXISTS.message)
+            if counts[code] > 1:
+                raise Skipped("The file has this code more than once.")
+            discount = _to_discount(code, cells, shop, now)
+            if discount.minimum and cells["platform"] and not trusts_minimums:
+                report.has_unclear_minimums = True
+                raise Skipped(_UNCLEAR_MINIMUMS[cells["platform"]])
+            if len(stored) + len(report.discounts) >= DISCOUNTS_MAX:
+                raise Skipped(TOO_MANY.message)
+            report.discounts.append(discount)
+        except Skipped as reason:
+            report.skip(cells["code"], str(reason))
+    if any(each.once_per_customer for each in report.discounts):
+        report.notices.append(
+            "Codes that work once per customer start afresh: customers who used one in"
+            " the old shop can use it once more."
+        )
+    return report
+
+
+def _to_discount(code: str, cells: Cells, shop: Settings, now: float) -> Discount:
+    discount_rows.check_restrictions(cells)
+    discount_rows.resolve_value(cells)
+    discount = parse_terms(code, cells, shop, now)
+    if not is_valid(code, DiscountCode) or SCIENTIFIC_ID.fullmatch(code):
+        raise Skipped("The code is missing, damaged or too long, or has spaces.")
+    if not is_valid(to_arguments(discount), PutDiscountArgs):
+        raise Skipped("A code must give exactly one discount, and end after its start.")
+    return discount
+
+
+def to_arguments(discount: Discount) -> dict[str, Any]:
+    """Return the arguments of ``put_discount`` that create a code, but change none."""
+    terms = msgspec.to_builtins(discount)
+    del terms["used"]
+    return {**terms, "if_absent": True}

@@ -1,0 +1,98 @@
+"""Reads the terms of one discount code, and skips the code if any is in doubt."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from contextlib import suppress
+from datetime import datetime, timedelta
+from decimal import Decimal
+from zoneinfo import ZoneInfo
+
+from msgspec import UNSET
+
+from cartnet.base.arithmetic import normalise_percent
+from cartnet.importer.fields.cells.currencies import can_mean, currency_in
+from cartnet.importer.fields.cells.flags import yes_or_no
+from cartnet.importer.fields.cells.money import parse_number, to_minor_units
+from cartnet.shop.discounts.results import Discount
+from cartnet.shop.settings.model import Settings
+
+Cells = defaultdict[str, str]
+"""The texts that describe a code, by column. A missing column is empty."""
+
+
+class Skipped(Exception):
+    """A code is left out. The message tells the owner why."""
+
+
+def parse_terms(code: str, cells: Cells, shop: Settings, now: float) -> Discount:
+    """Return a code with the uses that it has left, or raise ``Skipped``."""
+    ends = [_parse_time(cells, column, shop) for column in ("end", "last day")]
+    end = min((each for each in ends if each is not None), default=None)
+    if end is not None and end <= now:
+        raise Skipped("The code has expired.")
+    uses = None
+    if cells["usage limit"]:
+        uses = _parse_count(cells["usage limit"]) - _parse_count(cells["used"] or "0")
+        if uses <= 0:
+            raise Skipped("The code is used up.")
+    return Discount(
+        code,
+        percent=_parse_percent(cells["percent"]),
+        amount=_parse_money(cells, "amount", shop),
+        free_shipping=_parse_flag(cells, "free shipping"),
+        minimum=_parse_money(cells, "minimum", shop),
+        starts_at=_parse_time(cells, "start", shop),
+        ends_at=end,
+        uses=uses,
+        exclude_reduced=_parse_flag(cells, "exclude sale items") or UNSET,
+        once_per_customer=_parse_flag(cells, "once per customer") or UNSET,
+    )
+
+
+def _parse_percent(text: str) -> str | None:
+    if found := re.fullmatch(r"([0-9]{1,3}([.,][0-9]{1,4})?) ?%?", text or "0"):
+        if (percent := Decimal(found[1].replace(",", "."))) <= 100:
+            return normalise_percent(str(percent)) if percent else None
+    raise Skipped("The percentage must be a number up to 100.")
+
+
+def _parse_money(cells: Cells, column: str, shop: Settings) -> int | None:
+    text = cells[column] or "0"
+    unit = re.sub(r"[\d\s.,']", "", text)
+    with suppress(ValueError):
+        number = parse_number(text, shop.decimals)
+        # 1.000 and 1,000 may each mean one or a thousand.
+        is_clear = not re.search(r",\d{3}\D*$", text) and not number.thousands
+        if is_clear and (not unit or can_mean(currency_in(unit), shop.currency)):
+            units, _ = to_minor_units(text, number.value, shop.decimals, is_cents=False)
+            return units or None
+    raise Skipped(f"Write the {column} in the shop's currency, as in 1250 or 12.50.")
+
+
+def _parse_count(text: str) -> int:
+    if found := re.fullmatch(r"([0-9]{1,15})([.,]00?)?", text):
+        return int(found[1])
+    raise Skipped("The usage limit and the past uses must be whole numbers.")
+
+
+def _parse_flag(cells: Cells, column: str) -> bool:
+    if (flag := yes_or_no(cells[column] or "no")) is None or cells[column] == "-1":
+        raise Skipped(f'The value of "{column}" must be yes or no.')
+    return flag
+
+
+def _parse_time(cells: Cells, column: str, shop: Settings) -> int | None:
+    if not (text := cells[column]):
+        return None
+    if re.fullmatch("@[0-9]{1,11}", text):  # Unix seconds
+        return int(text[1:])
+    text = re.sub(r"^(\d\d)\.(\d\d)\.(\d{4})", r"\3-\2-\1", text)
+    with suppress(ValueError, OverflowError):
+        time = datetime.fromisoformat(re.sub(" (?=[-+])", "", text))
+        if column == "last day" and len(text) <= len("2030-12-31"):
+            time += timedelta(days=1)
+        zone = time.tzinfo or ZoneInfo(shop.timezone)
+        return max(0, int(time.replace(tzinfo=zone).timestamp()))
+    raise Skipped(f"The {column} is unclear. Write dates as 2030-12-31.")

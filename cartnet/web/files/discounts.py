@@ -1,0 +1,46 @@
+"""``POST /api/v1/discounts.csv``: creates the discount codes of an uploaded file."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.base.environment import Environment
+from cartnet.base.errors import ApiError
+from cartnet.shop.discounts.calls import LIST_DISCOUNTS, PUT_DISCOUNT
+from cartnet.shop.settings.calls import GET_SETTINGS
+from cartnet.web.files.csv_format import parse_flag
+from cartnet.web.files.shop_client import ShopClient
+from cartnet.web.http.channel import HttpRequest
+from cartnet.web.http.requests import CallDispatcher, read_query, reject_cross_origin
+from cartnet.web.http.responses import respond
+
+
+async def upload_discounts(
+    calls: CallDispatcher, environment: Environment, request: HttpRequest, _: object
+) -> bytes:
+    """Create the codes one by one unless ``check`` is set, and send a report."""
+    # These import the spreadsheet modules, which take several MiB.
+    from cartnet.importer.uploads.discount_plan import plan_upload, to_arguments
+    from cartnet.web.files.upload_reader import read_upload
+
+    reject_cross_origin(request)
+    query = read_query(request, ("check", "trust_minimums"))
+    assert request.content is not None, "the body has been received"
+    data = request.content.read()  # Twisted closes it if the client disconnects.
+    shop = ShopClient(calls, environment.clock, request)
+    settings = await shop.send(GET_SETTINGS(), first=True, waits=False)
+    stored = {each.code for each in (await shop.send(LIST_DISCOUNTS())).discounts}
+    context = settings, stored, environment.wall(), parse_flag(query, "trust_minimums")
+    report = await read_upload(environment, plan_upload, data, *context)
+    if not parse_flag(query, "check"):
+        planned, report.discounts, report.imported = report.discounts, [], True
+        for discount in planned:
+            call = PUT_DISCOUNT(**to_arguments(discount))
+            try:
+                report.discounts.append(await shop.send(call, waits=False))
+            except ApiError as error:
+                if error.code not in ("conflict", "too_large"):
+                    message = f"the upload stopped ({error.message}): repeat it"
+                    raise ApiError(error.code, message, error.details) from None
+                report.skip(discount.code, error.message)
+    return respond(request, msgspec.json.encode(report))

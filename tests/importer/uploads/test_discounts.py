@@ -1,0 +1,183 @@
+"""Reading files of discount codes, none of which may become more generous."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.uploads import discount_plan
+from cartnet.shop.discounts.results import Discount
+from cartnet.shop.discounts.rules import DISCOUNTS_MAX, EXISTS, TOO_MANY
+from cartnet.shop.settings.model import Settings
+
+SHOP = Settings(currency="EUR", timezone="Europe/Berlin")
+
+
+def utc(text):
+    return int(datetime.fromisoformat(f"{text}+00:00").timestamp())
+
+
+def plan(text, stored=(), trusts=True):
+    now = utc("2030-01-01 00:00")
+    return discount_plan.plan_upload(text.encode(), SHOP, set(stored), now, trusts)
+
+
+def table(**cells):
+    return f"{';'.join(cells).replace('_', ' ').title()}\n{';'.join(cells.values())}\n"
+
+
+def plain(**cells):
+    return table(**{"code": "a", "discount": "10%", **cells})
+
+
+def shopify(**cells):
+    usual = {
+        "name": "a",
+        "value": "-10.0",
+        "value_type": "percentage",
+        "type": "Amount Off",
+        "discount_class": "order",
+        "minimum_purchase_requirements": "",
+        "combines_with_order_discounts": "1",
+        "customer_selection": "all",
+        "context": "all",
+        "times_used_in_total": "3",
+        "applies_once_per_customer": "",
+        "usage_limit_per_code": "",
+        "status": "Active",
+        "start": "",
+        "end": "",
+    }
+    return table(**usual | cells)
+
+
+def woo(status="publish", **meta):
+    usual = {
+        "_edit_last": "1",
+        "discount_type": "percent",
+        "coupon_amount": "10",
+        "individual_use": "yes",
+        "usage_limit": "0",
+        "usage_limit_per_user": "0",
+        "limit_usage_to_x_items": "0",
+        "usage_count": "3",
+        "free_shipping": "no",
+        "product_categories": "a:0:{}",
+    }
+    fields = "".join(
+        f"<wp:postmeta><wp:meta_key>{key}</wp:meta_key>"
+        f"<wp:meta_value><![CDATA[{value}]]></wp:meta_value></wp:postmeta>"
+        for key, value in (usual | meta).items()
+    )
+    return (
+        '<rss xmlns:wp="http://wordpress.org/export/1.2/"><channel>'
+        "<wp:wxr_version>1.2</wp:wxr_version><item><title>a</title>"
+        f"<wp:status>{status}</wp:status><wp:post_type>shop_coupon</wp:post_type>"
+        f"{fields}</item></channel></rss>"
+    )
+
+
+AMOUNT = {"percent": None, "amount": 1000}
+CREATED = [
+    (shopify(value_type="fixed_amount"), AMOUNT),
+    (shopify(usage_limit_per_code="5.0"), {"uses": 2}),
+    (shopify(applies_once_per_customer="1"), {"once_per_customer": True}),
+    (shopify(end="2030-06-01 12:00:00 +0800"), {"ends_at": utc("2030-06-01 04:00")}),
+    (woo(discount_type="fixed_cart"), AMOUNT),
+    (woo(usage_limit="4"), {"uses": 1}),
+    (woo(usage_limit_per_user="1"), {"once_per_customer": True}),
+    (woo(exclude_sale_items="yes"), {"exclude_reduced": True}),
+    (woo(date_expires="2000000000"), {"ends_at": 2_000_000_000}),
+    (woo(date_expires="", expiry_date="2020-01-01"), {}),
+    (woo(expiry_date="2030-06-02"), {"ends_at": utc("2030-06-01 10:00")}),
+    (plain(discount="10,00 €"), AMOUNT),
+    (plain(discount="10", type="fixed"), AMOUNT),
+    (table(code="a", percent="10"), {}),
+    (table(code="a", free_shipping="yes"), {"percent": None, "free_shipping": True}),
+    ("Our codes\n\n" + plain(note=""), {}),
+    (plain(start="2030-06-02"), {"starts_at": utc("2030-06-01 22:00")}),
+    (plain(end="2030-06-02"), {"ends_at": utc("2030-06-01 22:00")}),
+    (plain(last_day="02.06.2030"), {"ends_at": utc("2030-06-02 22:00")}),
+]
+SKIPPED = [
+    (shopify(discount_class="product"), "certain products"),
+    (shopify(customer_selection="prerequisite"), "certain customers"),
+    (shopify(context="segment"), "certain customers"),
+    (shopify(type="Buy X Get Y"), "type"),
+    (shopify(type="Free Shipping", discount_class="shipping"), "countries"),
+    (shopify(minimum_purchase_requirements="3"), "number of items"),
+    (shopify(usage_limit_per_code="3"), "used up"),
+    (shopify(status="Expired"), "expired"),
+    (shopify(status="Scheduled"), "no start"),
+    (shopify(name="Summer sale"), "spaces"),
+    (shopify().removesuffix(";\n"), "missing"),
+    (woo("draft"), "inactive"),
+    (woo(discount_type="fixed_product"), "per item"),
+    (woo(discount_type="fixed_cart", exclude_sale_items="yes"), "sale item"),
+    (woo(free_shipping="yes"), "countries"),
+    (woo(usage_limit_per_user="2"), "per customer"),
+    (woo(customer_email='a:1:{i:0;s:5:"a@b.c";}'), "certain customers"),
+    (woo(product_ids="12"), "product_ids"),
+    (woo(maximum_amount="50"), "maximum_amount"),
+    (woo(_first_order_only="yes"), "_first_order_only"),
+    (woo(date_expires="1500000000"), "expired"),
+    (plain(discount="10"), "unit"),
+    (plain(amount="5"), "one discount"),
+    (plain(discount="101%"), "up to 100"),
+    (plain(discount="0%"), "one discount"),
+    (plain(discount="10 USD"), "currency"),
+    (plain(discount="1.000 EUR"), "currency"),
+    (table(code="a", percent="0.1"), "unit"),
+    (table(code="a", percent="10", type="fixed"), "unit"),
+    (plain(minimum="3 PCS"), "minimum"),
+    (plain(end="03/04/2031"), "unclear"),
+    (plain(usage_limit="0"), "used up"),
+    (plain(usage_limit="9", used="1.000"), "whole numbers"),
+    (plain(once_per_customer="maybe"), "yes or no"),
+    (plain(enabled="no"), "Enabled"),
+    (plain(discount="10%;staff only"), "no title"),
+    (plain() + "A;5%", "more than once"),
+]
+
+
+@pytest.mark.parametrize(("file", "terms"), CREATED, ids=range(len(CREATED)))
+def test_terms_are_kept(file, terms):
+    report = plan(file)
+    assert report.discounts == [Discount("A", **{"percent": "10", **terms})], report
+    assert bool(report.notices) == ("once_per_customer" in terms)
+
+
+@pytest.mark.parametrize(("file", "words"), SKIPPED, ids=range(len(SKIPPED)))
+def test_doubtful_code_is_skipped(file, words):
+    report = plan(file)
+    assert not report.discounts
+    assert words in "".join(report.skipped)
+
+
+def test_minimum_of_an_export_needs_confirmation():
+    for file in shopify(minimum_purchase_requirements="2.0"), woo(minimum_amount="2"):
+        report = plan(file, trusts=False)
+        assert (report.discounts, report.has_unclear_minimums) == ([], True)
+        assert plan(file).discounts[0].minimum == 200
+
+
+def test_limits(monkeypatch):
+    file = plain() + "7;5%\nb;5%"
+    report = plan(file, map(str, range(DISCOUNTS_MAX - 1)))
+    assert report.skipped == {EXISTS.message: ["7"], TOO_MANY.message: ["b"]}
+    monkeypatch.setattr(discount_plan, "DISCOUNT_ROWS_MAX", 2)
+    assert "more than 2 codes" in str(plan(file))
+
+
+@given(
+    st.sampled_from([plain, shopify, woo]),
+    st.sampled_from("code discount value minimum last_day usage_limit".split()),
+    st.text() | st.text("0129.,-+:%@E €²") | st.dates().map(str),
+)
+def test_any_cell_gives_a_report_or_a_refusal(layout, column, text):
+    report = plan(layout(**{column: text}))
+    assert isinstance(report, UnreadableFile) or report.discounts or report.skipped
