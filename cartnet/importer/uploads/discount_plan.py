@@ -75,6 +75,8 @@ def plan_upload(
             "Codes that work once per customer start afresh: customers who used one in"
             " the old shop can use it once more."
         )
+    if any(each.uses is None for each in report.discounts):
+        report.notices.append("Codes without a usage limit work any number of times.")
     return report
 
 
@@ -83,7 +85,7 @@ def _to_discount(code: str, cells: Cells, shop: Settings, now: float) -> Discoun
     discount_rows.resolve_value(cells)
     discount = parse_terms(code, cells, shop, now)
     if not is_valid(code, DiscountCode) or SCIENTIFIC_ID.fullmatch(code):
-        raise Skipped("The code is missing, damaged or too long, or has spaces.")
+        raise Skipped("The name is not a code of 1 to 40 characters without spaces.")
     if not is_valid(to_arguments(discount), PutDiscountArgs):
         raise Skipped("A code must give exactly one discount, and end after its start.")
     return discount

@@ -13,14 +13,15 @@ from io import BytesIO
 from itertools import chain, repeat
 from typing import Final
 
+from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.rows.sheets import Sheet, read_sheets
-from cartnet.importer.rows.text import clean_cell, quoted
+from cartnet.importer.rows.text import clean_cell, quoted, shorten
 from cartnet.importer.rows.wxr import is_wxr, read_posts
 from cartnet.importer.uploads.discount_terms import Cells, Skipped
 
 _SYNONYMS: Final = {
-    "code": "name discountcode couponcode coupon",
-    "percent": "percentage percentoff",
+    "code": "discountcode couponcode coupon",
+    "percent": "percentage percentoff discount% discount(%)",
     "amount": "amountoff",
     "value": "discount couponamount",
     "value type": "discounttype",
@@ -35,7 +36,7 @@ _SYNONYMS: Final = {
     "exclude sale items": "",
     "status": "",
     "type": "",
-    "discount class": "",
+    "discount class": "productids productcategories excludeproductids",
     "customers": "customerselection customeremail",
     "context": "",
 }
@@ -46,12 +47,13 @@ _COLUMNS: Final = {
 }
 _HARMLESS: Final = re.compile(
     r"combines.with.\w+.discounts|individual_use|apply_before_tax|_used_by"
+    r"|name|notes?|description|comments?"
     r"|_edit_(lock|last)|_wp_old_(slug|date)|_coupon_held_.*|_maybe_used_by_.*",
     re.IGNORECASE,
 )
 _SHOPIFY_COLUMNS: Final = frozenset(
-    "minimum,customers,used,once per customer,usage limit,status,start,end".split(",")
-)
+    "minimum customers used status start end".split()
+) | {"discount class", "once per customer", "usage limit"}
 _ZERO_IS_NO_LIMIT: Final = ("usage_limit", "limit_usage_to_x_items", "maximum_amount")
 _REQUIREMENTS: Final = (
     ("status", "active|scheduled|publish", "The code is expired, inactive or hidden."),
@@ -72,7 +74,7 @@ def read_rows(data: bytes) -> Iterator[Cells]:
     for post in read_posts(BytesIO(data), ["shop_coupon"]):
         # This follows WC_Coupon_Data_Store_CPT::read. a:0:{} is PHP's empty array.
         meta = {key: each[0] for key, each in post.meta.items() if each[0] != "a:0:{}"}
-        meta |= {key: "" for key in _ZERO_IS_NO_LIMIT if meta.get(key) == "0"}
+        meta |= {key: "" for key in _ZERO_IS_NO_LIMIT if meta.get(key, "0") == "0"}
         if end := meta.pop("date_expires", meta.pop("expiry_date", "")):
             # Old coupons have a date without a zone, so take the earliest zone.
             meta["expiry_date"] = f"@{end}" if end.isdigit() else f"{end}T00:00+14:00"
@@ -83,19 +85,21 @@ def read_rows(data: bytes) -> Iterator[Cells]:
 
 def _read_sheet(sheet: Sheet) -> Iterator[Cells]:
     rows = ((number, list(map(clean_cell, row))) for number, row in sheet.rows())
-    for _, titles in rows:
+    for _, header in rows:
+        titles = [shorten(title, 60) for title in header]
+        if is_shopify := any(re.fullmatch("(?i)value.?type", t) for t in titles):
+            titles = ["code" if each.lower() == "name" else each for each in titles]
         columns = list(map(_column, titles))
         if "code" in columns and len(set(columns) - {""}) > 1:
             break
     else:
         return
-    platform = "shopify" if "discount class" in columns else ""
     struck = sheet.struck_rows([columns.index("code")])
     hidden = struck | (sheet.hidden_rows() or frozenset())
     for number, row in rows:
-        if any(row) and row != titles:
+        if any(row) and row != header:
             titled = zip(chain(titles, repeat("")), row, strict=False)
-            cells = _by_column(titled, platform)
+            cells = _by_column(titled, "shopify" if is_shopify else "")
             cells["code"] = cells["code"] or f"(row {number})"
             if sheet.is_hidden or number in hidden:
                 cells["status"] = "hidden"
@@ -123,8 +127,11 @@ def check_restrictions(cells: Cells) -> None:
     for column, pattern, reason in _REQUIREMENTS:
         if cells[column] and not re.fullmatch(pattern, cells[column].lower()):
             raise Skipped(reason)
-    if cells["unknown"]:
-        raise Skipped(f"{cells['unknown']} cannot be read, and may restrict the code.")
+    if title := cells["unknown"]:
+        advice = "" if cells["platform"] else " Delete the column if it does not."
+        raise Skipped(f"The field {title} may restrict the code.{advice}")
+    if "usage limit" not in cells and yes_or_no(cells["used"] or "0") is not False:
+        raise Skipped("The code has been used, and the file has no Usage limit.")
     if cells["status"].lower() == "scheduled" and not cells["start"]:
         raise Skipped("The code is scheduled, but has no start.")
     if cells["platform"] == "shopify" and cells["minimum"].isdigit():
@@ -153,9 +160,9 @@ def resolve_value(cells: Cells) -> None:
         column = "percent"
     else:
         column = "amount" if re.search(r"[^\d\s.,']", text) else given[0]
-    # A workbook stores a cell that shows 10% as 0.1.
-    is_fraction = not cells["platform"] and re.fullmatch(r"0[.,]\d+|1([.,]0+)?", text)
+    if not cells["platform"] and re.fullmatch(r"0[.,]\d+|1([.,]0+)?", text):
+        raise Skipped("A workbook stores 10% as 0.1. Save it as CSV, or add the unit.")
     contradicts = (given[0], column) == ("percent", "amount")
-    if column == "value" or is_fraction or contradicts or len(given) > 1:
+    if column == "value" or contradicts or len(given) > 1:
         raise Skipped("Write one discount as text with its unit, as in 10% or 10 EUR.")
     cells[column] = text

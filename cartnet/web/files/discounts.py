@@ -40,7 +40,7 @@ async def upload_discounts(
                 report.discounts.append(await shop.send(call, waits=False))
             except ApiError as error:
                 if error.code not in ("conflict", "too_large"):
-                    message = f"the upload stopped ({error.message}): repeat it"
+                    message = f"the upload is incomplete: {error.message}"
                     raise ApiError(error.code, message, error.details) from None
                 report.skip(discount.code, error.message)
     return respond(request, msgspec.json.encode(report))

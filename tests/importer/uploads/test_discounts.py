@@ -98,7 +98,7 @@ CREATED = [
     (plain(discount="10", type="fixed"), AMOUNT),
     (table(code="a", percent="10"), {}),
     (table(code="a", free_shipping="yes"), {"percent": None, "free_shipping": True}),
-    ("Our codes\n\n" + plain(note=""), {}),
+    ("Our codes\n\n" + plain(name="Summer", note="Flyer", other=""), {}),
     (plain(start="2030-06-02"), {"starts_at": utc("2030-06-01 22:00")}),
     (plain(end="2030-06-02"), {"ends_at": utc("2030-06-01 22:00")}),
     (plain(last_day="02.06.2030"), {"ends_at": utc("2030-06-02 22:00")}),
@@ -121,7 +121,7 @@ SKIPPED = [
     (woo(free_shipping="yes"), "countries"),
     (woo(usage_limit_per_user="2"), "per customer"),
     (woo(customer_email='a:1:{i:0;s:5:"a@b.c";}'), "certain customers"),
-    (woo(product_ids="12"), "product_ids"),
+    (woo(product_ids="12"), "certain products"),
     (woo(maximum_amount="50"), "maximum_amount"),
     (woo(_first_order_only="yes"), "_first_order_only"),
     (woo(date_expires="1500000000"), "expired"),
@@ -138,6 +138,9 @@ SKIPPED = [
     (plain(usage_limit="0"), "used up"),
     (plain(usage_limit="9", used="1.000"), "whole numbers"),
     (plain(once_per_customer="maybe"), "yes or no"),
+    (plain(used="yes"), "has been used"),
+    (plain(code="", name="Anna"), "not a code"),
+    (table(name="a", value="-10.0", value_type="percentage"), "missing"),
     (plain(enabled="no"), "Enabled"),
     (plain(discount="10%;staff only"), "no title"),
     (plain() + "A;5%", "more than once"),
@@ -148,7 +151,7 @@ SKIPPED = [
 def test_terms_are_kept(file, terms):
     report = plan(file)
     assert report.discounts == [Discount("A", **{"percent": "10", **terms})], report
-    assert bool(report.notices) == ("once_per_customer" in terms)
+    assert ("afresh" in str(report.notices)) == ("once_per_customer" in terms)
 
 
 @pytest.mark.parametrize(("file", "words"), SKIPPED, ids=range(len(SKIPPED)))

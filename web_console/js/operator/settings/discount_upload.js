@@ -13,7 +13,7 @@ export class DiscountUpload {
   title = "Upload discount codes";
   backLink = backLink("Discounts", "#discounts");
   file = new UploadPreview({
-    title: "Drop Shopify's discount export, a WordPress export or a list here",
+    title: "Drop Shopify's discount export, WordPress's export of coupons or a list here",
     hint: "A list needs the columns Code and Discount. You see a preview first.",
     bytesMax: DISCOUNT_FILE_BYTES_MAX,
     check: (content) => this.#send(content, true),
