@@ -47,7 +47,7 @@ _COLUMNS: Final = {
 }
 _HARMLESS: Final = re.compile(
     r"combines.with.\w+.discounts|individual_use|apply_before_tax|_used_by"
-    r"|name|notes?|description|comments?"
+    r"|name|notes?|description|comments?|remarks?"
     r"|_edit_(lock|last)|_wp_old_(slug|date)|_coupon_held_.*|_maybe_used_by_.*",
     re.IGNORECASE,
 )

@@ -52,9 +52,9 @@ def parse_terms(code: str, cells: Cells, shop: Settings, now: float) -> Discount
 
 
 def _parse_percent(text: str) -> str | None:
-    if found := re.fullmatch(r"([0-9]{1,3}([.,][0-9]{1,4})?) ?%?", text or "0"):
-        if (percent := Decimal(found[1].replace(",", "."))) <= 100:
-            return normalise_percent(str(percent)) if percent else None
+    found = re.fullmatch(r"([0-9]{1,3}([.,][0-9]{1,4})?) ?%?", text or "0")
+    if found and (percent := Decimal(found[1].replace(",", "."))) <= 100:
+        return normalise_percent(str(percent)) if percent else None
     raise Skipped("The percentage must be a number up to 100.")
 
 
@@ -64,7 +64,7 @@ def _parse_money(cells: Cells, column: str, shop: Settings) -> int | None:
     with suppress(ValueError):
         number = parse_number(text, shop.decimals)
         # 1.000 and 1,000 may each mean one or a thousand.
-        is_clear = not re.search(r",\d{3}\D*$", text) and not number.thousands
+        is_clear = number.decimal == "." or not re.search(r"[.,]\d{3}\D*$", text)
         if is_clear and (not unit or can_mean(currency_in(unit), shop.currency)):
             units, _ = to_minor_units(text, number.value, shop.decimals, is_cents=False)
             return units or None
@@ -88,7 +88,7 @@ def _parse_time(cells: Cells, column: str, shop: Settings) -> int | None:
         return None
     if re.fullmatch("@[0-9]{1,11}", text):  # Unix seconds
         return int(text[1:])
-    text = re.sub(r"^(\d\d)\.(\d\d)\.(\d{4})", r"\3-\2-\1", text)
+    text = re.sub(r"^(\d\d)\.(\d\d)\.(\d{4})", r"\3-\2-\1", text).replace("/", "-")
     with suppress(ValueError, OverflowError):
         time = datetime.fromisoformat(re.sub(" (?=[-+])", "", text))
         if column == "last day" and len(text) <= len("2030-12-31"):

@@ -95,11 +95,12 @@ CREATED = [
     (woo(date_expires="", expiry_date="2020-01-01"), {}),
     (woo(expiry_date="2030-06-02"), {"ends_at": utc("2030-06-01 10:00")}),
     (plain(discount="10,00 €"), AMOUNT),
+    (plain(minimum="1.200,00"), {"minimum": 120_000}),
     (plain(discount="10", type="fixed"), AMOUNT),
     (table(code="a", percent="10"), {}),
     (table(code="a", free_shipping="yes"), {"percent": None, "free_shipping": True}),
     ("Our codes\n\n" + plain(name="Summer", note="Flyer", other=""), {}),
-    (plain(start="2030-06-02"), {"starts_at": utc("2030-06-01 22:00")}),
+    (plain(start="2030/06/02"), {"starts_at": utc("2030-06-01 22:00")}),
     (plain(end="2030-06-02"), {"ends_at": utc("2030-06-01 22:00")}),
     (plain(last_day="02.06.2030"), {"ends_at": utc("2030-06-02 22:00")}),
 ]
@@ -178,7 +179,9 @@ def test_limits(monkeypatch):
 
 @given(
     st.sampled_from([plain, shopify, woo]),
-    st.sampled_from("code discount value minimum last_day usage_limit".split()),
+    st.sampled_from(
+        ["code", "discount", "value", "minimum", "last_day", "usage_limit"]
+    ),
     st.text() | st.text("0129.,-+:%@E €²") | st.dates().map(str),
 )
 def test_any_cell_gives_a_report_or_a_refusal(layout, column, text):
