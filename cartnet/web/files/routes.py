@@ -219,6 +219,7 @@ FILE_ROUTES: Final = (
         "import_redirects",
         "Add the redirects in a CSV file or workbook",
         RedirectReport,
+        query={"other_sites": {**_FLAG, "description": "allow other sites as targets"}},
         content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
         size=f"at most {uploads.REDIRECT_FILE_BYTES_MAX} bytes",
         tag="redirects",
