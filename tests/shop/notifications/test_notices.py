@@ -28,7 +28,8 @@ class NoticeShop(Market):
     """:ivar replies: The mail server's next errors, or Deferreds to stall it."""
 
     def __init__(self, events, has_owner=True, version=versions.NEWEST):
-        super().__init__(ShopConfig(payment_text="Pay Ann"), version=version)
+        config = ShopConfig(payment_text="Pay Ann", url="https://shop.test")
+        super().__init__(config, version=version)
         self.events = events
         self.store = self.groups["it"].members["it0"]
         self.sent, self.ids, self.replies = [], [], []
@@ -128,6 +129,15 @@ def test_a_thief_cannot_disguise_the_mail_by_renaming_the_shop(shop):
     shop.run(1)
     mail = notice_mail(shop.settings, "a@b.test", shop.queued(), is_brief=False)
     assert "pills" not in mail.subject + mail.text + mail.html()
+    assert "shop.test" in mail.subject
+
+
+def test_ids_are_replaced_by_names(shop):
+    shop.ask("create_token", shop.operator, name="till", rights=["catalogue"])
+    shop.change_settings(payment_methods=[{"id": "bank_transfer", "instructions": "x"}])
+    text = "".join(shop.mails())
+    assert "permissions: products." in text
+    assert "bank_transfer" not in text
 
 
 def test_second_factors(shop):

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
+from urllib.parse import urlsplit
 
 import msgspec
 
 from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.base.i18n import format_money
+from cartnet.config.shop import ShopConfig
 from cartnet.shop.machines.owner_notices import OwnerNoticeRow
 from cartnet.shop.notifications.mails.mail_layout import (
     Block,
@@ -56,12 +58,16 @@ def _describe_details(shop: SettingsCache, details: _Details) -> Iterator[str]:
     for name in [key.removeprefix("old ") for key in details if key.startswith("old ")]:
         label = _LABELS.get(name) or name.replace("_", " ").capitalize()
         old, new = details[f"old {name}"], details[f"new {name}"]
+        if name == "payment_methods":
+            old, new = old.replace("_", " "), new.replace("_", " ")
         yield f"{label}\nBefore: {_quote(old)}\nNow: {_quote(new)}"
 
 
 def _describe_rights(shop: SettingsCache, details: _Details) -> Iterator[str]:
     name = _quote(details["name"])
     old, new = (details.get(key, "").replace(" ", ", ") for key in ("old", "new"))
+    # The operator's page has another name for this permission.
+    old, new = (each.replace("catalogue", "products") for each in (old, new))
     if "old" not in details:
         yield f"{name} was added, with these permissions: {new or 'none'}."
     elif "new" not in details:
@@ -220,5 +226,7 @@ def notice_mail(
         blocks += [f"{format_time(shop, notice.at)}:\n{first}", *others]
     blocks += [kind.advice, *shop_link(shop, "Open the operator's page", kind.page)]
     # The name becomes the sender and starts the subject, so staff must not choose it.
-    letterhead = Letterhead(shop.from_file.name)
-    return MailMessage(to, kind.title, blocks, notices[-1].at, letterhead)
+    sender = shop.from_file.name
+    if sender == ShopConfig().name:
+        sender = urlsplit(shop.config.url or "").hostname or sender
+    return MailMessage(to, kind.title, blocks, notices[-1].at, Letterhead(sender))
