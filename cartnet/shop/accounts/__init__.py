@@ -16,6 +16,7 @@ Read in this order::
     machine.py         lists the tables, and passes each command to its rule
     usernames.py       validates usernames and detects confusable ones
     passwords.py       hashes passwords off the reactor
+    common_passwords.py  recognises passwords that are easy to guess
     logins.py          handles login, logout and whoami
     handlers.py        handles account calls in their group
     routes.py          routes account calls at a balancer

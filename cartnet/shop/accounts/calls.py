@@ -155,6 +155,7 @@ class ChangePasswordArgs(Arguments, frozen=True):
     password: Password
     new_password: Password
     address: ClientAddress | None = None
+    refuse_common: Annotated[Flag, Omittable(versions.V11)] = False
 
 
 class DeleteAccountArgs(AccountArgs, frozen=True):
@@ -189,6 +190,7 @@ class ResetPasswordArgs(RequestResetArgs, frozen=True, kw_only=True):
 
     reset_token: LinkSecret
     password: Password
+    refuse_common: Annotated[Flag, Omittable(versions.V11)] = False
 
 
 class CreateResetArgs(Arguments, frozen=True):

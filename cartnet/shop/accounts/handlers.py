@@ -23,6 +23,7 @@ from cartnet.shop.accounts.commands import (
     RevokeResets,
     SetPassword,
 )
+from cartnet.shop.accounts.common_passwords import common_password_error
 from cartnet.shop.accounts.logins import Logins
 from cartnet.shop.accounts.results import (
     Account,
@@ -77,11 +78,18 @@ class MailLink(Protocol):
 class CommonAccountHandlers:
     """The account calls that customers and the operator have in common."""
 
-    def __init__(self, dispatcher: Dispatcher, passwords: Passwords) -> None:
+    def __init__(
+        self,
+        dispatcher: Dispatcher,
+        passwords: Passwords,
+        operator_password: str | None = None,
+    ) -> None:
         group = dispatcher.store.group
         shard = group.name if group.kind == "shard" else None
         self._dispatcher = dispatcher
-        self._logins = logins = Logins(dispatcher, passwords, shard, dispatcher.logger)
+        self._logins = logins = Logins(
+            dispatcher, passwords, shard, dispatcher.logger, operator_password
+        )
         dispatcher.serve(calls.LOGOUT, logins.logout)
         dispatcher.serve_unchecked(WHOAMI, logins.whoami)
         dispatcher.serve(GET_ACCOUNT, self._get)
@@ -409,6 +417,8 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             ),
         )
         if is_valid:
+            if args.refuse_common:  # The balancer keeps the flag only if it applies.
+                raise common_password_error()
             command = SetPassword(
                 username=args.username,
                 password_hash=await self._logins.hash_password(context, args.password),

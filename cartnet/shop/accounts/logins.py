@@ -14,6 +14,7 @@ from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, time_at
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.accounts.commands import CloseSession, OpenSession
+from cartnet.shop.accounts.common_passwords import is_common
 from cartnet.shop.accounts.passwords import is_weak
 from cartnet.shop.accounts.results import Session
 from cartnet.shop.accounts.totp.codes import hash_code
@@ -50,6 +51,7 @@ class Logins:
 
     :param shard: the shard's name, which ``whoami`` returns. It is ``None`` in the
         inventory group, where the shop's operator logs in.
+    :param configured: the operator's configured password, never reported as common.
     """
 
     def __init__(
@@ -58,7 +60,9 @@ class Logins:
         passwords: Passwords,
         shard: str | None,
         logger: Logger,
+        configured: str | None,
     ) -> None:
+        self._configured = configured
         self._dispatcher = dispatcher
         self._passwords = passwords
         self._shard = shard
@@ -124,7 +128,8 @@ class Logins:
                     reason=result.reason,
                 )
             result.to_rejection("unauthenticated").raise_()
-        return Session(token, username)
+        common = await self._dispatcher.environment.in_thread(is_common, password)
+        return Session(token, username, common and password != self._configured)
 
     def make_code_attempt(self, context: RequestContext, code: str) -> CodeAttempt:
         """Prepare the code of a second factor for the state machine to check."""

@@ -88,7 +88,7 @@ class OperatorAccount:
         self._request_timeout = request_timeout
         self._logger = logger
         self._on_fatal_error = on_fatal_error
-        self._password = password
+        self.configured = password
         self._password_store = password_store
         self._generated: str | None = None
         self._resolved = password is not None
@@ -118,12 +118,12 @@ class OperatorAccount:
             file, or None if the configured password was restored.
         :raises ApiError: if the caller should try again.
         """
-        password = self._password or self._generate_password()
+        password = self.configured or self._generate_password()
         command = SetOperatorPassword(
             await self._with_timeout(self._hash(password)), True
         )
         await self._with_timeout(self._store.propose(command))
-        if self._password is not None:
+        if self.configured is not None:
             return None
         await self._on_disk(self._password_store.write_pending, password)
         await self._on_disk(self._password_store.publish)
@@ -151,8 +151,8 @@ class OperatorAccount:
 
     async def _choose_password(self) -> str:
         """Return the password to propose, first writing a generated one to disk."""
-        if self._password is not None:
-            return self._password
+        if self.configured is not None:
+            return self.configured
         password = await self._pending_password()
         if password is None:
             password = self._generated = self._generate_password()

@@ -127,15 +127,22 @@ class Account(msgspec.Struct):
     shard: str
 
 
-class Session(msgspec.Struct):
-    """A session token for ``Authorization: Bearer``. Browsers use the cookie."""
+class Session(msgspec.Struct, omit_defaults=True):
+    """A session token for ``Authorization: Bearer``. Browsers use the cookie.
+
+    :ivar common_password: Whether the login's password is easy to guess.
+    """
 
     session: str
     user: str
+    common_password: bool = False
 
 
-class GuestSession(Session):
+class GuestSession(msgspec.Struct):
     """The session of a customer without an account."""
+
+    session: str
+    user: str
 
 
 class MyRights(msgspec.Struct, omit_defaults=True):

@@ -10,6 +10,7 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.accounts import calls
+from cartnet.shop.accounts.common_passwords import common_password_error, is_common
 from cartnet.shop.accounts.results import Account, AccountCreated, MyRights, Session
 from cartnet.shop.accounts.rules import UNKNOWN_ACCOUNT
 from cartnet.shop.accounts.shard_locator import ShardLocator
@@ -22,6 +23,7 @@ from cartnet.shop.sessions.users import FORBIDDEN, OPERATOR, AccountIdentity, is
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.accounts.shard_locator import LocalLookup
     from cartnet.shop.api.request_context import RequestContext
@@ -56,9 +58,10 @@ class AccountRoutes:
         self,
         routes: Routes,
         settings: SettingsCache,
-        clock: IReactorTime,
+        environment: Environment,
         locate_locally: LocalLookup | None,
     ) -> None:
+        clock, self._in_thread = environment.clock, environment.in_thread
         self._forwarder = routes.forwarder
         self._rights = routes.rights
         self._settings = settings
@@ -77,7 +80,7 @@ class AccountRoutes:
         routes.add(calls.LOGIN, AddressLoginLimit(self._login, clock))
         routes.add(calls.LOGOUT, self._logout)
         routes.add(calls.GET_RIGHTS, self._get_rights)
-        routes.add(calls.CHANGE_PASSWORD, self._forward_to_issuer)
+        routes.add(calls.CHANGE_PASSWORD, self._change_password)
         routes.add(calls.REQUEST_RESET, self._reset)
         routes.add(calls.RESET_PASSWORD, self._reset)
 
@@ -187,15 +190,29 @@ class AccountRoutes:
     ) -> object:
         """Forward a password reset call without revealing if the account exists."""
         _admit(self._reset_limit, context)
-        shard = await self._shard_of(context.args.username, context.deadline)
-        return await shard.call(
-            context.request.call,
-            args_with_address(context),
-            resend=True,
-            deadline=context.deadline,
-        )
+        username, deadline = context.args.username, context.deadline
+        args = args_with_address(context)
+        must_check = args.pop("refuse_common", False)
+        if must_check and await self._in_thread(is_common, args["password"]):
+            inventory, call = self._forwarder.inventory, calls.IDENTIFY_STAFF(username)
+            staff = await send(inventory.call, call, resend=True, deadline=deadline)
+            # The shard checks the link first, so that strangers cannot identify staff.
+            if any(each.user == username for each in staff.accounts):
+                args["refuse_common"] = True
+        shard = await self._shard_of(username, deadline)
+        return await shard.call(context.call.name, args, resend=True, deadline=deadline)
 
     # --- Existing accounts -----------------------------------------------------------
+
+    async def _change_password(
+        self, context: RequestContext[calls.ChangePasswordArgs]
+    ) -> msgspec.Raw:
+        args = context.args
+        if args.refuse_common and await self._in_thread(is_common, args.new_password):
+            caller = await self._get_rights(context)
+            if caller.rights or caller.withheld:
+                raise common_password_error()
+        return await self._forward_to_issuer(context)
 
     async def _forward_to_issuer(self, context: RequestContext) -> msgspec.Raw:
         """Forward the request to the group that issued the session."""

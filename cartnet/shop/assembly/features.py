@@ -170,12 +170,12 @@ FEATURES: Final = (
             s.dispatcher, s.passwords, s.settings.config, s.mail_link, has_bought
         ),
         in_inventory=lambda i: (
-            CommonAccountHandlers(i.dispatcher, i.passwords),
+            CommonAccountHandlers(i.dispatcher, i.passwords, i.operator.configured),
             StaffHandlers(i.dispatcher, i.operator),
         ),
         in_router=lambda r: StaffRoutes(
             r.routes,
-            AccountRoutes(r.routes, r.settings, r.environment.clock, r.locate_locally),
+            AccountRoutes(r.routes, r.settings, r.environment, r.locate_locally),
             r.environment,
         ),
     ),

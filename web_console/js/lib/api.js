@@ -1,5 +1,7 @@
 // The client for the HTTP API, and its error type.
 
+import { writeStored } from "./storage.js";
+
 export const BASE = "/api/v1";
 const TIMEOUT_MS = 15_000;
 
@@ -107,7 +109,10 @@ export async function api(
  * @throws ApiError, also if the browser blocks cookies
  */
 export async function logIn(username, password, code) {
-  const { user } = await api("POST", "/session", { body: { username, password, code } });
+  const body = { username, password, code };
+  const { user, common_password } = await api("POST", "/session", { body });
+  // Remember this for customers too, who may become staff during the session.
+  writeStored("commonPassword", common_password);
   let sessionUser;
   try {
     sessionUser = (await api("GET", "/session")).user;

@@ -108,7 +108,7 @@ class OperatorPage {
   async #start() {
     const account = await loadAccount();
     if (account === null) this.#showLogin();
-    else if (this.navigation.showTabsFor(account)) this.#open(account);
+    else if (!account.needsNewPassword && this.navigation.showTabsFor(account)) this.#open(account);
     else this.#showNoAccess(account);
   }
 

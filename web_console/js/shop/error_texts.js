@@ -38,6 +38,7 @@ const BY_REASON = {
   payment_minimum: gettext("This payment method needs a total of at least %(minimum)s."),
   total_too_large: gettext("This total is too large for one order. Reduce the quantities."),
   staff_account: gettext("This account has staff rights. The shop's owner must remove them first."),
+  common_password: gettext("This password is too common. Choose another one."),
   account_lost: gettext(
     "We are sorry: this account was lost in a technical failure. Create it again; you can use the same username. For earlier orders, contact the shop.",
   ),

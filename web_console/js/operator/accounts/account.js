@@ -2,6 +2,7 @@
 
 import { OPERATOR } from "../../../generated/constants.js";
 import { ApiError, api } from "../../lib/api.js";
+import { readStored } from "../../lib/storage.js";
 import { sleep } from "../../lib/store.js";
 import { isGuest } from "../orders/order_labels.js";
 
@@ -11,6 +12,8 @@ const RETRY_MS = 2_000;
 export class StaffAccount {
   constructor(user, { rights = [], withheld = [] } = {}) {
     Object.assign(this, { user, rights, needsSecondFactor: withheld.length > 0 });
+    const isStaff = this.isOperator || rights.length > 0 || withheld.length > 0;
+    this.needsNewPassword = isStaff && readStored("commonPassword", false);
   }
 
   get isOperator() {

@@ -6,7 +6,21 @@ import { h, setText } from "../../lib/dom.js";
 import { normaliseText } from "../../lib/input.js";
 import { writeStored } from "../../lib/storage.js";
 import { icon } from "../icons.js";
+import { changePassword } from "./own_account.js";
 import { codeField, setUpSecondFactor, turnOffButton } from "./second_factor.js";
+
+const NEW_PASSWORD = {
+  title: "You need a new password",
+  reason: "Your password is so common that others could guess it. Change it to continue.",
+  label: "Change password …",
+  start: changePassword,
+};
+const SECOND_FACTOR = {
+  title: "You need a second factor",
+  reason: "The owner requires staff to log in with a code from an authenticator app.",
+  label: "Set up a second factor …",
+  start: setUpSecondFactor,
+};
 
 /** End the session, and notify the browser's other tabs. */
 export async function logOut() {
@@ -127,10 +141,11 @@ export function loginView(onlogin, expired = false) {
 }
 
 /**
- * Create the page for a customer, or for staff who must first set up a second factor. `restart()`
- * is called after that set-up, or after a logout.
+ * Create the page for a customer, or for staff who must first change their password or set up a
+ * second factor. `restart()` is called after that step, or after a logout.
  */
-export function noAccessView({ user, needsSecondFactor }, restart) {
+export function noAccessView({ user, needsNewPassword, needsSecondFactor }, restart) {
+  const step = needsNewPassword ? NEW_PASSWORD : needsSecondFactor && SECOND_FACTOR;
   const problem = h("p", { class: "field-error", role: "alert" });
   return h(
     "div",
@@ -139,29 +154,29 @@ export function noAccessView({ user, needsSecondFactor }, restart) {
       "div",
       { class: "card card-pad stack" },
       h("div", { class: "gate-mark" }, icon("layers")),
-      h("h2", {}, needsSecondFactor ? "You need a second factor" : "This page is for staff only"),
+      h("h2", {}, step ? step.title : "This page is for staff only"),
       h(
         "p",
         { class: "muted wrap-anywhere" },
         "You are logged in as ",
         h("strong", {}, user),
-        needsSecondFactor
-          ? ". The owner requires staff to log in with a code from an authenticator app."
+        step
+          ? `. ${step.reason}`
           : ", but this account has no staff permissions. Ask the owner to add your username under " +
               "Settings, Staff. Then reload this page.",
       ),
-      needsSecondFactor
+      step
         ? h(
             "button",
             {
               type: "button",
               class: "button primary large block",
-              onclick: () => setUpSecondFactor(restart),
+              onclick: () => step.start(restart),
             },
-            "Set up a second factor …",
+            step.label,
           )
         : h("a", { class: "button primary large block", href: "/" }, "Back to the shop"),
-      turnOffButton(),
+      !step && turnOffButton(),
       h(
         "button",
         {

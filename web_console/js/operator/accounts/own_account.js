@@ -3,6 +3,7 @@
 
 import { ApiError, api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
+import { writeStored } from "../../lib/storage.js";
 import { toast } from "../../lib/toast.js";
 import { openFormDialog, TextField } from "../form_dialog.js";
 import { section } from "../sections.js";
@@ -12,7 +13,8 @@ export class OwnAccount {
   title = "Your account";
 
   constructor(/** @type {{ user: string, isOperator: boolean }} */ account) {
-    const change = h("button", { class: "button", onclick: changePassword }, "Change password …");
+    const onclick = () => changePassword();
+    const change = h("button", { class: "button", onclick }, "Change password …");
     const description = account.isOperator
       ? "The operator has every permission. Do not share this password."
       : ["You are logged in as ", h("bdi", {}, account.user), "."];
@@ -25,7 +27,7 @@ export class OwnAccount {
   draw() {}
 }
 
-function changePassword() {
+export function changePassword(onchange = () => {}) {
   /** @type {(name: string, label: string, options: object) => TextField} */
   const passwordField = (name, label, options) =>
     new TextField(name, label, {
@@ -53,8 +55,13 @@ function changePassword() {
     confirmLabel: "Change password",
     send: ({ password, next, again: repeated }, { key }) => {
       if (next !== repeated) throw new ApiError("bad_request", "The new passwords do not match.");
-      return api("POST", "/account/password", { body: { password, new_password: next }, key });
+      const body = { password, new_password: next, refuse_common: true };
+      return api("POST", "/account/password", { body, key });
     },
-    done: () => toast("Password changed. You have been logged out on your other devices."),
+    done: () => {
+      writeStored("commonPassword", undefined);
+      toast("Password changed. You have been logged out on your other devices.");
+      onchange();
+    },
   });
 }

@@ -199,12 +199,11 @@ function passwordSection() {
     buttonClass: "",
     failure: gettext("Your password could not be changed"),
     submit: async (key) => {
+      const body = { password: currentPassword.value, new_password: newPassword.value };
       await withRetry(() =>
-        api("POST", "/account/password", {
-          body: { password: currentPassword.value, new_password: newPassword.value },
-          key,
-        }),
+        api("POST", "/account/password", { body: { ...body, refuse_common: true }, key }),
       );
+      writeStored("commonPassword", undefined);
       for (const each of [currentPassword, newPassword]) each.clear();
       toast(gettext("Password changed. You have been logged out on your other devices."));
     },

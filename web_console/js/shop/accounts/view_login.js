@@ -1,5 +1,6 @@
 // The login and registration pages.
 
+import { api } from "../../lib/api.js";
 import { openDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
 import { gettext } from "../../lib/i18n.js";
@@ -33,6 +34,10 @@ function loginForm({ cartMerge, session }, id, label) {
       password.clear();
       code.input.value = "";
       code.element.hidden = true;
+      if (!readStored("commonPassword")) return;
+      // Staff must change such a password, which the operator's page makes them do.
+      const { rights, withheld } = await api("GET", "/session/rights").catch(() => ({}));
+      if (rights?.length || withheld) location.assign("/operator");
     },
     mapErrors(error) {
       if (error.code !== "unauthenticated") return usernameErrors(username, error);

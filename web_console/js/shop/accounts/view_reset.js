@@ -116,7 +116,7 @@ export function resetPasswordView({ session }) {
       const [, user, token] = currentRoute().path;
       await withRetry(() =>
         api("PUT", "/password-reset", {
-          body: { username: user, reset_token: token, password: password.value },
+          body: { username: user, reset_token: token, password: password.value, refuse_common: true },
           key,
         }),
       );
