@@ -318,7 +318,8 @@ CHANGE_PASSWORD: Final = Call(
     "change_password",
     ChangePasswordArgs,
     "user",
-    "Change the password. This ends the account's other sessions",
+    "Change the password. This ends the account's other sessions. With"
+    " `refuse_common`, staff cannot choose a common password",
     OwnAccount,
     http="POST /account/password",
     errors=("rate_limited", "conflict", "unauthenticated"),
@@ -369,7 +370,8 @@ RESET_PASSWORD: Final = Call(
     ResetPasswordArgs,
     "anyone",
     "Set a new password with a reset link. This ends all sessions. `reset_token`"
-    " is the secret at the end of the link",
+    " is the secret at the end of the link. With `refuse_common`, staff cannot choose"
+    " a common password",
     http="PUT /password-reset",
     errors=("not_found", "rate_limited"),
     group="account",

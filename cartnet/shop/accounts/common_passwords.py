@@ -10,16 +10,19 @@ from typing import Any, Final
 from cartnet.base.errors import ApiError
 
 _LISTS: Final = distribution("zxcvbn").locate_file("zxcvbn/frequency_lists.py")
-_SUFFIX: Final = re.compile(r"[0-9]{0,4}!?\Z")
+_SUFFIX: Final = re.compile(r"[\d!@#$%&*?._-]{1,6}\Z")
+# The lists leave out most numbers, repeats and sequences.
+_PATTERNS: Final = re.compile(r"\d{1,12}|(.{1,8})\1+|abcdefg.{1,5}")
 
 
 def is_common(password: str) -> bool:
-    """Return whether a password is listed, ignoring case and a suffix like "123!".
+    """Return whether a password is common, ignoring case and a suffix like "123!".
 
     Call this in a thread, because the first call reads the lists.
     """
     lower = password.lower()
-    return any(f"\n{each}\n" in _words() for each in (lower, _SUFFIX.sub("", lower)))
+    forms = {lower, _SUFFIX.sub("", lower)}
+    return any(_PATTERNS.fullmatch(form) or f"\n{form}\n" in _words() for form in forms)
 
 
 def common_password_error() -> ApiError:
@@ -32,7 +35,7 @@ def common_password_error() -> ApiError:
 
 @cache
 def _words() -> str:
-    """Return the words, one per line. An import would keep over ten times as much."""
+    """Return the words, one per line. An import would keep 94,000 strings alive."""
     module: dict[str, Any] = {}
-    exec(_LISTS.read_text(encoding="utf-8"), module)
+    exec(_LISTS.read_text(encoding="utf-8"), module)  # noqa: S102
     return "\n".join(["", *map("\n".join, module["FREQUENCY_LISTS"].values()), ""])

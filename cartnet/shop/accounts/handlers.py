@@ -79,16 +79,13 @@ class CommonAccountHandlers:
     """The account calls that customers and the operator have in common."""
 
     def __init__(
-        self,
-        dispatcher: Dispatcher,
-        passwords: Passwords,
-        operator_password: str | None = None,
+        self, dispatcher: Dispatcher, passwords: Passwords, configured: str | None
     ) -> None:
         group = dispatcher.store.group
         shard = group.name if group.kind == "shard" else None
         self._dispatcher = dispatcher
         self._logins = logins = Logins(
-            dispatcher, passwords, shard, dispatcher.logger, operator_password
+            dispatcher, passwords, shard, dispatcher.logger, configured
         )
         dispatcher.serve(calls.LOGOUT, logins.logout)
         dispatcher.serve_unchecked(WHOAMI, logins.whoami)
@@ -172,7 +169,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         mail_link: MailLink | None,
         has_bought: Callable[[Tables, str], bool],
     ) -> None:
-        super().__init__(dispatcher, passwords)
+        super().__init__(dispatcher, passwords, None)
         environment = dispatcher.environment
         self._token_bytes = environment.token_bytes
         self._shop = shop

@@ -17,6 +17,8 @@ CHANGE = {"password": "password", "new_password": "iloveyou"}
 def test_the_lists() -> None:
     for each in ("password", "12345678", "QWERTYUIOP", "admin123", "Summer2026!"):
         assert is_common(each), each
+    for each in ("00000000", "87654321", "abcdefgh", "testtest", "Admin@123"):
+        assert is_common(each), each
     for each in (RARE, "password tree mill", "k3x9vq2m", "\n" * 8, "пароль дня"):
         assert not is_common(each), each
     assert "zxcvbn" not in sys.modules

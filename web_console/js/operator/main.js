@@ -211,7 +211,7 @@ class OperatorPage {
 
   #showNoAccess(account) {
     this.#close();
-    this.#setHeader("No access");
+    this.#setHeader(account.needsNewPassword ? "Your account" : "No access");
     setChildren(
       byId("view"),
       noAccessView(account, () => this.#restart()),

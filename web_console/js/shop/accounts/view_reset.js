@@ -116,7 +116,12 @@ export function resetPasswordView({ session }) {
       const [, user, token] = currentRoute().path;
       await withRetry(() =>
         api("PUT", "/password-reset", {
-          body: { username: user, reset_token: token, password: password.value, refuse_common: true },
+          body: {
+            username: user,
+            reset_token: token,
+            password: password.value,
+            refuse_common: true,
+          },
           key,
         }),
       );
