@@ -155,6 +155,7 @@ class ChangePasswordArgs(Arguments, frozen=True):
     password: Password
     new_password: Password
     address: ClientAddress | None = None
+    refuse_common: Annotated[Flag, Omittable(versions.V11)] = False
 
 
 class DeleteAccountArgs(AccountArgs, frozen=True):
@@ -189,6 +190,7 @@ class ResetPasswordArgs(RequestResetArgs, frozen=True, kw_only=True):
 
     reset_token: LinkSecret
     password: Password
+    refuse_common: Annotated[Flag, Omittable(versions.V11)] = False
 
 
 class CreateResetArgs(Arguments, frozen=True):
@@ -316,7 +318,8 @@ CHANGE_PASSWORD: Final = Call(
     "change_password",
     ChangePasswordArgs,
     "user",
-    "Change the password. This ends the account's other sessions",
+    "Change the password. This ends the account's other sessions. With"
+    " `refuse_common`, staff cannot choose a common password",
     OwnAccount,
     http="POST /account/password",
     errors=("rate_limited", "conflict", "unauthenticated"),
@@ -367,7 +370,8 @@ RESET_PASSWORD: Final = Call(
     ResetPasswordArgs,
     "anyone",
     "Set a new password with a reset link. This ends all sessions. `reset_token`"
-    " is the secret at the end of the link",
+    " is the secret at the end of the link. With `refuse_common`, staff cannot choose"
+    " a common password",
     http="PUT /password-reset",
     errors=("not_found", "rate_limited"),
     group="account",

@@ -108,7 +108,7 @@ class OperatorPage {
   async #start() {
     const account = await loadAccount();
     if (account === null) this.#showLogin();
-    else if (this.navigation.showTabsFor(account)) this.#open(account);
+    else if (!account.needsNewPassword && this.navigation.showTabsFor(account)) this.#open(account);
     else this.#showNoAccess(account);
   }
 
@@ -211,7 +211,7 @@ class OperatorPage {
 
   #showNoAccess(account) {
     this.#close();
-    this.#setHeader("No access");
+    this.#setHeader(account.needsNewPassword ? "Your account" : "No access");
     setChildren(
       byId("view"),
       noAccessView(account, () => this.#restart()),
