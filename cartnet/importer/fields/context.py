@@ -96,6 +96,7 @@ class Context:
 
     :ivar today: the date that decides which sales are running.
     :ivar decimal_points: the decimal separators that the file's prices have.
+    :ivar used_fallbacks: the columns that have stood in for an empty cell of another.
     """
 
     header: Header
@@ -103,6 +104,7 @@ class Context:
     currency: Currency
     today: date
     decimal_points: set[str] = field(default_factory=set)
+    used_fallbacks: set[int] = field(default_factory=set)
 
     def parse_number(self, cell: Cell, decimals: int) -> ParsedNumber:
         """Parse a number, using the file's prices to tell what a separator means.

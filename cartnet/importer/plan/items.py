@@ -60,7 +60,15 @@ _UNTAXED: Final = Note(
     option=("ignore_tax", "true"),
 )
 _CLASSIFIED: Final = _UNTAXED._replace(
-    text="The tax on {items} will follow the tax class from the old shop"
+    text="The tax on {items} will follow the tax class from the file"
+)
+_UNUSED_CLASS: Final = _UNTAXED._replace(
+    text="The tax class in brackets was left out for {items}. It is used only if it has"
+    " a rate in Settings, under Tax, and the item has no class yet"
+)
+_KEPT_DESCRIPTION: Final = Note(
+    "The file has attributes but no description for {items} that the shop already has."
+    " The attributes were left out, so that your own text stays"
 )
 _NO_RATE: Final = Note(
     "The tax class of {items} has no rate, so the standard rate applies. In Settings,"
@@ -129,6 +137,19 @@ class ItemReview:
             item = self._merge_export(row, old, item)
         if old and old.extra_categories and header.platform.categories.adds_further:
             item = self._add_categories(row, old.extra_categories, item)
+        is_rewritten = old and item.description not in (None, old.description)
+        if is_rewritten and self._parsed.only_attributes.get(str(row)):
+            self.findings.add(_KEPT_DESCRIPTION, row)
+            item = replace(item, description=None, description_markdown=None)
+        is_chosen = "tax_class" in self._parsed.options.columns or header.source == "WooCommerce"
+        if item.tax_class and "tax class" in header.positions and not is_chosen:
+            # The column may hold another program's codes, which mean nothing here.
+            wanted = shop_class(item.tax_class, self._tax_classes)
+            own = old.tax_class if old else None
+            if wanted in self._tax_classes and own in (None, wanted):
+                return replace(item, tax_class=wanted)
+            self.findings.add(_UNUSED_CLASS, row, wanted)
+            return replace(item, tax_class=None)
         if (name := item.tax_class) and name not in self._tax_classes:
             if header.is_platform_export:
                 name = shop_class(name, self._tax_classes)
@@ -189,7 +210,7 @@ class ItemReview:
     ) -> None:
         """Warn of the doubtful ones among the changes that a row makes."""
         header, add = self._header(row), self.findings.add
-        if changes.get("tax") == "0" and "taxable" in header.positions:
+        if changes.get("tax") == "0" and header.is_platform_export:
             add(_UNTAXED, row)
         if "tax_class" in changes and "tax class" in header.positions:
             add(_CLASSIFIED, row, changes["tax_class"])

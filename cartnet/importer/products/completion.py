@@ -38,7 +38,7 @@ _SKIPPED_KINDS: Final = {
     "rule": "it only changes the variants of the product above",
     "other": "it is not a product",
 }
-_INHERITED_LISTS: Final = ("option name", "category", "category levels", "gallery")
+_INHERITED_LISTS: Final = "option name|category|category levels|gallery|taxes".split("|")
 _NOT_ALPHANUMERIC: Final = re.compile(r"[\W_]")
 _STORED_DIGITS_MAX: Final = 15
 """A spreadsheet keeps only this many digits of a number."""
@@ -59,6 +59,7 @@ class ItemRow(msgspec.Struct):
     :ivar token: a text that tells it from another item with the same ``id_source``.
     :ivar former_id: the id that an earlier release gave the item, if it differs from
         the current id.
+    :ivar has_only_attributes: whether its description consists of attributes alone.
     """
 
     row: ProductRow
@@ -73,6 +74,7 @@ class ItemRow(msgspec.Struct):
     token: str = ""
     former_id: str = ""
     title: str | None = None
+    has_only_attributes: bool = False
 
 
 class RowCompleter:

@@ -80,7 +80,8 @@ _INVISIBLE: Final = re.compile(r"[\x00-\x08\x0e-\x1f\x7f]")
 _ZERO: Final = re.compile(r"0([.,]0+)?")
 _SHARED_BY_VARIANTS: Final = {
     "name": ("name", "group", "title"),
-    "description": ("description", "description_markdown"),
+    **dict.fromkeys(("description", "short"), ("description", "description_markdown")),
+    "tax class": ("tax_class",),
     "picture": ("picture", "pictures"),
     **{role: (role,) for role in ("category", "extra_categories", "brand", "tax")},
     **dict.fromkeys(("hidden", "visible", "published", "status"), ("hidden",)),
@@ -453,8 +454,10 @@ class ListRows:
             )
         if self._has_headings and _ONLY_NUMBERS.fullmatch(row.full_name):
             row.notes.append(_NAME_WITHOUT_LETTERS)
+        # Ids may depend on the ignored cells, which included Tax class up to 0.9.0.
+        used = self._used.difference(self._header.positions.get("tax class", ()))
         ignored = tuple(
-            cell for at, cell in enumerate(cells) if cell != "" and at not in self._used
+            cell for at, cell in enumerate(cells) if cell != "" and at not in used
         )
         row.ignored_hash = hash(ignored)
         row.notes += self._remark_notes(name, cells)

@@ -55,7 +55,7 @@ def platform_options(row: ProductRow, header: Header) -> list[Option]:
         found = re.finditer(pattern, text[:_OPTION_LIST_CHARACTERS_MAX])
         pairs += ((each["name"], each["value"]) for each in found)
     options = (
-        Option(plain_line(name), _option_value(text)) for name, text in pairs if text
+        Option(plain_line(name), option_value(text)) for name, text in pairs if text
     )
     return [option for option in options if option.value]
 
@@ -73,7 +73,7 @@ def option_values(row: ProductRow, header: Header) -> list[str]:
     return [each for each in labels if each and each.casefold() not in _PLACEHOLDERS]
 
 
-def _option_value(text: str) -> str:
+def option_value(text: str) -> str:
     return _SWATCH.sub("", plain_line(text)).replace("\\,", ",").strip()
 
 

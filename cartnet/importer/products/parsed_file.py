@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX
@@ -79,6 +80,10 @@ class ParsedFile:
         self.guessed_decimals = DiskMap[int](scratch, "guessed_decimals")
         self.other_readings: list[list[OtherReading]] = [[] for _ in tables]
         self.contradicted: list[set[int]] = [set() for _ in tables]
+        # The rows whose description consists of attributes alone.
+        self.only_attributes = DiskMap[bool](scratch, "only_attributes")
+        self.columns: tuple[Column, ...] = ()
+        self.columns_left_out: tuple[str, ...] = ()
         self.has_tax_classes = False
         self.item_rows = 0
         self.item_count = 0
@@ -185,26 +190,27 @@ class ParsedFile:
             return self.sheet.format
         return f"{self.sheet.format}, sheet{'s' * (len(names) > 1)} {', '.join(names)}"
 
-    @property
-    def columns(self) -> tuple[Column, ...]:
-        """The columns that are used, in the form that the report lists them.
+    def add_columns(self, table: Table, used_fallbacks: set[int]) -> None:
+        """List a sheet's columns as read, or as left out if they had no effect.
 
         Each column is listed under a field name that release 0.6.0 knows, unless the
         user's column mapping names a newer field.
         """
+        header, options = table.header, table.options
+        fallbacks = {"tags", *header.alternatives}
+        used = {
+            role: [at for at in found if role not in fallbacks or at in used_fallbacks]
+            for role, found in header.positions.items()
+            if not (options.ignore_tax and FIELD_OF[role] in ("tax", "tax_class"))
+        }
         columns = (
-            Column(mapped_field(role, table.options.columns), table.header.titles[at])
-            for table in self.tables
-            for role, positions in table.header.positions.items()
+            Column(mapped_field(role, options.columns), header.titles[at])
+            for role, positions in used.items()
             for at in positions
         )
-        return tuple(dict.fromkeys(columns))
-
-    @property
-    def columns_left_out(self) -> tuple[str, ...]:
-        """The titles of the columns that are ignored."""
-        titles = (title for table in self.tables for title in table.header.left_out)
-        return tuple(dict.fromkeys(titles))
+        left_out = *self.columns_left_out, *replace(header, positions=used).left_out
+        self.columns = tuple(dict.fromkeys((*self.columns, *columns)))
+        self.columns_left_out = tuple(dict.fromkeys(left_out))
 
 
 def _title_of(header: Header, name: str) -> str | None:

@@ -19,7 +19,7 @@ from cartnet.importer.fields.columns.titles import is_number
 from cartnet.importer.fields.columns.unknown_columns import UnknownColumns
 from cartnet.importer.fields.context import Context
 from cartnet.importer.fields.notices import Notice
-from cartnet.importer.fields.product_rows import Note, ProductRow, parse_rows
+from cartnet.importer.fields.product_rows import Note, ProductRow, cell_text, parse_rows
 from cartnet.importer.products.completion import ItemRow, RowCompleter
 from cartnet.importer.products.edits import (
     find_edits,
@@ -176,6 +176,7 @@ class TableReader:
             parsed.file_error = msgspec.structs.replace(error, sheet=self._sheet_name)
         parsed.other_readings[self._index] += self._prices.amounts.other_readings()
         parsed.add_sheet_notices(self._table, self._notices())
+        parsed.add_columns(self._table, self._context.used_fallbacks)
         yield 1
 
     def _notices(self) -> Iterator[Notice]:
@@ -238,6 +239,9 @@ class TableReader:
             if not self._reason_to_omit(number):
                 self._unknown_columns.survey(number, cells)
                 self._contents.survey(number, cells)
+                for columns in self._header.alternatives.values():
+                    filled = (at for at in columns if at < len(cells) and cell_text(cells[at]))
+                    self._context.used_fallbacks.add(next(filled, columns[0]))
             yield number, cells
 
     def _survey(self, row: ProductRow) -> None:
@@ -313,6 +317,8 @@ class TableReader:
             self._reject_repeat(item_row.id, item, position, first)
         elif item is not None:
             parsed.has_tax_classes |= bool(item.tax_class)
+            if item_row.has_only_attributes:
+                parsed.only_attributes[str(position)] = True
             if (guess := self._prices.amounts.guessed_decimal) and guess[0] is row:
                 parsed.guessed_decimals[str(position)] = guess[1]
             if digest := row.text("digest"):

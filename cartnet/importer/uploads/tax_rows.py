@@ -58,8 +58,8 @@ _COLUMNS: Final = {
     for title in titles.split()
 }
 _REQUIRED: Final = (
-    {"country", "region", "postcode", "percent"},
-    {"region", "postcode", "fraction"},
+    {"country": "Country", "region": "State", "postcode": "ZIP", "percent": "Rate %"},
+    {"region": "State", "postcode": "ZipCode", "fraction": "EstimatedCombinedRate"},
 )
 
 _NUMBER: Final = re.compile(r"([0-9]{1,3}|[0-9]{0,3}\.[0-9]{1,20})(E[-+]?0?[0-9])?")
@@ -97,6 +97,7 @@ def column_of(title: str) -> str:
 def read_rates(rows: Iterable[tuple[int, Row]]) -> Iterator[RateRow | TaxRowError]:
     """Parse a sheet. It may have several rows of titles, as concatenated files do."""
     columns: list[str] = []
+    bad_titles: TaxRowError | None = None
     for number, row in rows:
         cells = [clean_cell(cell) for cell in row]
         filled = [cell for cell in cells if cell]
@@ -111,19 +112,30 @@ def read_rates(rows: Iterable[tuple[int, Row]]) -> Iterator[RateRow | TaxRowErro
             except BadCell as problem:
                 yield TaxRowError(number, str(problem))
         elif has_number and re.fullmatch("[A-Z]{2}", filled[0]):
-            yield TaxRowError(number, "Put WooCommerce's or Avalara's titles first.")
+            yield bad_titles or TaxRowError(number, "Put WooCommerce's or Avalara's titles first.")
+        elif not has_number and len(filled) > 1:
+            found = set(map(column_of, filled))
+            needed = _REQUIRED["fraction" in found]
+            missing = ", ".join(needed[each] for each in needed if each not in found)
+            bad_titles = TaxRowError(
+                number,
+                f"These titles are missing: {missing}. Rename or add the columns, or"
+                " enter the rates of whole states and countries in the settings.",
+            )
 
 
 def _find_columns(cells: list[str]) -> list[str]:
     """Return the column of each cell, or nothing if this is not a row of titles."""
     width = max((at for at, cell in enumerate(cells, 1) if cell), default=0)
     columns = [column_of(cell) for cell in cells[:width]]
-    # WooCommerce translates its titles, but keeps their order.
-    if width == len(_WOOCOMMERCE) and all(cells[:width]) and "%" in cells[4]:
-        usual = list(_WOOCOMMERCE)
+    is_complete = any(each.keys() <= set(columns) for each in _REQUIRED)
+    # WooCommerce reads its columns by their order, whatever their titles are.
+    usual = list(_WOOCOMMERCE)
+    is_by_order = not is_complete and all(len(cell) > 1 for cell in cells[:width])
+    if width == len(usual) and all(cells[:width]) and (is_by_order or "%" in cells[4]):
         if all(found in ("", usual[at]) for at, found in enumerate(columns)):
             return usual
-    return columns if any(each.issubset(columns) for each in _REQUIRED) else []
+    return columns if is_complete else []
 
 
 def _by_column(columns: list[str], cells: list[str]) -> dict[str, str]:

@@ -138,6 +138,23 @@ def test_priorities_may_differ_where_rows_do_not_overlap():
     assert len(rates(WOO + rows)) == 3
 
 
+def test_ten_columns_are_read_in_woocommerces_order():
+    row = "US;OH;43215;;7;Tax;1;0;0;food"
+    assert rates(GERMAN.replace(" %", "") + row) == rates(GERMAN + row)
+    swapped = GERMAN.replace(" %", "").replace("Gesamt", "Shipping")
+    assert plan(swapped + row).error_count == 1
+
+
+@pytest.mark.parametrize(
+    ("titles", "missing"),
+    [("state,rate", "Country, ZIP"), ("State,CombinedRate", "ZipCode")],
+)
+def test_missing_titles_are_named_once(titles, missing):
+    (error,) = plan(f"{titles}\nOH,0.0575\nVT,0.06").report.errors
+    assert error.row == 1
+    assert f"missing: {missing}." in error.reason
+
+
 def test_two_rate_columns_are_refused():
     file = "Country,State,ZIP,Rate,Rate %\nUS,OH,43215,7,8"
     assert [each.row for each in plan(file).report.errors] == [1]

@@ -172,7 +172,7 @@ def html_in(description: str) -> str | None:
 
 
 # Cached, because the variants of a product all repeat the same description.
-@lru_cache(maxsize=1)
+@lru_cache(maxsize=8)
 def plain_text(description: str) -> str:
     """Convert a description, which may also be plain text already."""
     html = html_in(description)

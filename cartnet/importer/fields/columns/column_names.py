@@ -64,8 +64,8 @@ EXTRA_FIELDS: Final = (
 )
 """The fields whose column title must be spelt as in cartnet's export.
 
-For example, ``tax_class`` is recognised but "Tax class" is not, because other programs
-use that title for values of their own.
+For example, ``track_stock`` is recognised but "Track stock" is not, because other
+programs use that title for values of their own.
 """
 
 _NEWER_IDS: Final = "idprod|id prodotto|id producto"
@@ -179,7 +179,8 @@ _ROLES_BY_FIELD: Final[dict[Field, str]] = {
     "|discount percent",
     "stock": "location stock|new location stock|availability|backorders",
     "track_stock": "tracker|default tracker|in stock",
-    "description": "short",
+    "description": "short|attribute name|attribute value|attribute visible"
+    "|titled attribute|features",
     "category": "type|tags|category levels",
     "picture": "own picture|gallery|is main picture",
     "visible": "published|status|sellable|listing|members|action",
@@ -190,7 +191,7 @@ _ROLES_BY_FIELD: Final[dict[Field, str]] = {
     "weight_grams": "weight|weight unit",
     "requires_shipping": "product type|virtual|gift card",
     "net_content": "content unit",
-    "tax": "taxable",
+    "tax": "taxable|taxes",
     "tax_class": "tax class",
 }
 
@@ -210,7 +211,8 @@ _WIDER_FIELDS: Final[dict[Field, Field]] = {
 LIST_ROLES: Final = frozenset(
     (
         *("location stock", "new location stock", "category levels", "gallery"),
-        *("members", "variant sku", "choices", "name_suffix"),
+        *("members", "variant sku", "choices", "name_suffix", "taxes"),
+        *("attribute name", "attribute value", "attribute visible", "titled attribute"),
         *("option name", "option value", "option list", "titled option"),
     )
 )

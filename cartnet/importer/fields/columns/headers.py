@@ -154,6 +154,15 @@ class Header:
             and (role != "sku" or is_list)
         )
 
+    @cached_property
+    def alternatives(self) -> dict[str, Sequence[int]]:
+        """The roles with several columns, of which only the first filled one is read."""
+        reads_all = {*LIST_ROLES, "price"} if self.variants else {*LIST_ROLES}
+        if self.platform.categories.adds_further:
+            reads_all.add("category")
+        found = self.positions.items()
+        return {role: at for role, at in found if len(at) > 1 and role not in reads_all}
+
     @property
     def left_out(self) -> tuple[str, ...]:
         """The titles of the columns that are ignored."""
@@ -244,6 +253,8 @@ def parse_header(
         for role in ("published", "status", "visible", "sellable", "hidden"):
             unknown |= dict.fromkeys(positions.get(role, ()), "visible")
     if platform is PRICE_LIST:
+        if "tax_class" not in (*positions, *column_map):
+            positions |= {name: [at] for at, name in unknown.items() if name == "tax class"}
         follow_chosen_table(positions, chosen, titles)
     apply_column_map(positions, chosen, column_map, prices, platform)
     _drop_unusable_roles(positions, titles, chosen.keys(), platform)

@@ -106,6 +106,7 @@ WOOCOMMERCE: Final = Platform(
         "listing": "visibility in catalog(ue)?",
         "option name": r"attribute \d+ name",
         "option value": r"attribute \d+ values?( s)?",
+        "attribute visible": r"attribute \d+ visib\w+",
         "weight": r"weight( \w+)?",
         "handle": "(product )?slug, post name, permalink, product (page )?url",
     },
@@ -155,7 +156,10 @@ MAGENTO: Final = Platform(
         "picture": "base image, image",
         "gallery": "additional images, media image",
         "weight": "weight",
+        "tax class": "tax class( name| id)?",
     },
+    untaxed=("none", "0"),
+    taxed=("taxable goods", "2"),
     ignored="bundle price .+, .+ price type, gift .+, media is disabled"
     ", stock status .+, use config .+, enable .+"
     ", m(in|ax) sale qty, price (view|type)",
@@ -195,7 +199,10 @@ BIGCOMMERCE: Final = Platform(
         "is main picture": "image is thumbnail",
         "weight": "(product )?weight",
         "product type": "(product )?type",
+        "tax class": "(product )?tax class",
     },
+    untaxed=("non-taxable products",),
+    taxed=("default tax class", "0"),
     ignored="retail price, gps .+, product availability, fixed shipping price",
     structure="position",
     kinds={
@@ -232,6 +239,8 @@ WIX: Final = Platform(
         "backorders": "preorderenabled",
         "option name": r"productoptionname\d",
         "option value": r"productoption(description|choices)\d",
+        "attribute name": r"additionalinfotitle\d",
+        "attribute value": r"additionalinfodescription\d",
         "category": "collection, primarycategoryslug, categoryslugs",
         "picture": "productimageurl, media",
         "weight": "weight",
@@ -274,6 +283,7 @@ SQUARE: Final = Platform(
         "new location stock": "new quantity( .+)?",
         "visible": "square online item visibility, visibility",
         "sellable": "sellable",
+        "taxes": r"tax .*\d",
         "option name": r"option name \d+",
         "option value": r"option value \d+",
         "category": "category, categories, reporting category",
@@ -302,7 +312,10 @@ ETSY: Final = Platform(
         "gallery": r"(image|bild|imagen|immagine) ?([2-9]|\d\d)",
         "choices": r"variation \d values, variationswerte? \d, valeurs variation \d"
         r", .*valor[ei].*",
+        "option name": r"variation \d name",
+        "titled attribute": "materia(ls|lien|ux|les|li)",
     },
+    tag_space="_",
     has_sku_lists=True,
 )
 
@@ -328,6 +341,7 @@ EBAY: Final = Platform(
         "picture": "picurl, item photo url",
         "format": "format, type?",
         "action": "action( .+)?",
+        "titled attribute": "c .+",
     },
     ignored="reserve ?price, aktueller preis, c .+, shipping.+"
     ", .*discount ?profile.*, .*promotional ?shipping.*, .*offer.*",
@@ -355,8 +369,9 @@ LIGHTSPEED_X_SERIES: Final = Platform(
         "category": "product category, type",
         "weight": "weight",
         "weight unit": "weight unit",
+        "taxes": "tax name, outlet tax .+",
     },
-    ignored="account code.*, outlet tax .+",
+    ignored="account code.*",
     categories=_SLASHED_PATH,
 )
 
@@ -371,8 +386,8 @@ LIGHTSPEED_R_SERIES: Final = Platform(
         "name": "item, description",
         "visible": "publish to ecom",
         "category levels": r"category, subcategory \d",
+        "taxable": "tax",
     },
-    ignored="tax",
     untracks_empty_stock=True,
 )
 
@@ -384,7 +399,8 @@ LIGHTSPEED_C_SERIES: Final = Platform(
         "token": "internal variant id",
         "sku": "sku, article code",
         "name": r"\w\w title short, \w\w title long",
-        "description": r"\w\w description long, \w\w description short",
+        "description": r"\w\w description long",
+        "short": r"\w\w description short",
         "compare_at_price": "price old",
         "stock": "stock level",
         "tracker": "stock track",
@@ -419,6 +435,7 @@ LIGHTSPEED_E_SERIES: Final = Platform(
         "gallery": r"product media gallery image url \d+",
         "weight": "product weight",
         "requires_shipping": "product is shipping required",
+        "taxable": "product taxable",
     },
     ignored="category .+, product (option|subscription) .+",
     structure="position",
@@ -475,7 +492,10 @@ VENDURE: Final = Platform(
         "category": r"facets( \w+)*",
         "picture": "assets",
         "own picture": "variantassets",
+        "tax class": "taxcategory",
     },
+    untaxed=("zero", "zero tax"),
+    taxed=("standard", "standard tax"),
     structure="continuation",
     # Only the facet (tag) named "category" is read from a cell such as
     # "category:Lamps|brand:Lux".
@@ -504,7 +524,11 @@ PRESTASHOP: Final = Platform(
         "listing": "visibility",
         "weight": "weight",
         "virtual": "virtual product( 0 no 1 yes)?",
+        "features": "features? name value position.*",
+        "tax class": "tax rules? id",
     },
+    untaxed=("0",),
+    taxed=("1",),
     ignored="on sale( 0 1)?, (base|unit|show) price.*"
     ", precio imp excl, .*available .+, only .+, text .+",
     listed=("both", "catalog", "search"),
@@ -543,7 +567,9 @@ ODOO: Final = Platform(
         ", produkt(art|typ), type d.*, tipo (de )?pro.*",
         "sellable": "can be sold, sale ok",
         "visible": "(is|website) published, visible on current website",
-        "description": "(sales? |ecommerce )description, description sale, description",
+        "description": "ecommerce description, sales? description, description sale"
+        ", description",
+        "short": "sales? description, description sale",
         "option list": "(variant|attribute) values",
         "category": "(product )?category( (complete |display )?name)?, categ id"
         ", produktkategorie, categorie d.*, categoria d.* produ.to, categoria",

@@ -85,6 +85,8 @@ class Platform:
         those for the opposite.
     :ivar listed: the words of the ``listing`` column for a product that shoppers can
         find; ``unlisted`` has those for a product that they cannot find.
+    :ivar untaxed: the tax classes that mean no tax; ``taxed`` has the standard ones.
+    :ivar tag_space: the character that stands for a space in tags.
     :ivar picture_prefix: the text to put before a picture's file name to make its URL.
     :ivar weight_unit: the usual unit of weights. None means the shop's local unit.
     :ivar may_use_cents: whether prices without decimals may be in cents. If so, the
@@ -116,6 +118,9 @@ class Platform:
     listed: tuple[str, ...] = ()
     unlisted: tuple[str, ...] = ()
     categories: Categories = Categories()  # noqa: RUF009 (a tuple)
+    untaxed: tuple[str, ...] = ()
+    taxed: tuple[str, ...] = ()
+    tag_space: str = " "
     picture_prefix: str = ""
     weight_unit: Literal["g", "kg"] | None = None
     may_use_cents: bool = False

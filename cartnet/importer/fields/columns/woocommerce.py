@@ -110,6 +110,10 @@ _PATTERNS: Final = {
 def translate_titles(titles: Sequence[str], first_row: Sequence[object]) -> list[str]:
     """Return a header's titles as WooCommerce has them in English, where known."""
     english = [_translate(title) for title in titles]
+    for at, title in enumerate(titles[1:]):
+        # In every language, an attribute's visibility follows its values.
+        if english[at : at + 2] == ["attribute 1 value", title] and _NUMBER.search(title):
+            english[at + 1] = "attribute 1 visible"
     layout = _complete_layout(titles)
     # Confirm the layout with the first row. Plugins can add unknown kinds of product,
     # so the tax status "taxable" also counts as evidence.

@@ -94,10 +94,11 @@ class AmountReader:
             return None
         if number.is_money and self._reading is None:
             self.are_cents = False
-        self._has_fractions |= number.value != number.value.to_integral_value()
+        has_fraction = number.value != number.value.to_integral_value()
+        self._has_fractions |= has_fraction
         # A price that the user has typed does not prove the unit of the others.
         if not isinstance(row.text("price"), CorrectedText):
-            self._are_unambiguous |= number.is_unambiguous
+            self._are_unambiguous |= number.is_unambiguous or has_fraction
         return number.value
 
     def _survey_cell(self, row: ProductRow, role: str) -> ParsedNumber | None:

@@ -11,4 +11,5 @@ Read in this order::
     shipping.py     reads the weight, and whether an item needs shipping
     packaging.py    reads the GTIN and the net content
     descriptions.py reads the description, which may be HTML
+    attributes.py   reads the attributes that are added to the description
 """

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
 
     from cartnet.importer.fields.columns.headers import Header
     from cartnet.importer.fields.columns.platforms import Categories
+    from cartnet.importer.fields.context import Context
     from cartnet.importer.fields.product_rows import ProductRow
 
 _CELL_CHARACTERS_MAX: Final = 2_000
@@ -49,9 +50,17 @@ def read_category(row: ProductRow, header: Header) -> str:
         levels = main_levels(text, header.platform.categories)
         if not levels and text[:1].isdigit():
             row.note("Categories that the file gives only as numbers were left out")
-    return _path(levels) or plain_line(
-        re.split("[,;]", row.text("tags"), maxsplit=1)[0]
-    )
+    return _path(levels)
+
+
+def read_first_tag(row: ProductRow, context: Context) -> str:
+    """Return the tag that stands in for a missing category in a platform's export."""
+    header = context.header
+    if not (header.is_platform_export and row.text("tags")):
+        return ""
+    context.used_fallbacks.update(header.positions["tags"])
+    tag = re.split("[,;]", row.text("tags"), maxsplit=1)[0]
+    return plain_line(tag.replace(header.platform.tag_space, " "))
 
 
 def read_extra_categories(row: ProductRow, header: Header) -> tuple[str, ...] | None:

@@ -3,36 +3,96 @@
 from __future__ import annotations
 
 import re
+from functools import lru_cache
 from typing import TYPE_CHECKING, Final
 
-from cartnet.importer.fields.cells.html_markdown import to_markdown
+from cartnet.base.limits import DESCRIPTION_CHARACTERS_MAX, DESCRIPTION_MARKDOWN_CHARACTERS_MAX
+from cartnet.importer.fields.cells.html_markdown import Markdown, escape_text, to_markdown
 from cartnet.importer.fields.cells.html_text import plain_text
+from cartnet.importer.products.values.attributes import read_attributes
+from cartnet.importer.rows.text import one_line, shorten
 
 if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.product_rows import ProductRow
+    from cartnet.importer.fields.context import Context
+    from cartnet.importer.products.completion import ItemRow
 
+_ROOM_MIN: Final = 100  # Enough for the markup around an ellipsis.
 _STRUCK_OUT: Final = re.compile(r"</(del|s|strike)>", re.IGNORECASE)
 
 
-def description_fields(row: ProductRow, header: Header) -> dict[str, str]:
+def description_fields(item: ItemRow, context: Context) -> dict[str, str]:
     """Return ``description`` and ``description_markdown``, which may be empty."""
-    text = row.text("description") or row.text("short")
-    markdown = row.text("description_markdown")
-    if not text or header.is_own_export:
-        return {"description": text, "description_markdown": markdown}
-    is_wordpress = header.source == "WooCommerce"
-    if is_wordpress:
-        text = text.replace("\\n", "\n")
-    plain = plain_text(text)
-    if not markdown:
-        markdown, is_shortened = to_markdown(text, keeps_lines=is_wordpress)
-        if is_shortened:
+    row, header = item.row, context.header
+    short, long, markdown = map(row.text, ("short", "description", "description_markdown"))
+    if header.is_own_export:
+        return {"description": long or short, "description_markdown": markdown}
+    texts, attributes = [short, long], ""
+    if is_wordpress := header.source == "WooCommerce":
+        # WooCommerce shows a variation's description beside that of its product.
+        texts += (parent.text("description") for parent in item.parents)
+        texts = [text.replace("\\n", "\n") for text in texts]
+    if header.source and not markdown and "description" not in context.options.columns:
+        attributes = read_attributes(item, header)
+    if not (attributes or any(texts)):
+        return {"description": "", "description_markdown": markdown}
+    parts = _distinct(texts)
+    item.has_only_attributes = bool(attributes) and not parts
+    plain = "\n\n".join(map(plain_text, parts))
+    plain, is_cut = _append(plain, attributes, DESCRIPTION_CHARACTERS_MAX)
+    if is_cut:
+        row.note(f"Descriptions were shortened to {DESCRIPTION_CHARACTERS_MAX} characters")
+    if len(attributes) > DESCRIPTION_CHARACTERS_MAX:
+        row.note(
+            "Some attributes of these items do not fit into the description. Check that"
+            " nothing is missing that customers must know, such as allergens",
+            is_warning=True,
+        )
+    # Markdown may be longer than plain text, so it can keep what an addition displaced.
+    needs_room = is_cut and len(parts) + bool(attributes) > 1
+    is_formatted = any(to_markdown(p, keeps_lines=is_wordpress).text for p in parts)
+    if not markdown and (is_formatted or needs_room):
+        markdown, is_cut = _join_markdown(parts, attributes, keeps_lines=is_wordpress)
+        if is_cut:
             row.note("Formatted descriptions were shortened")
-    if _STRUCK_OUT.search(text):
+    html = "".join(dict.fromkeys(texts))
+    if _STRUCK_OUT.search(html):
         row.note("Struck-out text in descriptions was left out")
-    if "<img" in text.lower():
+    if "<img" in html.lower():
         row.note("Pictures within descriptions were left out")
-    elif not markdown and plain.count("<") < text.count("<"):
+    elif not markdown and any(plain_text(t).count("<") < t.count("<") for t in texts):
         row.note("HTML in descriptions was converted to text")
     return {"description": plain, "description_markdown": markdown}
+
+
+def _distinct(texts: list[str]) -> tuple[str, ...]:
+    """Drop the texts that are blank, or only an excerpt of a later one."""
+    words = [one_line(plain_text(text)) for text in texts]
+    return tuple(
+        text
+        for at, text in enumerate(texts)
+        if words[at] and not any(words[at].rstrip(".… ") in w for w in words[at + 1 :])
+    )
+
+
+def _append(text: str, attributes: str, limit: int) -> tuple[str, bool]:
+    """Join two texts, cutting the attributes last. Also return whether any was cut."""
+    room = limit - len(attributes and f"\n\n{attributes}")
+    kept = shorten(text, room) if room > 0 else "", shorten(attributes, limit)
+    return "\n\n".join(filter(None, kept)), kept != (text, attributes)
+
+
+# Cached, because the variants of a product all repeat the same description.
+@lru_cache(maxsize=1)
+def _join_markdown(parts: tuple[str, ...], attributes: str, *, keeps_lines: bool) -> Markdown:
+    """Convert each part on its own, so that its unclosed tags affect no other."""
+    end = escape_text(attributes, DESCRIPTION_MARKDOWN_CHARACTERS_MAX).text
+    room = DESCRIPTION_MARKDOWN_CHARACTERS_MAX - len(end and f"\n\n{end}")
+    texts, is_cut = [], False
+    for part in parts:
+        if is_cut := is_cut or room < _ROOM_MIN:
+            break
+        found = to_markdown(part, keeps_lines=keeps_lines, limit=room)
+        text, is_cut = found if found.text else escape_text(plain_text(part), room)
+        texts.append(text)
+        room -= len(f"{text}\n\n")
+    return Markdown("\n\n".join(filter(None, (*texts, end))), is_cut)

@@ -17,8 +17,8 @@ if TYPE_CHECKING:
     from cartnet.importer.fields.product_rows import ProductRow
     from cartnet.importer.products.completion import ItemRow
 
-_UNTAXED: Final = ("none", "shipping")
-"""WooCommerce's statuses of untaxed goods. "shipping" taxes only their delivery."""
+_UNTAXED: Final = ("none", "shipping", "no tax")
+"""The statuses of untaxed goods. WooCommerce's "shipping" taxes only their delivery."""
 
 
 def tax_fields(item: ItemRow, context: Context) -> dict[str, str]:
@@ -29,11 +29,18 @@ def tax_fields(item: ItemRow, context: Context) -> dict[str, str]:
     # In WooCommerce, a variation always has the tax status of its product.
     product = item.parents[0] if item.parents and row.kind == "variant" else row
     status = product.word("taxable") or row.word("taxable")
-    is_untaxed = status and (status in _UNTAXED or yes_or_no(status) is False)
+    statuses = map(str.casefold, row.lists.get("taxes", [status]))
+    is_untaxed = all(each in _UNTAXED or yes_or_no(each) is False for each in statuses)
+    platform, name = context.header.platform, row.word("tax class")
+    if name in (("", *platform.untaxed) if platform.untaxed else ("parent",)):
+        # A variant without a class is taxed like its product.
+        name = product.word("tax class") or name
+    is_untaxed |= name in platform.untaxed
+    is_class = name not in ("parent", *platform.untaxed, *platform.taxed)
     return {
         "tax": _rate(row, context.header) or ("0" if is_untaxed else ""),
         "tax_class": row.text("tax_class").strip().lower()
-        or _platform_class(row, product),
+        or (_platform_class(row, name) if is_class else ""),
     }
 
 
@@ -44,10 +51,7 @@ def to_class_name(text: str) -> str | None:
     return text if is_valid(text, TaxClassOrEmpty) else None
 
 
-def _platform_class(row: ProductRow, product: ProductRow) -> str:
-    text = row.word("tax class")
-    if text == "parent":
-        text = "" if product is row else product.word("tax class")
+def _platform_class(row: ProductRow, text: str) -> str:
     if (name := to_class_name(text)) is not None:
         return name
     row.note(

@@ -9,7 +9,6 @@ import msgspec
 
 from cartnet.base.limits import (
     CATEGORY_CHARACTERS_MAX,
-    DESCRIPTION_CHARACTERS_MAX,
     ITEM_NAME_CHARACTERS_MAX,
     ITEM_OPTIONS_MAX,
     LABEL_CHARACTERS_MAX,
@@ -22,6 +21,7 @@ from cartnet.importer.products.values.categories import (
     main_levels,
     read_category,
     read_extra_categories,
+    read_first_tag,
 )
 from cartnet.importer.products.values.descriptions import description_fields
 from cartnet.importer.products.values.packaging import read_gtin, read_net_content
@@ -52,7 +52,6 @@ _CLEARABLE_FIELDS: Final = frozenset(
 
 _TEXT_LIMITS: Final = (
     ("name", "Names", ITEM_NAME_CHARACTERS_MAX),
-    ("description", "Descriptions", DESCRIPTION_CHARACTERS_MAX),
     ("category", "Categories", CATEGORY_CHARACTERS_MAX),
     ("option", "Options", LABEL_CHARACTERS_MAX),
     ("title", "Titles", ITEM_NAME_CHARACTERS_MAX),
@@ -84,8 +83,8 @@ def read_fields(item: ItemRow, context: Context) -> dict[str, Any]:
         "hidden": is_hidden(item, header),
         "stock": stock.units,
         "track_stock": stock.is_tracked,
-        **description_fields(row, header),
-        "category": read_category(row, header),
+        **description_fields(item, context),
+        "category": read_category(row, header) or read_first_tag(row, context),
         "extra_categories": read_extra_categories(row, header),
         **picture_fields(item, header),
         **tax_fields(item, context),
