@@ -15,7 +15,7 @@ from tests.importer.files import by_row, csv_text, parse
 from tests.importer.platform_exports import EXPORTS
 
 FILES = {name: export.text for name, export in EXPORTS.items()} | {
-    "list": "SKU,Name,Price,Tax class\nA,Hat,5.00,reduced\n",
+    "list": "SKU,Name,Price,tax_class\nA,Hat,5.00,reduced\n",
     "cartnet": "id,name,price,stock,hidden,group,option\nA,Hat,5.00,1,no,,\n",
     "Medusa 1": "Product Handle,Product Title,Price EUR,Option 1 Name,Option 1 Value\n"
     "hat,Hat,5.00,Size,S\n",
@@ -138,4 +138,4 @@ def test_a_fallback_is_listed_only_if_a_row_needs_it():
 
 def test_ignored_tax_is_not_listed():
     parsed = parse(FILES["list"], ImportOptions(ignore_tax=True))
-    assert parsed.columns_left_out == ("Tax class",)
+    assert parsed.columns_left_out == ("tax_class",)

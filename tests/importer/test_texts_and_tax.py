@@ -55,7 +55,13 @@ def notices(text, known=()):
         ("id,title,link,availability,material\na,Tie,,,Silk", "Material: Silk"),
         ("Title,StartPrice,*C:Material\nTie,9,Silk", "Material: Silk"),
         ("Title,StartPrice,RelationshipDetails\nTie,9,Ink=Red", "Ink: Red"),
-        ("TITLE,CURRENCY_CODE,QUANTITY,MATERIALS\nTie,,1,raw_silk", "MATERIALS: raw silk"),
+        ("TITLE,CURRENCY_CODE,QUANTITY,MATERIALS\nTie,,1,raw_silk", "Materials: raw silk"),
+        (wine("5 kg", "Up to 25 kg.", ""), "5 kg\n\nUp to 25 kg."),
+        (
+            'Name,Tax rules ID,Feature(Name:Value:Position)\n'
+            'Wine,1,"Year:2019:1,Size:0,75 l:2:0,Allergens:Egg, milk:3"',
+            "Year: 2019\nSize: 0,75 l\nAllergens: Egg, milk",
+        ),
     ],
 )
 def test_description(text, description):
@@ -79,7 +85,8 @@ def test_chosen_column_is_the_whole_description(title, description):
 def test_attributes_alone_never_replace_the_owners_text():
     shop = [replace(WINE, description="Mine.")]
     assert changes(wine(), shop) == [StagedItem("W")]
-    assert "your own text stays" in notices(wine(), shop)
+    assert changes(wine("Dry.", '<img src="a">'), shop) == [StagedItem("W")]
+    assert "attributes were left out" in notices(wine(), shop)
     assert changes(wine("Dry."), shop)[0].description == "Dry.\n\nAllergens: Sulphites"
 
 
@@ -135,14 +142,17 @@ def test_untaxed_items(titles, untaxed, taxed):
     text = f"{titles}\na,Map,9,,{untaxed}\nb,Pen,9,,{taxed}"
     assert [(i.tax, i.tax_class) for i in items(text)] == [("0", None), (None, None)]
     assert "no tax on 1 item" in notices(text)
+    shop = [replace(WINE, id="a", tax_class="reduced")]
+    assert changes(text, shop)[0].tax is None
+    assert "Check their tax: a (0 %)" in notices(text, shop)
     assert items(text, ImportOptions(ignore_tax=True))[0].tax is None
 
 
 @pytest.mark.parametrize(
     ("parent", "own", "tax"),
-    [("None", "", "0"), ("Taxable Goods", "None", None), ("None", "Taxable Goods", None)],
+    [("None", "", "0"), ("Taxable Goods", "None", "0"), ("None", "Taxable Goods", None)],
 )
-def test_magento_variant_is_untaxed_only_if_neither_row_is_taxed(parent, own, tax):
+def test_magento_variant_without_a_class_takes_its_products(parent, own, tax):
     (item,) = items(
         "sku,product_type,name,price,tax_class_name,configurable_variations\n"
         f'v,configurable,Vest,9,{parent},"sku=s,size=S"\ns,simple,Vest S,9,{own},'
@@ -155,13 +165,12 @@ def test_magento_variant_is_untaxed_only_if_neither_row_is_taxed(parent, own, ta
     [
         ("Reduced rate", None, "reduced"),
         ("A1", None, None),
-        ("None", None, None),
         ("食品", None, None),
         ("Standard", "reduced", None),
     ],
 )
-def test_a_lists_tax_class_needs_a_rate_and_replaces_no_other(cell, own, result):
-    plan = read(f"SKU,Price,Tax class\nW,9.00,{cell}")
+def test_magentos_tax_class_needs_a_rate_and_replaces_no_other(cell, own, result):
+    plan = read(f"sku,product_online,tax_class_name\nW,1,{cell}")
     plan.begin_comparison(replace=False, dry_run=False, tax_classes=["reduced"])
     shop = DescribedItems((replace(WINE, tax_class=own),), None)
     plan.compare_page(msgspec.json.encode(shop))

@@ -60,15 +60,17 @@ _UNTAXED: Final = Note(
     option=("ignore_tax", "true"),
 )
 _CLASSIFIED: Final = _UNTAXED._replace(
-    text="The tax on {items} will follow the tax class from the file"
+    text="The tax on {items} will follow the tax class from the old shop"
 )
-_UNUSED_CLASS: Final = _UNTAXED._replace(
-    text="The tax class in brackets was left out for {items}. It is used only if it has"
-    " a rate in Settings, under Tax, and the item has no class yet"
+_KEPT_TAX: Final = Note(
+    "The old shop's tax in brackets was left out for {items}, because the item has its"
+    " own tax here, or the class has no rate in Settings. Check their tax",
+    is_warning=True,
 )
 _KEPT_DESCRIPTION: Final = Note(
-    "The file has attributes but no description for {items} that the shop already has."
-    " The attributes were left out, so that your own text stays"
+    "The file has no description for {items} already in the shop, so their attributes"
+    " were left out too. Check that their descriptions are complete",
+    is_warning=True,
 )
 _NO_RATE: Final = Note(
     "The tax class of {items} has no rate, so the standard rate applies. In Settings,"
@@ -138,18 +140,11 @@ class ItemReview:
         if old and old.extra_categories and header.platform.categories.adds_further:
             item = self._add_categories(row, old.extra_categories, item)
         is_rewritten = old and item.description not in (None, old.description)
-        if is_rewritten and self._parsed.only_attributes.get(str(row)):
+        if is_rewritten and self._parsed.only_additions.get(str(row)):
             self.findings.add(_KEPT_DESCRIPTION, row)
             item = replace(item, description=None, description_markdown=None)
-        is_chosen = "tax_class" in self._parsed.options.columns or header.source == "WooCommerce"
-        if item.tax_class and "tax class" in header.positions and not is_chosen:
-            # The column may hold another program's codes, which mean nothing here.
-            wanted = shop_class(item.tax_class, self._tax_classes)
-            own = old.tax_class if old else None
-            if wanted in self._tax_classes and own in (None, wanted):
-                return replace(item, tax_class=wanted)
-            self.findings.add(_UNUSED_CLASS, row, wanted)
-            return replace(item, tax_class=None)
+        if header.source not in (None, "cartnet", "Shopify", "WooCommerce"):
+            item = self._keep_tax(row, old, item)
         if (name := item.tax_class) and name not in self._tax_classes:
             if header.is_platform_export:
                 name = shop_class(name, self._tax_classes)
@@ -164,6 +159,20 @@ class ItemReview:
             if not own_rate:
                 note = _NO_ZERO_RATE if name == "zero-rate" else _NO_RATE
                 self.findings.add(note, row, name)
+        return item
+
+    def _keep_tax(self, row: int, old: DescribedItem | None, item: StagedItem) -> StagedItem:
+        """Keep the owner's own tax, and leave out a class that has no rate here."""
+        own = old and (old.tax or old.tax_class)
+        if item.tax and own and "tax" not in self._header(row).positions:
+            if own != "0.00":
+                self.findings.add(_KEPT_TAX, row, "0 %")
+            return replace(item, tax=None)
+        if item.tax_class and "tax_class" not in self._parsed.options.columns:
+            name = shop_class(item.tax_class, self._tax_classes)
+            if own != name and (own or name not in self._tax_classes):
+                self.findings.add(_KEPT_TAX, row, name)
+                return replace(item, tax_class=None)
         return item
 
     def _add_categories(

@@ -59,7 +59,7 @@ class ItemRow(msgspec.Struct):
     :ivar token: a text that tells it from another item with the same ``id_source``.
     :ivar former_id: the id that an earlier release gave the item, if it differs from
         the current id.
-    :ivar has_only_attributes: whether its description consists of attributes alone.
+    :ivar has_only_additions: whether its description lacks a main text.
     """
 
     row: ProductRow
@@ -74,7 +74,7 @@ class ItemRow(msgspec.Struct):
     token: str = ""
     former_id: str = ""
     title: str | None = None
-    has_only_attributes: bool = False
+    has_only_additions: bool = False
 
 
 class RowCompleter:

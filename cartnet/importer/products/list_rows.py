@@ -80,8 +80,7 @@ _INVISIBLE: Final = re.compile(r"[\x00-\x08\x0e-\x1f\x7f]")
 _ZERO: Final = re.compile(r"0([.,]0+)?")
 _SHARED_BY_VARIANTS: Final = {
     "name": ("name", "group", "title"),
-    **dict.fromkeys(("description", "short"), ("description", "description_markdown")),
-    "tax class": ("tax_class",),
+    "description": ("description", "description_markdown"),
     "picture": ("picture", "pictures"),
     **{role: (role,) for role in ("category", "extra_categories", "brand", "tax")},
     **dict.fromkeys(("hidden", "visible", "published", "status"), ("hidden",)),
@@ -439,6 +438,8 @@ class ListRows:
         if row.text("name"):
             self._above, self._named_cells = row, cells
         elif self._above is not None and self._continues(row):
+            if self._above.text("description") and not row.text("description"):
+                row.texts["short"] = row.text("short") or self._above.text("short")
             for role, fields in _SHARED_BY_VARIANTS.items():
                 if self._above.text(role) and not row.text(role):
                     row.texts[role] = self._above.texts[role]
@@ -454,10 +455,8 @@ class ListRows:
             )
         if self._has_headings and _ONLY_NUMBERS.fullmatch(row.full_name):
             row.notes.append(_NAME_WITHOUT_LETTERS)
-        # Ids may depend on the ignored cells, which included Tax class up to 0.9.0.
-        used = self._used.difference(self._header.positions.get("tax class", ()))
         ignored = tuple(
-            cell for at, cell in enumerate(cells) if cell != "" and at not in used
+            cell for at, cell in enumerate(cells) if cell != "" and at not in self._used
         )
         row.ignored_hash = hash(ignored)
         row.notes += self._remark_notes(name, cells)

@@ -80,8 +80,8 @@ class ParsedFile:
         self.guessed_decimals = DiskMap[int](scratch, "guessed_decimals")
         self.other_readings: list[list[OtherReading]] = [[] for _ in tables]
         self.contradicted: list[set[int]] = [set() for _ in tables]
-        # The rows whose description consists of attributes alone.
-        self.only_attributes = DiskMap[bool](scratch, "only_attributes")
+        # The rows whose description has additions, such as attributes, but no text.
+        self.only_additions = DiskMap[bool](scratch, "only_additions")
         self.columns: tuple[Column, ...] = ()
         self.columns_left_out: tuple[str, ...] = ()
         self.has_tax_classes = False

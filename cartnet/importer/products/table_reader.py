@@ -317,8 +317,8 @@ class TableReader:
             self._reject_repeat(item_row.id, item, position, first)
         elif item is not None:
             parsed.has_tax_classes |= bool(item.tax_class)
-            if item_row.has_only_attributes:
-                parsed.only_attributes[str(position)] = True
+            if item_row.has_only_additions:
+                parsed.only_additions[str(position)] = True
             if (guess := self._prices.amounts.guessed_decimal) and guess[0] is row:
                 parsed.guessed_decimals[str(position)] = guess[1]
             if digest := row.text("digest"):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from decimal import Decimal
+from itertools import chain, pairwise
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
@@ -63,6 +64,8 @@ _REQUIRED: Final = (
 )
 
 _NUMBER: Final = re.compile(r"([0-9]{1,3}|[0-9]{0,3}\.[0-9]{1,20})(E[-+]?0?[0-9])?")
+_USUAL_END: Final = re.compile(r"(?![\d.,% ]+\n).*\n\d+\n[01]?\n[01]?(\n|\Z)")
+"""Matches the cells Tax name, Priority, Compound and Shipping, one on each line."""
 _PLAUSIBLE_PERCENT_MIN: Final = Decimal("0.3")
 _FLOAT_ERROR_MAX: Final = Decimal("0.000001")
 
@@ -98,11 +101,11 @@ def read_rates(rows: Iterable[tuple[int, Row]]) -> Iterator[RateRow | TaxRowErro
     """Parse a sheet. It may have several rows of titles, as concatenated files do."""
     columns: list[str] = []
     bad_titles: TaxRowError | None = None
-    for number, row in rows:
-        cells = [clean_cell(cell) for cell in row]
+    cleaned = ((number, list(map(clean_cell, row))) for number, row in rows if any(row))
+    for (number, cells), (_, below) in pairwise(chain(cleaned, [(0, list[str]())])):
         filled = [cell for cell in cells if cell]
         has_number = any(cell[0].isdigit() for cell in filled)
-        if not has_number and (titled := _find_columns(cells)):
+        if not has_number and (titled := _find_columns(cells, below)):
             columns = titled
             if any(columns.count(each) > 1 for each in set(columns) - {""}):
                 yield TaxRowError(number, "Two titles mean the same. Remove one.")
@@ -124,14 +127,15 @@ def read_rates(rows: Iterable[tuple[int, Row]]) -> Iterator[RateRow | TaxRowErro
             )
 
 
-def _find_columns(cells: list[str]) -> list[str]:
+def _find_columns(cells: list[str], below: list[str]) -> list[str]:
     """Return the column of each cell, or nothing if this is not a row of titles."""
     width = max((at for at, cell in enumerate(cells, 1) if cell), default=0)
     columns = [column_of(cell) for cell in cells[:width]]
     is_complete = any(each.keys() <= set(columns) for each in _REQUIRED)
     # WooCommerce reads its columns by their order, whatever their titles are.
     usual = list(_WOOCOMMERCE)
-    is_by_order = not is_complete and all(len(cell) > 1 for cell in cells[:width])
+    # Without the usual % sign, the row below must confirm that order.
+    is_by_order = not is_complete and _USUAL_END.match("\n".join(below[5:]))
     if width == len(usual) and all(cells[:width]) and (is_by_order or "%" in cells[4]):
         if all(found in ("", usual[at]) for at, found in enumerate(columns)):
             return usual

@@ -143,6 +143,8 @@ def test_ten_columns_are_read_in_woocommerces_order():
     assert rates(GERMAN.replace(" %", "") + row) == rates(GERMAN + row)
     swapped = GERMAN.replace(" %", "").replace("Gesamt", "Shipping")
     assert plan(swapped + row).error_count == 1
+    parts = "Country,State,Zip,City,StateRate,County,Town,Special,Freight,Notes\n"
+    assert plan(f"{parts}US,OH,43215,Columbus,5.75,1.25,0,0,1,").error_count == 1
 
 
 @pytest.mark.parametrize(

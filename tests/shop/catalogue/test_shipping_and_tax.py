@@ -208,7 +208,7 @@ def test_shopify() -> None:
 
 def test_other_titles_are_read_only_if_mapped() -> None:
     """Release 0.5.0 ignored such columns, whose values cartnet may not accept."""
-    text = "id,name,Requires shipping,Weight (grams)\na,A,By lorry,250\n"
+    text = "id,name,Tax class,Weight (grams)\na,A,Reduced rate,250\n"
     assert shipping_and_tax(text) == [(None, None, None)]
 
     mapped = ImportOptions({"weight_grams": "Weight (grams)"})

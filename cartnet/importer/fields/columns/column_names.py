@@ -64,8 +64,8 @@ EXTRA_FIELDS: Final = (
 )
 """The fields whose column title must be spelt as in cartnet's export.
 
-For example, ``track_stock`` is recognised but "Track stock" is not, because other
-programs use that title for values of their own.
+For example, ``tax_class`` is recognised but "Tax class" is not, because other programs
+use that title for values of their own.
 """
 
 _NEWER_IDS: Final = "idprod|id prodotto|id producto"

@@ -253,8 +253,6 @@ def parse_header(
         for role in ("published", "status", "visible", "sellable", "hidden"):
             unknown |= dict.fromkeys(positions.get(role, ()), "visible")
     if platform is PRICE_LIST:
-        if "tax_class" not in (*positions, *column_map):
-            positions |= {name: [at] for at, name in unknown.items() if name == "tax class"}
         follow_chosen_table(positions, chosen, titles)
     apply_column_map(positions, chosen, column_map, prices, platform)
     _drop_unusable_roles(positions, titles, chosen.keys(), platform)

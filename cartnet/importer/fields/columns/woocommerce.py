@@ -112,7 +112,8 @@ def translate_titles(titles: Sequence[str], first_row: Sequence[object]) -> list
     english = [_translate(title) for title in titles]
     for at, title in enumerate(titles[1:]):
         # In every language, an attribute's visibility follows its values.
-        if english[at : at + 2] == ["attribute 1 value", title] and _NUMBER.search(title):
+        is_next = english[at : at + 2] == ["attribute 1 value", title]
+        if is_next and _NUMBER.search(title) and "global" not in title.lower():
             english[at + 1] = "attribute 1 visible"
     layout = _complete_layout(titles)
     # Confirm the layout with the first row. Plugins can add unknown kinds of product,

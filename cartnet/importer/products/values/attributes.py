@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.html_text import plain_line, plain_text
@@ -15,9 +15,6 @@ if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header
     from cartnet.importer.fields.product_rows import ProductRow
     from cartnet.importer.products.completion import ItemRow
-
-_FEATURE_END: Final = re.compile(r"(?::\d+){1,2}(?:,|\Z)")
-"""Matches the position and the flag after each of PrestaShop's "Name:Value:1:0"."""
 
 
 def read_attributes(item: ItemRow, header: Header) -> str:
@@ -54,7 +51,9 @@ def _attributes(row: ProductRow, header: Header) -> Iterator[tuple[str, str]]:
         yield plain_line(names.get(number, "")), plain_text(cell)
     for title, cell in filled("titled attribute"):
         name = plain_line(title.split(":", 1)[-1])
-        yield name, plain_line(cell.replace(header.platform.tag_space, " "))
-    for feature in filter(None, _FEATURE_END.split(row.text("features"))):
-        name, _, value = plain_line(feature).partition(":")
-        yield name, value.strip()
+        text = re.sub(r",(?!\d)", ", ", cell.replace(header.platform.tag_space, " "))
+        yield name.capitalize() if title == name else name, plain_line(text)
+    # PrestaShop writes "Name:Value:Position,Name:Value:Position".
+    for feature in re.split(r"(?<=\d),(?=[^\d:,][^:,]*:)", row.text("features")):
+        name, _, rest = plain_line(feature).partition(":")
+        yield name, re.sub(r"(:\d+){1,2}\Z", "", rest)

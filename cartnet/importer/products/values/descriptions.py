@@ -10,7 +10,7 @@ from cartnet.base.limits import DESCRIPTION_CHARACTERS_MAX, DESCRIPTION_MARKDOWN
 from cartnet.importer.fields.cells.html_markdown import Markdown, escape_text, to_markdown
 from cartnet.importer.fields.cells.html_text import plain_text
 from cartnet.importer.products.values.attributes import read_attributes
-from cartnet.importer.rows.text import one_line, shorten
+from cartnet.importer.rows.text import shorten
 
 if TYPE_CHECKING:
     from cartnet.importer.fields.context import Context
@@ -31,12 +31,15 @@ def description_fields(item: ItemRow, context: Context) -> dict[str, str]:
         # WooCommerce shows a variation's description beside that of its product.
         texts += (parent.text("description") for parent in item.parents)
         texts = [text.replace("\\n", "\n") for text in texts]
-    if header.source and not markdown and "description" not in context.options.columns:
+    if header.source:
         attributes = read_attributes(item, header)
+    if attributes and (markdown or "description" in context.options.columns):
+        row.note("Attributes were left out, because you chose the description's column")
+        attributes = ""
     if not (attributes or any(texts)):
         return {"description": "", "description_markdown": markdown}
     parts = _distinct(texts)
-    item.has_only_attributes = bool(attributes) and not parts
+    item.has_only_additions = not (markdown or plain_text(texts[1] or texts[0]))
     plain = "\n\n".join(map(plain_text, parts))
     plain, is_cut = _append(plain, attributes, DESCRIPTION_CHARACTERS_MAX)
     if is_cut:
@@ -65,12 +68,12 @@ def description_fields(item: ItemRow, context: Context) -> dict[str, str]:
 
 
 def _distinct(texts: list[str]) -> tuple[str, ...]:
-    """Drop the texts that are blank, or only an excerpt of a later one."""
-    words = [one_line(plain_text(text)) for text in texts]
+    """Drop the texts that are blank, or only the first words of a later one."""
+    words = [[word.rstrip(".…") for word in plain_text(text).split()] for text in texts]
     return tuple(
         text
-        for at, text in enumerate(texts)
-        if words[at] and not any(words[at].rstrip(".… ") in w for w in words[at + 1 :])
+        for at, (text, own) in enumerate(zip(texts, words, strict=True))
+        if own and not any(later[: len(own)] == own for later in words[at + 1 :])
     )
 
 
@@ -91,7 +94,9 @@ def _join_markdown(parts: tuple[str, ...], attributes: str, *, keeps_lines: bool
     for part in parts:
         if is_cut := is_cut or room < _ROOM_MIN:
             break
-        found = to_markdown(part, keeps_lines=keeps_lines, limit=room)
+        found = to_markdown(part, keeps_lines=keeps_lines)
+        if len(found.text) > room:
+            found = to_markdown(part, keeps_lines=keeps_lines, limit=room)
         text, is_cut = found if found.text else escape_text(plain_text(part), room)
         texts.append(text)
         room -= len(f"{text}\n\n")

@@ -29,11 +29,12 @@ def tax_fields(item: ItemRow, context: Context) -> dict[str, str]:
     # In WooCommerce, a variation always has the tax status of its product.
     product = item.parents[0] if item.parents and row.kind == "variant" else row
     status = product.word("taxable") or row.word("taxable")
-    statuses = map(str.casefold, row.lists.get("taxes", [status]))
-    is_untaxed = all(each in _UNTAXED or yes_or_no(each) is False for each in statuses)
+    words = [cell.casefold() for cell in row.lists.get("taxes", ()) if cell] or [status]
+    is_untaxed = all(each in _UNTAXED or yes_or_no(each) is False for each in words)
     platform, name = context.header.platform, row.word("tax class")
-    if name in (("", *platform.untaxed) if platform.untaxed else ("parent",)):
-        # A variant without a class is taxed like its product.
+    inherited = "parent" if platform.name == "WooCommerce" else ""
+    # Magento 1 always taxes a variant like its product.
+    if name == inherited or "variant sku" in row.lists:
         name = product.word("tax class") or name
     is_untaxed |= name in platform.untaxed
     is_class = name not in ("parent", *platform.untaxed, *platform.taxed)
