@@ -19,8 +19,8 @@ FILES = {name: export.text for name, export in EXPORTS.items()} | {
     "cartnet": "id,name,price,stock,hidden,group,option\nA,Hat,5.00,1,no,,\n",
     "Medusa 1": "Product Handle,Product Title,Price EUR,Option 1 Name,Option 1 Value\n"
     "hat,Hat,5.00,Size,S\n",
-    "inventory": "Handle,Title,Option1 Name,Option1 Value,SKU,Location,Available,On hand\n"
-    "hat,Hat,Size,S,,North,3,4\n",
+    "inventory": "Handle,Option1 Name,Option1 Value,SKU,Location,Available,On hand\n"
+    "hat,Size,S,,North,3,4\n",
     "inventory by column": "Handle,Title,Option1 Value,SKU,HS Code,COO,North,South\n"
     "hat,Hat,S,,,,3,4\n",
 }
@@ -130,7 +130,9 @@ def test_the_files_have_every_role_of_every_platform():
 
 
 def test_a_fallback_is_listed_only_if_a_row_needs_it():
-    text = "Handle,Title,Variant Price,Type,Product Category,Tags\na,A,5,Hats,Wear,new\n"
+    text = (
+        "Handle,Title,Variant Price,Type,Product Category,Tags\na,A,5,Hats,Wear,new\n"
+    )
     assert parse(text).columns_left_out == ("Product Category", "Tags")
     assert parse(text + "b,B,5,,Wear,new").columns_left_out == ("Tags",)
     assert parse(text + "b,B,5,,,new").columns_left_out == ("Product Category",)

@@ -41,7 +41,8 @@ def notices(text, known=()):
         (wine("Dry and…", "<p>Dry and red.</p>", ""), "Dry and red."),
         (wine(allergens=r"0\,1 g, Egg &amp; milk"), "Allergens: 0,1 g, Egg & milk"),
         (
-            "Typ,Name,Regulärer Preis,Attribut 1 Name,Attribut 1 Wert(e),Attribut 2 Name,"
+            "Typ,Name,Regulärer Preis,Attribut 1 Name,Attribut 1 Wert(e),"
+            "Attribut 2 Name,"
             "Attribut 2 Wert(e),Attribut 2 Sichtbar\nsimple,Wein,9,Lage,Berg,EK,4,0",
             "Lage: Berg",
         ),
@@ -55,10 +56,13 @@ def notices(text, known=()):
         ("id,title,link,availability,material\na,Tie,,,Silk", "Material: Silk"),
         ("Title,StartPrice,*C:Material\nTie,9,Silk", "Material: Silk"),
         ("Title,StartPrice,RelationshipDetails\nTie,9,Ink=Red", "Ink: Red"),
-        ("TITLE,CURRENCY_CODE,QUANTITY,MATERIALS\nTie,,1,raw_silk", "Materials: raw silk"),
+        (
+            "TITLE,CURRENCY_CODE,QUANTITY,MATERIALS\nTie,,1,raw_silk",
+            "Materials: raw silk",
+        ),
         (wine("5 kg", "Up to 25 kg.", ""), "5 kg\n\nUp to 25 kg."),
         (
-            'Name,Tax rules ID,Feature(Name:Value:Position)\n'
+            "Name,Tax rules ID,Feature(Name:Value:Position)\n"
             'Wine,1,"Year:2019:1,Size:0,75 l:2:0,Allergens:Egg, milk:3"',
             "Year: 2019\nSize: 0,75 l\nAllergens: Egg, milk",
         ),
@@ -76,7 +80,9 @@ def test_variation_gets_its_products_texts_but_not_its_choices():
     assert item.description == "Dry.\n\nSmall.\n\nRed.\n\nRegion: Hill"
 
 
-@pytest.mark.parametrize(("title", "description"), [("", None), ("Description", "Red.")])
+@pytest.mark.parametrize(
+    ("title", "description"), [("", None), ("Description", "Red.")]
+)
 def test_chosen_column_is_the_whole_description(title, description):
     (item,) = items(wine("Dry.", "Red."), ImportOptions({"description": title}))
     assert item.description == description
@@ -106,10 +112,20 @@ def test_every_cut_is_reported():
     assert "such as allergens" in notices(wine(allergens="nuts " * 1100))
 
 
-PIECES = ("word ", "*", "<b>a", "<ol><li>b", "<table><tr><td>c<td>d", "<!--", "\n", "&#1;", "\\")
-TEXTS = st.lists(st.tuples(st.sampled_from(PIECES), st.sampled_from((1, 995, 1990))), max_size=3).map(
-    lambda pairs: "".join(piece * count for piece, count in pairs)
+PIECES = (
+    "word ",
+    "*",
+    "<b>a",
+    "<ol><li>b",
+    "<table><tr><td>c<td>d",
+    "<!--",
+    "\n",
+    "&#1;",
+    "\\",
 )
+TEXTS = st.lists(
+    st.tuples(st.sampled_from(PIECES), st.sampled_from((1, 995, 1990))), max_size=3
+).map(lambda pairs: "".join(piece * count for piece, count in pairs))
 
 
 @pytest.mark.standard
@@ -128,12 +144,20 @@ def test_attributes_survive_any_text_and_a_second_import_changes_nothing(short, 
     [
         ("sku,name,price,product_online,tax_class_name", "None", "Taxable Goods"),
         ("sku,name,price,product_online,tax_class_id", "0", "2"),
-        ("SKU,Item Name,Price,Variation Name,Tax - A (6%),Tax - B (1.5%)", "N,N", "N,Y"),
+        (
+            "SKU,Item Name,Price,Variation Name,Tax - A (6%),Tax - B (1.5%)",
+            "N,N",
+            "N,Y",
+        ),
         ("SKU,Item Name,Price,Variation Name,Tax - A (6%)", "N", ""),
         ("Code,Name,Price,Allow Purchases,Tax Class", "Non-Taxable Products", "0"),
         ("Custom SKU,Item,Price,System ID,Tax", "No", "Yes"),
         ("handle,name,retail_price,variant_option_one_name,tax_name", "No Tax", "GST"),
-        ("product_sku,product_name,product_price,type,product_taxable", "false", "true"),
+        (
+            "product_sku,product_name,product_price,type,product_taxable",
+            "false",
+            "true",
+        ),
         ("sku,name,price,slug,taxCategory", "zero", "standard"),
         ("Reference,Name,Price,Quantity,Tax rules ID", "0", "1"),
     ],
@@ -150,7 +174,11 @@ def test_untaxed_items(titles, untaxed, taxed):
 
 @pytest.mark.parametrize(
     ("parent", "own", "tax"),
-    [("None", "", "0"), ("Taxable Goods", "None", "0"), ("None", "Taxable Goods", None)],
+    [
+        ("None", "", "0"),
+        ("Taxable Goods", "None", "0"),
+        ("None", "Taxable Goods", None),
+    ],
 )
 def test_magento_variant_without_a_class_takes_its_products(parent, own, tax):
     (item,) = items(

@@ -161,7 +161,9 @@ class ItemReview:
                 self.findings.add(note, row, name)
         return item
 
-    def _keep_tax(self, row: int, old: DescribedItem | None, item: StagedItem) -> StagedItem:
+    def _keep_tax(
+        self, row: int, old: DescribedItem | None, item: StagedItem
+    ) -> StagedItem:
         """Keep the owner's own tax, and leave out a class that has no rate here."""
         own = old and (old.tax or old.tax_class)
         if item.tax and own and "tax" not in self._header(row).positions:

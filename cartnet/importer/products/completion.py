@@ -38,7 +38,9 @@ _SKIPPED_KINDS: Final = {
     "rule": "it only changes the variants of the product above",
     "other": "it is not a product",
 }
-_INHERITED_LISTS: Final = "option name|category|category levels|gallery|taxes".split("|")
+_INHERITED_LISTS: Final = "option name|category|category levels|gallery|taxes".split(
+    "|"
+)
 _NOT_ALPHANUMERIC: Final = re.compile(r"[\W_]")
 _STORED_DIGITS_MAX: Final = 15
 """A spreadsheet keeps only this many digits of a number."""

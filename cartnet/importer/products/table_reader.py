@@ -240,7 +240,9 @@ class TableReader:
                 self._unknown_columns.survey(number, cells)
                 self._contents.survey(number, cells)
                 for columns in self._header.alternatives.values():
-                    filled = (at for at in columns if at < len(cells) and cell_text(cells[at]))
+                    filled = (
+                        at for at in columns if at < len(cells) and cell_text(cells[at])
+                    )
                     self._context.used_fallbacks.add(next(filled, columns[0]))
             yield number, cells
 

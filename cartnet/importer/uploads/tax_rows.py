@@ -115,7 +115,9 @@ def read_rates(rows: Iterable[tuple[int, Row]]) -> Iterator[RateRow | TaxRowErro
             except BadCell as problem:
                 yield TaxRowError(number, str(problem))
         elif has_number and re.fullmatch("[A-Z]{2}", filled[0]):
-            yield bad_titles or TaxRowError(number, "Put WooCommerce's or Avalara's titles first.")
+            yield bad_titles or TaxRowError(
+                number, "Put WooCommerce's or Avalara's titles first."
+            )
         elif not has_number and len(filled) > 1:
             found = set(map(column_of, filled))
             needed = _REQUIRED["fraction" in found]
@@ -133,10 +135,11 @@ def _find_columns(cells: list[str], below: list[str]) -> list[str]:
     columns = [column_of(cell) for cell in cells[:width]]
     is_complete = any(each.keys() <= set(columns) for each in _REQUIRED)
     # WooCommerce reads its columns by their order, whatever their titles are.
-    usual = list(_WOOCOMMERCE)
     # Without the usual % sign, the row below must confirm that order.
     is_by_order = not is_complete and _USUAL_END.match("\n".join(below[5:]))
-    if width == len(usual) and all(cells[:width]) and (is_by_order or "%" in cells[4]):
+    is_full = width == len(_WOOCOMMERCE) and all(cells[:width])
+    if is_full and (is_by_order or "%" in cells[4]):
+        usual = list(_WOOCOMMERCE)
         if all(found in ("", usual[at]) for at, found in enumerate(columns)):
             return usual
     return columns if is_complete else []

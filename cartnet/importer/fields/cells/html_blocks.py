@@ -8,7 +8,6 @@ from __future__ import annotations
 import re
 from collections import Counter
 from dataclasses import dataclass, field
-from functools import lru_cache
 from typing import Final, NamedTuple
 
 from typing_extensions import override
@@ -203,7 +202,6 @@ def _number(attributes: dict[str, str | None], name: str) -> int:
     return int(text) if re.fullmatch("[1-9][0-9]{0,3}", text) else 1
 
 
-@lru_cache(maxsize=4)
 def read_blocks(html: str, *, keeps_lines: bool) -> list[Block]:
     """Return the blocks that have text.
 

@@ -20,7 +20,6 @@ from cartnet.importer.fields.cells.html_blocks import (
 )
 from cartnet.importer.fields.cells.html_text import html_in
 from cartnet.importer.fields.cells.markdown_lines import format_lines
-from cartnet.importer.rows.text import shorten
 from cartnet.shop.pages.markdown import TABLE_CELLS_MAX
 
 if TYPE_CHECKING:
@@ -39,7 +38,7 @@ class Markdown(NamedTuple):
 
 # Cached, because the variants of a product all repeat the same description.
 @lru_cache(maxsize=8)
-def to_markdown(description: str, *, keeps_lines: bool = False, limit: int = DESCRIPTION_MARKDOWN_CHARACTERS_MAX) -> Markdown:
+def to_markdown(description: str, *, keeps_lines: bool = False) -> Markdown:
     """Convert a description, which may also be plain text.
 
     :param keeps_lines: whether a line feed breaks the line, as it does in WordPress.
@@ -51,22 +50,17 @@ def to_markdown(description: str, *, keeps_lines: bool = False, limit: int = DES
     # If the result is too long, shorten the text and convert it again. Cutting the
     # Markdown itself could break its markup.
     total = sum(len(run.text) for block in blocks for run in block.runs)
-    length = min(total, 2 * limit)
+    length = min(total, 2 * DESCRIPTION_MARKDOWN_CHARACTERS_MAX)
     while True:
         writer = _Writer()
         writer.write(_first_characters(blocks, length) if length < total else blocks)
         text = "\n".join(writer.lines)
-        if len(text) <= limit and (
+        if len(text) <= DESCRIPTION_MARKDOWN_CHARACTERS_MAX and (
             not writer.has_table or _count_cells(writer.lines) <= TABLE_CELLS_MAX
         ):
             return Markdown(text, length < total) if writer.has_markup else Markdown()
-        length = min(length * limit // len(text), length) * 9 // 10
-
-
-def escape_text(text: str, limit: int) -> Markdown:
-    """Return Markdown that shows a plain text as it is."""
-    escaped = "\n".join(line for line, _ in format_lines([Run(text)]))
-    return Markdown(shorten(escaped, limit), len(escaped) > limit)
+        fitting = length * DESCRIPTION_MARKDOWN_CHARACTERS_MAX // len(text)
+        length = min(fitting, length) * 9 // 10
 
 
 def _count_cells(lines: list[str]) -> int:

@@ -156,7 +156,7 @@ class Header:
 
     @cached_property
     def alternatives(self) -> dict[str, Sequence[int]]:
-        """The roles with several columns, of which only the first filled one is read."""
+        """The roles with several columns, of which the first filled one is read."""
         reads_all = {*LIST_ROLES, "price"} if self.variants else {*LIST_ROLES}
         if self.platform.categories.adds_further:
             reads_all.add("category")

@@ -33,7 +33,8 @@ def read_attributes(item: ItemRow, header: Header) -> str:
 
 def _attributes(row: ProductRow, header: Header) -> Iterator[tuple[str, str]]:
     def filled(role: str) -> Iterator[tuple[str, str]]:
-        cells = zip(header.positions.get(role, ()), row.lists.get(role, ()), strict=False)
+        positions = header.positions.get(role, ())
+        cells = zip(positions, row.lists.get(role, ()), strict=False)
         return ((header.titles[at], cell) for at, cell in cells if cell)
 
     # Columns are paired by their numbers, because some may be missing or ignored.
