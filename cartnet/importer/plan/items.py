@@ -62,6 +62,16 @@ _UNTAXED: Final = Note(
 _CLASSIFIED: Final = _UNTAXED._replace(
     text="The tax on {items} will follow the tax class from the old shop"
 )
+_KEPT_TAX: Final = Note(
+    "The old shop's tax in brackets was left out for {items}, because the item has its"
+    " own tax here, or the class has no rate in Settings. Check their tax",
+    is_warning=True,
+)
+_KEPT_DESCRIPTION: Final = Note(
+    "The file has no description for {items} already in the shop, so their attributes"
+    " were left out too. Check that their descriptions are complete",
+    is_warning=True,
+)
 _NO_RATE: Final = Note(
     "The tax class of {items} has no rate, so the standard rate applies. In Settings,"
     " under Tax, enter a rate for each class in brackets. Use Add tax class if the"
@@ -129,6 +139,12 @@ class ItemReview:
             item = self._merge_export(row, old, item)
         if old and old.extra_categories and header.platform.categories.adds_further:
             item = self._add_categories(row, old.extra_categories, item)
+        is_rewritten = old and item.description not in (None, old.description)
+        if is_rewritten and self._parsed.only_additions.get(str(row)):
+            self.findings.add(_KEPT_DESCRIPTION, row)
+            item = replace(item, description=None, description_markdown=None)
+        if header.source not in (None, "cartnet", "Shopify", "WooCommerce"):
+            item = self._keep_tax(row, old, item)
         if (name := item.tax_class) and name not in self._tax_classes:
             if header.is_platform_export:
                 name = shop_class(name, self._tax_classes)
@@ -143,6 +159,22 @@ class ItemReview:
             if not own_rate:
                 note = _NO_ZERO_RATE if name == "zero-rate" else _NO_RATE
                 self.findings.add(note, row, name)
+        return item
+
+    def _keep_tax(
+        self, row: int, old: DescribedItem | None, item: StagedItem
+    ) -> StagedItem:
+        """Keep the owner's own tax, and leave out a class that has no rate here."""
+        own = old and (old.tax or old.tax_class)
+        if item.tax and own and "tax" not in self._header(row).positions:
+            if own != "0.00":
+                self.findings.add(_KEPT_TAX, row, "0 %")
+            return replace(item, tax=None)
+        if item.tax_class and "tax_class" not in self._parsed.options.columns:
+            name = shop_class(item.tax_class, self._tax_classes)
+            if own != name and (own or name not in self._tax_classes):
+                self.findings.add(_KEPT_TAX, row, name)
+                return replace(item, tax_class=None)
         return item
 
     def _add_categories(
@@ -189,7 +221,7 @@ class ItemReview:
     ) -> None:
         """Warn of the doubtful ones among the changes that a row makes."""
         header, add = self._header(row), self.findings.add
-        if changes.get("tax") == "0" and "taxable" in header.positions:
+        if changes.get("tax") == "0" and header.is_platform_export:
             add(_UNTAXED, row)
         if "tax_class" in changes and "tax class" in header.positions:
             add(_CLASSIFIED, row, changes["tax_class"])

@@ -438,6 +438,8 @@ class ListRows:
         if row.text("name"):
             self._above, self._named_cells = row, cells
         elif self._above is not None and self._continues(row):
+            if self._above.text("description") and not row.text("description"):
+                row.texts["short"] = row.text("short") or self._above.text("short")
             for role, fields in _SHARED_BY_VARIANTS.items():
                 if self._above.text(role) and not row.text(role):
                     row.texts[role] = self._above.texts[role]

@@ -37,7 +37,7 @@ class Markdown(NamedTuple):
 
 
 # Cached, because the variants of a product all repeat the same description.
-@lru_cache(maxsize=1)
+@lru_cache(maxsize=8)
 def to_markdown(description: str, *, keeps_lines: bool = False) -> Markdown:
     """Convert a description, which may also be plain text.
 

@@ -154,6 +154,15 @@ class Header:
             and (role != "sku" or is_list)
         )
 
+    @cached_property
+    def alternatives(self) -> dict[str, Sequence[int]]:
+        """The roles with several columns, of which the first filled one is read."""
+        reads_all = {*LIST_ROLES, "price"} if self.variants else {*LIST_ROLES}
+        if self.platform.categories.adds_further:
+            reads_all.add("category")
+        found = self.positions.items()
+        return {role: at for role, at in found if len(at) > 1 and role not in reads_all}
+
     @property
     def left_out(self) -> tuple[str, ...]:
         """The titles of the columns that are ignored."""
