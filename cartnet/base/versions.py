@@ -279,3 +279,6 @@ LISTED_COPIES: Final = Capability(V11)
 
 STAFF_DISCOUNTS: Final = Capability(V11)
 """Staff can give a discount without a code."""
+
+COMPARE_AT_GRACE: Final = Capability(V11)
+"""A compare-at price within a day of a new price belongs to the same reduction."""

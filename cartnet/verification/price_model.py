@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from fractions import Fraction
+from itertools import pairwise
 from math import floor, inf
 from typing import Any, Final, NamedTuple
 
@@ -18,6 +19,7 @@ Rate = Fraction | None
 """A tax rate in per cent, or None for an amount that is not taxed."""
 
 PRIOR_PRICE_SECONDS: Final = 30 * 24 * 3600
+_GRACE_SECONDS: Final = 24 * 3600
 
 
 class TableRate(NamedTuple):
@@ -152,10 +154,16 @@ def prior_price(
     for sale in sales:
         times |= {sale["starts_at"], sale.get("ends_at") or 0}
         times |= {*sale.get("excluded", {}).values()}
-    began, seen = 0, None
-    for time in sorted(times):
-        if time <= at and (current := offer(time)) not in (seen, None):
-            began, seen = time, current
+    began, priced_at, seen, is_mark_late = 0, 0, None, False
+    for time, end in pairwise([*sorted(each for each in times if each <= at), at]):
+        if (current := offer(time)) is None:
+            continue
+        price, is_marked = current
+        if price != seen:
+            began, priced_at, seen = time, time, price
+        elif is_mark_late:
+            began = time
+        is_mark_late = not is_marked and end > priced_at + _GRACE_SECONDS
     first = began - PRIOR_PRICE_SECONDS
     offers = [offer(time) for time in {first, *times} if first <= time < began]
     return min((each[0] for each in offers if each is not None), default=None)

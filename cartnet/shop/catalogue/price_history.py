@@ -3,7 +3,8 @@
 The prior price is the lowest price in the 30 days before a reduction began (Article 6a
 of Directive 98/6/EC). A reduction begins when customers see another offer than the one
 they saw last: another price, or the same price newly marked as reduced. They see no
-offer while an item is hidden or removed.
+offer while an item is hidden or removed. Programs may set a price and its mark in two
+calls, so a mark that is missing only on the price's first day begins no reduction.
 
 An item's row holds its prices up to its last edit. Later prices follow from the row and
 the sales, so a sale need not write to any item.
@@ -37,6 +38,9 @@ if TYPE_CHECKING:
 
 PRIOR_PRICE_SECONDS: Final = 30 * 24 * 3600
 """The length of the time before a reduction in which the lowest price is sought."""
+
+COMPARE_AT_GRACE_SECONDS: Final = 24 * 3600
+"""A compare-at price this soon after a new price belongs to the same reduction."""
 
 PRICE_PERIODS_MAX: Final = 16
 """The most earlier prices that an item keeps. Older ones merge to the lower price."""
@@ -98,8 +102,13 @@ def prior_price(row: ItemRow, schedule: Schedule) -> int:
     return price if lowest is None else lowest
 
 
-def with_history(old: ItemRow | None, new: ItemRow, schedule: Schedule) -> ItemRow:
-    """Return ``new``, with the prices that ``old`` had until ``schedule.at``."""
+def with_history(
+    old: ItemRow | None, new: ItemRow, schedule: Schedule, *, has_grace: bool = True
+) -> ItemRow:
+    """Return ``new``, with the prices that ``old`` had until ``schedule.at``.
+
+    :param has_grace: Whether ``versions.COMPARE_AT_GRACE`` applies.
+    """
     follows_offers = schedule.offers_since is not None
     if old is None:
         # Without a history, the item would seem to have been offered before the sales
@@ -121,6 +130,8 @@ def with_history(old: ItemRow | None, new: ItemRow, schedule: Schedule) -> ItemR
     if follows_offers:
         usual = max(old.price, old.compare_at_price or 0)
         unreduced = [each.until for each in later if each.price == usual]
+        if has_grace and unreduced and _is_within_grace(usual, periods, unreduced[-1]):
+            unreduced = []
         earliest = max([_earliest_start(history, schedule), *unreduced])
         changed_at, periods = _continued(price, periods, earliest)
     else:
@@ -131,6 +142,12 @@ def with_history(old: ItemRow | None, new: ItemRow, schedule: Schedule) -> ItemR
     kept = [each for each in periods if each.until > changed_at - PRIOR_PRICE_SECONDS]
     encoded = msgspec.json.encode(History(changed_at, _compact(kept, changed_at)))
     return replace(new, price_history=encoded.decode())
+
+
+def _is_within_grace(price: int, periods: Sequence[Period], until: int) -> bool:
+    """Return whether the price of the period that ends at ``until`` was still new."""
+    earlier = [each for each in periods if each.until <= until]
+    return until - _offered_since(price, earlier, 0) <= COMPARE_AT_GRACE_SECONDS
 
 
 def _changes_offer(old: ItemRow, new: ItemRow, follows_offers: bool) -> bool:
@@ -263,6 +280,10 @@ def may_follow_offers(tables: Tables) -> bool:
     return versions.OFFER_HISTORY.is_available(group.version(tables))
 
 
+def _has_grace(tables: Tables) -> bool:
+    return versions.COMPARE_AT_GRACE.is_available(group.version(tables))
+
+
 def _may_record(tables: Tables) -> bool:
     # On PostgreSQL, the version may have been raised since the command read it.
     return (
@@ -280,8 +301,8 @@ def record_edit(tables: Tables, old: ItemRow | None, new: ItemRow) -> ItemRow:
         if not _may_record(tables):
             return new
         start_recording(tables)
-    now = sale_prices.command_time(tables)
-    return with_history(old, new, sale_prices.schedule(tables, now))
+    schedule = sale_prices.schedule(tables, sale_prices.command_time(tables))
+    return with_history(old, new, schedule, has_grace=_has_grace(tables))
 
 
 def record_commit(tables: Tables) -> None:
@@ -291,10 +312,14 @@ def record_commit(tables: Tables) -> None:
     """
     if _may_record(tables):
         now = sale_prices.command_time(tables)
-        tables.put(replace(start_recording(tables), id=IMPORT_SALES, shown_at=now))
+        copy = replace(start_recording(tables), id=IMPORT_SALES, shown_at=now)
+        tables.put(replace(copy, has_grace=int(_has_grace(tables))))
 
 
 def with_import_history(tables: Tables, old: ItemRow | None, new: ItemRow) -> ItemRow:
     """Return the row ``new`` of the latest import job, with the prices until then."""
     row = tables.get(SalesRow, IMPORT_SALES)
-    return new if row is None else with_history(old, new, sale_prices.to_schedule(row))
+    if row is None:
+        return new
+    schedule = sale_prices.to_schedule(row)
+    return with_history(old, new, schedule, has_grace=bool(row.has_grace))

@@ -181,6 +181,8 @@ class SalesRow(msgspec.Struct, frozen=True, gc=False):
     :ivar offers_since: The time since which the history follows the rules of
         ``versions.OFFER_HISTORY``, or null if it does not yet.
     :ivar dropped_until: The latest end of a sale that was dropped to make room.
+    :ivar has_grace: In an import job's copy, 1 if ``versions.COMPARE_AT_GRACE`` was
+        available at the commit.
     """
 
     id: int
@@ -191,6 +193,7 @@ class SalesRow(msgspec.Struct, frozen=True, gc=False):
     notified_at: int = 0
     offers_since: Annotated[int | None, Since(10)] = None
     dropped_until: Annotated[int, Since(10)] = 0
+    has_grace: Annotated[int, Since(11)] = 0
 
 
 @stored("import_jobs", "batch", kept=True)

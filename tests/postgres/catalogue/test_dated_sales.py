@@ -87,6 +87,14 @@ class SaleTests(TestCase):
         await store.propose(SaveSettings(None, None, 0, SETTINGS, "", "operator"))
         assert (await store.read(rules.items)).items[0].prior_price == 200
 
+    async def test_compare_at_price_may_follow_through_another_process(self) -> None:
+        store, other = (await self.process()).groups["it"], await self.process()
+        await store.propose(SaveSettings(None, None, 0, SETTINGS, "", "operator"))
+        await store.propose(set_price(80))
+        other.advance_clock(10)
+        await other.groups["it"].propose(set_price(80, compare_at_price=100))
+        assert (await store.read(rules.items)).items[0].prior_price == 100
+
     async def test_excluded_item_is_sold_at_its_price(self) -> None:
         shop = await self.process()
         store, ada = shop.groups["it"], await shop.new_customer()

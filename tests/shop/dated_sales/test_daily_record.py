@@ -26,6 +26,8 @@ def lowest_before_reduction(days):
     seen = [day for day, offer in enumerate(days) if offer]
     while days[seen[-1]] == days[-1]:
         began = seen.pop()
+    if days[seen[-1]].price == days[-1].price != days[seen[-2]].price:
+        began = seen[-1]  # The mark was missing only on the price's first day.
     prices = [offer.price for offer in days[began - 30 : began] if offer]
     return min(prices, default=days[-1].price)
 

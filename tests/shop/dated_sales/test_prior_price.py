@@ -173,6 +173,41 @@ def test_late_compare_at_price_begins_a_reduction(shop, hidden_days):
     assert shop.item().prior_price == 800
 
 
+@pytest.mark.parametrize("by_job", [False, True])
+@pytest.mark.parametrize(("seconds", "prior"), [(2, 1000), (DAY, 1000), (DAY + 2, 800)])
+def test_compare_at_price_may_follow_within_a_day(shop, seconds, prior, by_job):
+    """An edit in between neither ends that day nor prolongs it."""
+    shop.edit(price=800)
+    shop.wait(seconds // 2)
+    shop.edit(category="Outlet")
+    shop.wait(seconds // 2)
+    if by_job:
+        shop.commit_job(StagedItem("hat", compare_at_price=1000))
+    else:
+        shop.edit(compare_at_price=1000)
+    assert shop.item().prior_price == prior
+    shop.wait(50 * DAY)
+    shop.merge()
+    shop.edit(category="Hats")
+    assert shop.item().prior_price == prior
+
+
+def test_upgrade_does_not_change_the_history_of_a_committed_import():
+    shop = HatShop(versions.V10)
+    shop.show_prior_prices()
+    items = "hat", "B", "C"
+    for item in items:
+        shop.edit(item, 80)
+    shop.wait(5)
+    shop.edit(compare_at_price=1000)
+    shop.commit_job(StagedItem("B", compare_at_price=1000))
+    migrate(shop.replica._tables, versions.V11)
+    shop.replica._tables.flush()
+    shop.merge()
+    shop.edit("C", compare_at_price=1000)
+    assert [shop.item(each).prior_price for each in items] == [80, 80, 999]
+
+
 def test_end_of_the_deeper_sale_begins_a_reduction(shop):
     shop.sale()
     shop.sale("deep", "50", start=DAY, end=2 * DAY)

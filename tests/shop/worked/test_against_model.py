@@ -100,6 +100,20 @@ def test_prior_prices_are_the_lowest_of_thirty_days(shop):
     assert compared
 
 
+def test_compare_at_price_in_a_second_edit(shop):
+    shop.edit("tea", price=900, compare_at_price=0, hidden=False)
+    for price, seconds, prior in [(800, DAY // 2, 900), (700, 2 * DAY, 700)]:
+        shop.skip(31 * DAY)
+        shop.edit("tea", price=price, compare_at_price=0)
+        shop.skip(seconds)
+        shop.edit("tea", compare_at_price=900)
+
+        now = shop.next_second()
+        (item,) = shop.ask("get_items", ids=["tea"])["items"]
+        assert item["prior_price"] == prior
+        assert price_model.prior_price(shop.edits["tea"], shop.sales, now) == prior
+
+
 def test_prior_prices_stay_low_enough_when_a_long_history_is_merged(shop):
     for _ in range(50):
         shop.edit("tea", price=shop.random.randrange(1, 20_000))
