@@ -22,6 +22,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import Heartbeat, HeartbeatReply, Upgrade
 from cartnet.replication.replica.backup_source import BackupSource
 from cartnet.replication.replica.fault_gate import FaultGate
+from cartnet.replication.replica.inbound_connection import InboundConnection
 from cartnet.replication.replica.listener import Listener, listen_on
 from cartnet.replication.replica.log_time import LogTime
 from cartnet.replication.replica.scrubber import (
@@ -595,7 +596,7 @@ class Replica:
                 decoded = self._decode_arguments(
                     request.call, request.args, trusted=True
                 )
-                return self._handle_backup_call(decoded)
+                return self._handle_backup_call(decoded, caller)
             case "members" | "add_replica" | "remove_replica":
                 return self._handle_membership_call(
                     self._decode_arguments(
@@ -614,7 +615,9 @@ class Replica:
             return reconfiguration.remove(arguments.name)
         return succeed(reconfiguration.members())
 
-    def _handle_backup_call(self, arguments: Arguments) -> Deferred[Any]:
+    def _handle_backup_call(
+        self, arguments: Arguments, caller: Caller
+    ) -> Deferred[Any]:
         components = self._require_running()
         driver = components.driver
         if isinstance(arguments, HoldLog):
@@ -628,7 +631,19 @@ class Replica:
             return succeed(self._backup_source.read(arguments.copy, arguments.part))
         # Do a linearizable read first, so that the copy has every acknowledged write.
         barrier: Deferred[Any] = driver.read(lambda _: None)
+        barrier.addCallback(lambda _: self._reject_older_backup(caller))
         return barrier.addCallback(lambda _: self._backup_source.take(arguments.copy))
+
+    def _reject_older_backup(self, caller: Caller) -> None:
+        """Refuse a copy to a release that can neither verify nor redact newer rows."""
+        client = caller.client if isinstance(caller, InboundConnection) else None
+        if client is not None and client.speaks < self.version:
+            # Older commands would replace the message of a `bad_request`.
+            raise ApiError(
+                "conflict",
+                f"The shop runs cartnet {__version__}, and an older release cannot"
+                f" back it up. Make the backup with cartnet {__version__}.",
+            )
 
     def _heartbeat(self) -> HeartbeatResponse:
         if self._components is None or self.gate.state != "alive":

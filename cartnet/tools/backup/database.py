@@ -11,12 +11,15 @@ from dataclasses import dataclass
 from tempfile import gettempdir
 from typing import TYPE_CHECKING, Final
 
+from cartnet import __version__
+from cartnet.base import versions
 from cartnet.base.limits import CLOCK_SKEW_SECONDS_MIN
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
 from cartnet.postgres import bulk
 from cartnet.replication.objects import group as groups
 from cartnet.replication.storage import digest
+from cartnet.shop.assembly.machines import TABLES
 from cartnet.shop.orders.tables import InventoryCountersRow
 from cartnet.tools.backup.file_writer import add_empty_group, writing_to
 from cartnet.tools.backup.pipeline import Destination
@@ -41,7 +44,7 @@ PROGRESS_INTERVAL_ROWS: Final = 50_000
 def open_shop(url: str, topology: Topology) -> Iterator[bulk.BulkDatabase]:
     """Open a shop's database for reading, in one transaction.
 
-    :raises ToolError: if the database holds no shop.
+    :raises ToolError: if the database holds no shop, or data of a later release.
     """
     with _connect(url, writes=False) as database:
         schemas = database.groups()
@@ -50,6 +53,12 @@ def open_shop(url: str, topology: Topology) -> Iterator[bulk.BulkDatabase]:
             raise ToolError(
                 f"the database has no {' and no '.join(missing)}: check that it is the"
                 " shop's database, and that the configuration lists the shop's groups"
+            )
+        rows = [*database.group(topology.inventory.name).read(TABLES["machine"])]
+        if any(groups.GroupRow(*row).minimum_version > versions.NEWEST for row in rows):
+            raise ToolError(
+                f"The shop has newer data, which cartnet {__version__} would leave"
+                " out. Use the release that the shop runs."
             )
         yield database
 
