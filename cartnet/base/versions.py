@@ -282,3 +282,6 @@ STAFF_DISCOUNTS: Final = Capability(V11)
 
 COMPARE_AT_GRACE: Final = Capability(V11)
 """A compare-at price within a day of a new price belongs to the same reduction."""
+
+SALE_NOTICE: Final = Capability(V11)
+"""A shop created at this version limits by default how early sales are announced."""

@@ -12,7 +12,6 @@ from cartnet.base.categories import category_path
 from cartnet.base.limits import (
     IMPORT_JOB_PART_ITEMS_MAX,
     ITEM_IDS_MAX,
-    ORDERS_PAGE_BYTES_MAX,
     STAGED_ITEMS_MAX,
 )
 from cartnet.replication.rpc.arguments import Arguments
@@ -72,7 +71,6 @@ from cartnet.shop.catalogue.results import (
     ShownItem,
     Staged,
 )
-from cartnet.shop.catalogue.rules import list_page
 from cartnet.shop.catalogue.stock_ledger import Balance
 
 SHARED_CHANGES_MAX: Final = 500
@@ -565,9 +563,6 @@ SCAN_ITEMS: Final = Call(
     is_large=True,
     group="inventory",
     since=versions.V9,
-    query=lambda tables, args: list_page(
-        tables, args.after, ORDERS_PAGE_BYTES_MAX, as_shown=True
-    ),
 )
 
 SET_STOCK: Final = Call(

@@ -96,6 +96,7 @@ class CatalogueHandlers(Listener):
         dispatcher.serve(FIND_ITEM, self._find_item)
         dispatcher.serve(calls.GET_PAGE_REVISION, self._get_page_revision)
         dispatcher.serve(calls.LIST_ITEMS, self._list_items)
+        dispatcher.serve(calls.SCAN_ITEMS, self._scan_items)
         dispatcher.serve(calls.GET_IMPORT, self._get_import)
         for call in calls.CALLS:
             if call.access == "staff" and call.command is not None:
@@ -246,6 +247,17 @@ class CatalogueHandlers(Listener):
             context,
             require_initialised(
                 lambda tables: catalogue.list_page(tables, after, ORDERS_PAGE_BYTES_MAX)
+            ),
+        )
+
+    async def _scan_items(
+        self, context: RequestContext[calls.ListItemsArgs]
+    ) -> DescribedItems:
+        after, now = context.args.after, self._dispatcher.store.now()
+        return await self._dispatcher.read_linearizable(
+            context,
+            lambda tables: catalogue.list_page(
+                tables, after, ORDERS_PAGE_BYTES_MAX, as_shown=True, now=now
             ),
         )
 

@@ -174,7 +174,12 @@ def _described(item: Item, description: DescriptionRow | None) -> DescribedItem:
 
 
 def list_page(
-    tables: Tables, after: str | None, length_max: int, *, as_shown: bool = False
+    tables: Tables,
+    after: str | None,
+    length_max: int,
+    *,
+    as_shown: bool = False,
+    now: int = 0,
 ) -> DescribedItems:
     """Return a page of items with their descriptions, of at most ``length_max`` bytes.
 
@@ -183,9 +188,10 @@ def list_page(
     :param after: The id of the last item on the previous page.
     :param as_shown: Whether to return what customers see instead: reduced prices with
         their periods, and no hidden items. Any page may then be empty.
+    :param now: The wall-clock time, which decides the future sales that are shown.
     """
     sales = sale_prices.schedule(tables) if as_shown else None
-    periods = SalePeriods(tables) if as_shown else None
+    periods = SalePeriods(tables, now) if as_shown else None
     has_extra = after is None and view.has_extra_categories(tables)
     listed: list[DescribedItem] = []
     length = 0

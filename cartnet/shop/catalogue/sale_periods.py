@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from cartnet.shop.catalogue import price_history, sale_prices
 from cartnet.shop.catalogue.results import SalePeriod
+from cartnet.shop.settings.rules import sale_notice_days
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -15,12 +16,15 @@ if TYPE_CHECKING:
 
 
 class SalePeriods:
-    """Finds the periods of many items during one read."""
+    """Finds the periods of many items, from the sales that are public at ``now``."""
 
-    def __init__(self, tables: Tables) -> None:
+    def __init__(self, tables: Tables, now: int) -> None:
         shown = sale_prices.schedule(tables)
         self._now = shown.at
         self._sales = [s for s in shown.sales if s.state_at(shown.at) != "ended"]
+        if (days := sale_notice_days(tables)) is not None:
+            latest = max(now, shown.at) + days * 24 * 3600
+            self._sales = [each for each in self._sales if each.starts_at <= latest]
         self._at = cache(partial(sale_prices.schedule, tables))
 
     def find(self, row: ItemRow) -> SalePeriod | None:

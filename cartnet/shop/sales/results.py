@@ -36,11 +36,14 @@ class ListedSales(msgspec.Struct, frozen=True, omit_defaults=True):
         none have been recorded yet.
     :ivar large_during_sales: Whether sale and prior prices would make this small
         catalogue too large for ``get_inventory`` and ``watch_inventory``.
+    :ivar notice_days: How many days ahead the product feed announces a sale. It is
+        absent if there is no limit.
     """
 
     sales: tuple[ListedSale, ...]
     recorded_since: int | None = None
     large_during_sales: bool = False
+    notice_days: int | None = None
 
 
 class UnreducedItem(msgspec.Struct, frozen=True, omit_defaults=True):

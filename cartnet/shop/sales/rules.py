@@ -86,6 +86,7 @@ def list_all(tables: Tables) -> ListedSales:
         tuple(_to_response(sale, shown.at) for sale in sales),
         None if row is None else row.recorded_since,
         size.is_large_during_sales(tables),
+        settings.sale_notice_days(tables),
     )
 
 

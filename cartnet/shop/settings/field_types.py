@@ -42,6 +42,9 @@ PAYMENT_DAYS_MAX: Final = PAYMENT_MINUTES_MAX // (24 * 60)
 INVOICE_YEARS_MAX: Final = 100
 """The most years for which invoices can keep a deleted customer's name."""
 
+SALE_NOTICE_DAYS_MAX: Final = 365
+"""The most days of notice that can be set for sales in the product feed."""
+
 
 def _integer(low: int, high: int) -> Meta:
     return Meta(ge=low, le=high, description=f"an integer from {low} to {high}")
@@ -181,6 +184,7 @@ VatId = Annotated[
 ]
 InvoiceYears = Annotated[int, _integer(1, INVOICE_YEARS_MAX)]
 Decimals = Annotated[int, _integer(0, DECIMALS_MAX)]
+NoticeDays = Annotated[int, _integer(0, SALE_NOTICE_DAYS_MAX)]
 PaymentDays = Annotated[int, _integer(1, PAYMENT_DAYS_MAX)]
 PaymentMinutes = Annotated[int, _integer(1, PAYMENT_MINUTES_MAX)]
 Destinations = Annotated[

@@ -54,6 +54,7 @@ from cartnet.shop.settings.field_types import (
     InvoiceYears,
     LanguageTag,
     Notice,
+    NoticeDays,
     PageUrl,
     PaymentDays,
     PaymentMinutes,
@@ -302,6 +303,8 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar menu: The links in the header.
     :ivar home_categories: Whether the home page shows the top categories with pictures.
     :ivar home_offers: Whether the home page shows some reduced products.
+    :ivar sale_notice_days: How many days ahead the product feed announces a sale. Null
+        means 2, or no limit in a shop that was created before release 0.10.0.
     """
 
     version: int = 0
@@ -363,6 +366,9 @@ class Settings(msgspec.Struct, frozen=True):
     menu: Annotated[tuple[MenuLink, ...], Accepts(Menu), Since(versions.V10)] = ()
     home_categories: Annotated[bool, Accepts(Flag), Since(versions.V10)] = False
     home_offers: Annotated[bool, Accepts(Flag), Since(versions.V10)] = False
+    sale_notice_days: Annotated[
+        int | None, Accepts(NoticeDays), Since(versions.V11)
+    ] = None
 
     @property
     def seller(self) -> Seller:

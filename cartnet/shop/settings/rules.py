@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import lru_cache
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 from msgspec.structs import replace
@@ -20,6 +20,8 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.settings.commands import SaveSettings
 
+_SALE_NOTICE_DAYS: Final = 2
+
 
 def saved(tables: Tables) -> Settings | None:
     """Return the saved settings, or None while the configuration file applies."""
@@ -33,6 +35,15 @@ def saved(tables: Tables) -> Settings | None:
 def shipping_method_ids(tables: Tables) -> set[str]:
     settings = saved(tables)
     return {each.id for each in settings.shipping_methods} if settings else set()
+
+
+def sale_notice_days(tables: Tables) -> int | None:
+    """Return how many days ahead a sale becomes public, or None for no limit."""
+    settings = saved(tables)
+    if settings is not None and settings.sale_notice_days is not None:
+        return settings.sale_notice_days
+    is_new_shop = versions.SALE_NOTICE.is_available(group.first_version(tables))
+    return _SALE_NOTICE_DAYS if is_new_shop else None
 
 
 @lru_cache(maxsize=1)

@@ -64,7 +64,8 @@ class FeedReport(msgspec.Struct):
 
     :ivar problems: Google refuses items with ``no_picture``, ``picture_format``,
         ``no_price`` or ``same_id``, and may limit those with ``bad_gtin``,
-        ``no_gtin`` or ``no_brand``.
+        ``no_gtin`` or ``no_brand``. It cannot match those with ``spaced_sku`` to their
+        pages, and needs a new fetch when a sale ends for ``price_after_sale``.
     """
 
     url: str

@@ -14,7 +14,7 @@ from urllib.parse import quote
 from cartnet.base.categories import category_levels
 from cartnet.base.currencies import format_amount
 from cartnet.shop.catalogue import net_content
-from cartnet.web.pages.identifiers import public_gtin, to_id
+from cartnet.web.pages.identifiers import public_gtin, to_id, to_sku
 from cartnet.web.pages.structured_data import variant_properties
 from cartnet.web.pages.urls import item_url, picture_url
 
@@ -32,6 +32,8 @@ Reason: TypeAlias = Literal[
     "bad_gtin",
     "no_gtin",
     "no_brand",
+    "spaced_sku",
+    "price_after_sale",
 ]
 
 DECLARATION: Final = b'<?xml version="1.0" encoding="UTF-8"?>\n'
@@ -46,6 +48,7 @@ _LENGTHS: Final = {
     "g:brand": 70,
 }
 _OPEN_SALE_SECONDS: Final = 365 * 24 * 3600
+_EXPIRY_SECONDS: Final = 365 * 24 * 3600  # Google refuses an item that expires later.
 _LAST_TIME: Final = int(datetime(9999, 12, 31, 23, 59, tzinfo=UTC).timestamp())
 _LONG_COLOUR: Final = re.compile("([^/]{40})[^/]+")  # Slashes separate colours.
 
@@ -95,6 +98,7 @@ def format_entry(item: DisplayItem, shop: Settings, url: str) -> bytes:
         ("g:price", money(item.former_price or item.price)),
         ("g:sale_price", None if sale_price is None else money(sale_price)),
         ("g:sale_price_effective_date", sale_dates),
+        ("g:expiration_date", _expiration_date(item)),
         *_unit_pricing(item),
         ("g:product_type", " > ".join(category_levels(item.category or ""))),
         ("g:brand", item.brand),
@@ -120,6 +124,27 @@ def find_problems(item: DisplayItem) -> Iterator[Reason]:
         yield "no_brand"
     elif not item.gtin:
         yield "no_gtin"
+    if item.group and to_sku(item.id) != to_id(item.id) and not public_gtin(item):
+        yield "spaced_sku"
+    if _shortfall_after_sale(item):
+        yield "price_after_sale"
+
+
+def _shortfall_after_sale(item: DisplayItem) -> int:
+    """Return by how much ``g:price`` will be too low once the running sale ends."""
+    period = item.sale_period
+    if item.regular_price is None or period is None or period.ends_at is None:
+        return 0
+    return item.regular_price - (item.former_price or item.price)
+
+
+def _expiration_date(item: DisplayItem) -> str | None:
+    """Return the end of a sale after which Google would advertise too low a price."""
+    period = item.sale_period
+    if period is None or period.ends_at is None or _shortfall_after_sale(item) <= 0:
+        return None
+    is_accepted = period.ends_at - period.starts_at <= _EXPIRY_SECONDS
+    return _format_time(period.ends_at) if is_accepted else None
 
 
 def _has_identifier(item: DisplayItem) -> bool:
@@ -149,11 +174,12 @@ def _sale(item: DisplayItem) -> tuple[int | None, str | None]:
 
 def _format_dates(starts_at: int, ends_at: int) -> str | None:
     """Format a period in whole minutes, rounded down. Return None if none is left."""
-    start, end = (
-        f"{datetime.fromtimestamp(min(time, _LAST_TIME), UTC):%Y-%m-%dT%H:%MZ}"
-        for time in (starts_at, ends_at)
-    )
+    start, end = _format_time(starts_at), _format_time(ends_at)
     return f"{start}/{end}" if start < end else None
+
+
+def _format_time(time: int) -> str:
+    return f"{datetime.fromtimestamp(min(time, _LAST_TIME), UTC):%Y-%m-%dT%H:%MZ}"
 
 
 def _variant_options(item: DisplayItem) -> str:

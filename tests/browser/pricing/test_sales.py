@@ -186,6 +186,20 @@ def test_reprice_all_pages(browsers, shop):
     assert stored(shop, "A")["regular_price"] == 100
 
 
+def test_form_says_when_the_prices_become_public(browsers, shop):
+    page = open_page(browsers, shop, "settings?show=reductions")
+    fill(page, {"Notice of a sale": "10"})
+    save(page)
+    assert saved(shop)["sale_notice_days"] == 10
+
+    open_view(page, "Discounts")
+    click(page, "Create sale …")
+    modal = dialog(page, "Create sale")
+    expect(modal).to_contain_text("become public as soon as you save.")
+    fill(modal, {"Starts": "2099-10-31T00:00"})
+    expect(modal).to_contain_text("become public on Oct 21, 2099")
+
+
 def test_warnings(browsers, shop):
     shop.operator.call("put_sale", {"sale": "Clearance", "percent": "5"})
     page = open_page(browsers, shop, "settings?show=reductions")

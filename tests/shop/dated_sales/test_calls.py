@@ -61,7 +61,7 @@ def test_retry_with_a_key_does_not_restart_a_sale(market):
 )
 def test_first_use_needs_version_9_and_shuts_out_older_processes(market, call, args):
     inventory = market.groups["it"]
-    assert market.ask("list_sales", market.operator) == {"sales": []}
+    assert market.ask("list_sales", market.operator) == {"sales": [], "notice_days": 2}
     assert inventory.query(minimum_version) < versions.V9
     inventory.version = versions.V8
     with pytest.raises(ApiError) as refused:

@@ -59,6 +59,7 @@ OTHER_SETTINGS = {
     "menu": [{"label": "Offers", "path": "/offers"}],
     "home_categories": True,
     "home_offers": True,
+    "sale_notice_days": 7,
     "vat_id": "FR12345678901",
     "invoice_at": "shipment",
     "invoice_years": 6,

@@ -9,7 +9,7 @@ from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
-from cartnet.shop.catalogue import calls
+from cartnet.shop.catalogue import handlers
 from cartnet.web.feeds import build, routes
 from tests.web.feeds.reader import parse, receive
 from tests.web.pages.shop_fixture import PICTURES, PagesTestCase
@@ -158,7 +158,7 @@ class FeedTests(PagesTestCase):
         self.assertEqual(lamp["g:availability"], "out_of_stock")
 
     def test_variants_share_their_details_across_pages(self):
-        self.patch(calls, "ORDERS_PAGE_BYTES_MAX", 600)
+        self.patch(handlers, "ORDERS_PAGE_BYTES_MAX", 600)
         for number in range(60):
             self.put(f"m{number}")
         for item, size, colour, more in (
@@ -194,6 +194,46 @@ class FeedTests(PagesTestCase):
         self.assertEqual(
             self.page("/items/L%201").structured_data["Product"]["sku"], "L_1"
         )
+
+    def test_variant_with_a_space_needs_a_barcode(self):
+        self.put("no group")
+        self.put("S-1", group="Shirt", option="1")
+        self.put("S 2", group="Shirt", option="2", gtin="4006381333931")
+        self.put("S 3", group="Shirt", option="3", gtin="2000000000008")
+        self.put("S 4", group="Shirt", option="4")
+        problem = self.report().json["problems"]["spaced_sku"]
+        self.assertEqual(list(problem["examples"]), ["S 3", "S 4"])
+
+    def test_item_expires_if_its_price_would_be_too_low_after_the_sale(self):
+        self.call(
+            "change_settings", expected_version=0, currency="EUR", prior_prices=True
+        )
+        before = {"raised": 80, "unreduced": 60, "steady": 100, "long": 80}
+        for item, price in before.items():
+            self.put(item, price=price)
+            self.put(item, price=100)
+        self.console.clock.advance(5)
+        now = self.call("put_sale", sale="open", percent="5", items=["x"])["starts_at"]
+        self.call("put_sale", sale="short", percent="30", ends_at=now + 3600)
+        later = now + 400 * 24 * 3600
+        self.call("put_sale", sale="long", percent="30", ends_at=later, items=["long"])
+
+        feed = self.feed()
+
+        end = feed["raised"]["g:sale_price_effective_date"].partition("/")[2]
+        self.assertEqual(
+            {item: entry.get("g:expiration_date") for item, entry in feed.items()},
+            {"raised": end, "unreduced": end, "steady": None, "long": None},
+        )
+        problem = self.report().json["problems"]["price_after_sale"]
+        self.assertEqual(list(problem["examples"]), ["long", "raised", "unreduced"])
+
+    def test_price_that_would_be_too_high_after_the_sale_is_only_reported(self):
+        self.put("lamp", price=100, compare_at_price=120)
+        now = self.call("put_sale", sale="s", percent="30")["starts_at"]
+        self.call("put_sale", sale="s", percent="30", ends_at=now + 3600)
+        self.assertNotIn("g:expiration_date", self.feed()["lamp"])
+        self.assertIn("price_after_sale", self.report().json["problems"])
 
     def test_report_is_current_and_only_for_staff(self):
         self.assertEqual(self.feed(), {})

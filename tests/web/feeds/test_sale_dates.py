@@ -8,6 +8,7 @@ import pytest
 
 from cartnet.base.limits import INTEGER_MAX
 from cartnet.config.shop import ShopConfig
+from cartnet.shop.settings import rules as settings
 from tests.web.feeds.reader import parse, receive
 from tests.web.pages.shop_fixture import PagesTestCase
 
@@ -20,6 +21,10 @@ def may(day, second=0):
 
 class SaleDateTests(PagesTestCase):
     config = ShopConfig(name="Lumen", currency="EUR", url="https://shop.example")
+
+    def setUp(self):
+        super().setUp()
+        self.patch(settings, "_SALE_NOTICE_DAYS", None)  # As in an older shop.
 
     def sale(self, percent, starts_at, ends_at, **selection):
         name = f"{percent}-{starts_at}"

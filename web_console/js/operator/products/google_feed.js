@@ -16,6 +16,15 @@ const PROBLEMS = {
   picture_format: ["Refused: picture format", "Add a JPEG, PNG, WebP or GIF picture."],
   no_price: ["Refused: no price", "Google does not list free products."],
   same_id: ["Refused: same SKU", "Google ignores upper and lower case. Use SKUs that differ more."],
+  spaced_sku: [
+    "Not matched: space in the SKU",
+    "Google cannot find these variants on their page. Enter a barcode, or use a SKU without spaces.",
+  ],
+  price_after_sale: [
+    "Wrong price after the sale",
+    "The feed cannot state their regular price yet. Have Google fetch it five minutes after the " +
+      "sale ends. Until it does, it may hide these products or show a wrong price.",
+  ],
   bad_gtin: ["May be shown less: invalid barcode", "Enter the manufacturer's barcode number."],
   no_gtin: [
     "Sent as having no barcode",

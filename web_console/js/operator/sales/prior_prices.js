@@ -1,8 +1,10 @@
 // @ts-check
-// The setting `prior_prices`, and the warnings that it shares with sales.
+// The settings for reductions, and the warnings that they share with sales.
 
+import { SALE_NOTICE_DAYS_MAX } from "../../../generated/constants.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { warningNotice } from "../error_notice.js";
+import { integerField } from "../fields.js";
 import { CheckboxField } from "../form_dialog.js";
 import { isMember } from "../settings/european_union.js";
 import { listSales } from "./sale_api.js";
@@ -63,11 +65,19 @@ export function reductionsSection({ shop }) {
     "A compare-at price is no longer enough. The shop must have recorded a higher price before.",
   );
   const history = h("div", { class: "stack", role: "status", hidden: true });
+  const notice = integerField("sale_notice_days", "Notice of a sale", {
+    min: 0,
+    max: SALE_NOTICE_DAYS_MAX,
+    unit: "days",
+    hint:
+      "Google, and anyone else, can read a sale's prices in the product feed this long before it " +
+      "starts. Empty means 2 days, or no limit if your shop was created before cartnet 0.10.",
+  });
   return {
     description:
       "In the EU, a reduction must be based on the lowest price in the 30 days before it.",
-    fields: [field],
-    content: [field.element, loss, history],
+    fields: [field, notice],
+    content: [field.element, loss, history, notice.element],
     update(/** @type {{ prior_prices?: boolean }} */ saved) {
       loss.hidden = !field.value || Boolean(saved.prior_prices);
       if (field.value && history.hidden)

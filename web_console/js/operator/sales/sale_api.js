@@ -9,7 +9,8 @@ import { ApiError, api } from "../../lib/api.js";
  * @typedef {import("./selection_fields.js").Selection & Exclusions & {
  *   sale: string, percent: string, starts_at: number, ends_at?: number,
  *   state: "scheduled" | "running" | "ended" }} Sale
- * @typedef {{ sales: Sale[], recorded_since?: number, large_during_sales?: boolean }} SaleList
+ * @typedef {{ sales: Sale[], recorded_since?: number, large_during_sales?: boolean,
+ *   notice_days?: number }} SaleList
  * @typedef {{ id: string, name: string, group?: string, price: number, compare_at_price?: number,
  *   regular_price?: number, prior_price?: number, category?: string,
  *   extra_categories?: string[] }} Item

@@ -62,11 +62,14 @@ export function editSale(shop, sale, list, done) {
     ...exclusions.value,
   });
   const period = h("p", { class: "hint" });
+  const notice = h("p", { class: "hint" });
   const overlap = h("p", { class: "hint warning", role: "status" });
   const preview = new SalePreview();
   const unreduced = new UnreducedItems();
   const draw = () => {
     setText(period, describePeriod(shop, start.value, end.value));
+    setText(notice, describeNotice(shop, list.notice_days, start.value));
+    notice.hidden = sale?.state === "running";
     setText(overlap, describeOverlap(others, start.value, end.value));
     preview.show(selection.isEmpty ? null : selection.value, exclusions.names, percent.value);
     // The end affects nothing at the start, and a new sale's name may not have been typed yet.
@@ -80,7 +83,7 @@ export function editSale(shop, sale, list, done) {
     content: h(
       "div",
       { class: "stack sale-form", oninput: draw, onkeydown: ignoreEnter },
-      [fieldRow(name, percent), fieldRow(start, end), period, overlap],
+      [fieldRow(name, percent), fieldRow(start, end), period, notice, overlap],
       selection.fields.map(({ element }) => element),
       [fieldRow(...exclusions.fields), exclusions.note],
       [preview.element, unreduced.element],
@@ -130,6 +133,14 @@ function describePeriod({ info }, start, end) {
     ? `From ${start ? format(start * 1000) : "now"} until ${format(end * 1000)},`
     : "Times are";
   return `${times} in the shop's time zone (${timeZone}).`;
+}
+
+/** @type {(shop: Shop, days?: number, start?: number) => string} */
+function describeNotice(shop, days = Infinity, start = 0) {
+  const time = start - days * 24 * 3600;
+  const when = time > Date.now() / 1000 ? `on ${shop.formatDateTime(time)}` : "as soon as you save";
+  const reason = ", in the product feed. You can change the notice under Settings → Reductions";
+  return `The prices become public ${when}${start ? reason : ""}.`;
 }
 
 /** @type {(others: Sale[], start?: number, end?: number) => string} */
