@@ -285,3 +285,6 @@ COMPARE_AT_GRACE: Final = Capability(V11)
 
 SALE_NOTICE: Final = Capability(V11)
 """A shop created at this version limits by default how early sales are announced."""
+
+TAX_CLASS_ORIGINS: Final = Capability(V11)
+"""An item records the app that has set its tax class."""

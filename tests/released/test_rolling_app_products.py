@@ -13,6 +13,7 @@ from tests.released import BEFORE_V10
 from tests.released.rolling_shop import (
     OPERATOR,
     PASSWORD,
+    SETTINGS,
     as_operator,
     open_old_shop,
     replace,
@@ -32,8 +33,12 @@ def cluster(request, tmp_path):
     with temporary_cluster(tmp_path / "cluster", groups, engine=engine) as cluster:
         cluster.configure(extra=f"{OPERATOR}[console]\nproxies = 127.0.0.1\n")
         open_old_shop(cluster, BEFORE_V10)
+        (standard,) = SETTINGS["tax_rates"]
+        rates = [standard, standard | {"class": "reduced", "rate": "1"}]
         as_operator(
-            cluster, change_items={"items": [{"ids": ["B", "C"], "group": "G"}]}
+            cluster,
+            change_items={"items": [{"ids": ["B", "C"], "group": "G"}]},
+            change_settings={"expected_version": 1, "tax_rates": rates},
         )
         yield cluster
 
@@ -79,6 +84,8 @@ def test_products_before_during_and_after_the_upgrade(cluster):
     eventually(lambda: staff(cluster, "list_apps")["apps"][1]["used_at"], "it is saved")
     for host in range(3):
         assert shown_after_draft() == ["C", "B"]
+        for name in ("reduced", "standard"):
+            request(parent, {"tax_class": name})
         replace(cluster, host)
     cluster.wait_until_upgraded()
 
@@ -87,5 +94,7 @@ def test_products_before_during_and_after_the_upgrade(cluster):
     request(f"/{copy['id']}", copy, status=409)
     staff(cluster, "change_item", {"item": "C", "hidden": True})
     assert shown_after_draft() == ["B"]
+    for name in ("reduced", ""):
+        assert request(parent, {"tax_class": name})["tax_class"] == name
     cluster.stop()
     assert not list(cluster.folder.glob("db/*.set-aside-*"))

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
+from cartnet.base import versions
 from cartnet.base.limits import ITEM_IDS_MAX, STOCK_MAX
+from cartnet.replication.objects import group
+from cartnet.shop.accounts.tables import ApiTokenRow
 from cartnet.shop.catalogue import fields, sale_prices, size, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem, given_fields
@@ -57,9 +60,17 @@ def apply(tables: Tables, index: int, command: ChangeItems) -> CommandRejected |
         return rejection
     for row in removed:
         catalogue.remove(tables, index, row.item)
+    app = _app_to_record(tables, command.session)
     for change in changes:
-        catalogue.put(tables, index, change, skip_size_check=True)
+        catalogue.put(tables, index, change, skip_size_check=True, app=app)
     return None
+
+
+def _app_to_record(tables: Tables, session: str | None) -> str | None:
+    """Return the name of the app with this session, if items can record it yet."""
+    may_record = versions.TAX_CLASS_ORIGINS.is_available(group.version(tables))
+    token = tables.get(ApiTokenRow, session) if may_record and session else None
+    return token.name if token and token.app_key else None
 
 
 def check_positions(

@@ -65,15 +65,21 @@ def check_expected_prices(
     )
 
 
-def updated(old: ItemRow | None, change: ItemChange, revision: int) -> ItemRow:
+def updated(
+    old: ItemRow | None, change: ItemChange, revision: int, app: str | None = None
+) -> ItemRow:
     """Return an item's row after a change.
 
     Fields that the change omits keep their value, or are empty in a new item. The stock
     with which an item id is first created is stored as ``initial_stock``. Later changes
     by staff are summed in ``operator_changes``.
+
+    :param app: The name of the app that makes the change, if any.
     """
     base = if_present(old) or _BLANK
     details = _updated_details(change, base)
+    if (tax_class := details.get("tax_class", base.tax_class)) != base.tax_class:
+        details["tax_class_origin"] = app and tax_class and f"{app}:{tax_class}"
     track_stock = details.get("track_stock", base.track_stock)
     stock = _updated_stock(change.stock, base) if track_stock else STOCK_MAX
     assert 0 <= stock <= STOCK_MAX, "the leader validates the stock"

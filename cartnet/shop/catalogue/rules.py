@@ -218,18 +218,24 @@ def list_page(
 
 
 def put(
-    tables: Tables, index: int, change: ItemChange, *, skip_size_check: bool = False
+    tables: Tables,
+    index: int,
+    change: ItemChange,
+    *,
+    skip_size_check: bool = False,
+    app: str | None = None,
 ) -> CommandRejected | None:
     """Create an item, or update the given fields of an existing one.
 
     :param change: A change with the prices to store. Pass a client's change through
         :func:`cartnet.shop.catalogue.sale_prices.resolve` first.
     :param skip_size_check: Set by an import, which has already checked its final size.
+    :param app: The name of the app that makes the change, if any.
     """
     old = view.get(tables, change.item)
     if is_unchanged(tables, old, change):
         return None
-    new, present = fields.updated(old, change, index), fields.if_present(old)
+    new, present = fields.updated(old, change, index, app), fields.if_present(old)
     if present is None or size.length_of(new) > size.length_of(present):
         new_size = size.current(tables).with_change(old, new)
         rejection = size.check(tables, new_size, adds_item=present is None)

@@ -72,6 +72,8 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     :ivar extra_categories: The other categories that list it, as a JSON list.
     :ivar price_history: Its earlier prices, as the JSON of a
         :class:`~cartnet.shop.catalogue.price_history.History`.
+    :ivar tax_class_origin: ``APP:CLASS`` if an app has set its tax class. It repeats
+        the class because an older process on PostgreSQL changes only ``tax_class``.
     """
 
     item: str
@@ -103,6 +105,13 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     extra_categories: Annotated[str | None, Since(9)] = None
     price_history: Annotated[str | None, Since(9)] = None
     position: Annotated[int | None, Since(10)] = None
+    tax_class_origin: Annotated[str | None, Since(11)] = None
+
+    @property
+    def tax_class_app(self) -> str | None:
+        """The name of the app that has set the present tax class, if any."""
+        app, _, tax_class = (self.tax_class_origin or "").partition(":")
+        return app if tax_class == self.tax_class else None
 
 
 @stored(

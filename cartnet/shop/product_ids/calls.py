@@ -67,7 +67,7 @@ class ProductIds(msgspec.Struct, frozen=True):
     variation: int = 0
 
 
-class Product(msgspec.Struct, frozen=True):
+class Product(msgspec.Struct, frozen=True, omit_defaults=True):
     """The current values of an item, or of the variant that represents a group.
 
     :ivar item: The item with its stored prices.
@@ -75,6 +75,8 @@ class Product(msgspec.Struct, frozen=True):
     :ivar categories: The id of each of its categories, by path.
     :ivar variations: The ids of a group's variants.
     :ivar options: The name and value of each option of the item, or of all variants.
+    :ivar tax_class_app: The app that has set the tax class of the item, or of every
+        variant that has one.
     """
 
     item: DescribedItem
@@ -82,6 +84,7 @@ class Product(msgspec.Struct, frozen=True):
     categories: dict[str, int]
     variations: list[int]
     options: list[tuple[str, str]]
+    tax_class_app: str | None = None
 
 
 class ProductPage(msgspec.Struct, frozen=True):

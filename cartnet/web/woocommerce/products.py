@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
@@ -19,6 +20,7 @@ from cartnet.shop.product_ids.calls import (
 )
 from cartnet.shop.product_ids.prices import prices_of
 from cartnet.shop.product_ids.tables import HIDDEN_ALONE
+from cartnet.shop.settings.model import STANDARD_CLASS
 from cartnet.web.woocommerce.product_changes import NEW_PRODUCT, to_change
 from cartnet.web.woocommerce.product_reader import Entry, read_entries
 from cartnet.web.woocommerce.product_variations import (
@@ -120,6 +122,11 @@ async def _get(
 
 async def _update(request: AppRequest) -> dict[str, Any]:
     current = await _find(request)
+    # An empty class is WooCommerce's standard one, but many apps send it by default.
+    # So it counts only from the app that has set the present class.
+    is_own = current.product and current.product.tax_class_app == request.app.name
+    if is_own and request.body.get("tax_class") == "":
+        request = replace(request, body={**request.body, "tax_class": STANDARD_CLASS})
     change: Any = await to_change(request, current.body, prices_of(current.row))
     items = [current]
     if change and current.body["variations"]:

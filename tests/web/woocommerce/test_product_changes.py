@@ -192,6 +192,44 @@ class DetailTests(ProductTestCase):
         self.write("own", tax_class="reduced")
         assert "own tax rate" in self.ignored()
 
+    def test_only_the_app_that_set_a_tax_class_can_empty_it(self):
+        new = {"sku": "T", "name": "T", "regular_price": 1, "tax_class": "reduced"}
+        path = f"products/{self.wc('POST', 'products', new).json['id']}"
+        self.call("change_item", item="T", price=5, tax_class="reduced")
+        other = self.create_key("pim")
+        for name in ("reduced", ""):
+            assert self.wc("PUT", path, {"tax_class": name}, other).json["tax_class"]
+        assert self.write("T", tax_class=None).json["tax_class"] == "reduced"
+        assert self.write("T", tax_class="").status == 200
+        assert "tax_class" not in self.stored("T")
+
+    def test_tax_class_that_staff_have_set_again_stays(self):
+        self.write("Mug", tax_class="reduced")
+        for name in ("standard", "reduced"):
+            self.call("change_items", items=[{"ids": ["Mug"], "tax_class": name}])
+        assert self.write("Mug", tax_class="").json["tax_class"] == "reduced"
+
+    def test_an_old_copy_does_not_empty_the_tax_class(self):
+        copy = self.find("Mug")
+        self.console.clock.advance(2)
+        self.write("Mug", tax_class="reduced")
+        assert self.write("Mug", **copy).status == 409
+
+    def test_emptying_the_tax_class_of_a_variable_product(self):
+        def write(name):
+            self.wc("PUT", path, {"tax_class": name})
+            return [self.find(sku)["tax_class"] for sku in ("SH-S", "SH-M")]
+
+        path = f"products/{self.find('SH-S')['parent_id']}"
+        write("reduced")
+        assert write("") == ["", ""]
+        self.write("SH-S", tax_class="reduced")
+        assert write("") == ["reduced", ""]  # This only repeats the product's class.
+        assert self.write("SH-S", tax_class="").json["tax_class"] == ""
+        self.call("change_item", item="SH-S", tax_class="reduced")
+        write("reduced")
+        assert write("") == ["reduced", "reduced"]
+
     def test_categories(self):
         def write(*categories):
             assert self.write("Mug", categories=categories).status == 200
@@ -267,7 +305,7 @@ class DetailTests(ProductTestCase):
         assert self.ignored() == ""
 
     def test_empty_and_unsupported_fields_change_nothing_and_are_listed(self):
-        self.write("Mug", tax_class="reduced", images=images(A))
+        self.call("change_item", item="Mug", tax_class="reduced", pictures=[A])
         before = self.stored("Mug")
         fields = {
             "tax_class": "",
