@@ -48,7 +48,6 @@ from cartnet.shop.settings.field_types import (
     MENU_LINKS_MAX,
     NOTICE_CHARACTERS_MAX,
     PAYMENT_DAYS_MAX,
-    SALE_NOTICE_DAYS_MAX,
 )
 from cartnet.shop.settings.model import OTHER_COUNTRIES, STANDARD_CLASS
 from cartnet.shop.settings.sample import SAMPLE_BRAND, SAMPLE_CURRENCY, SAMPLE_SETTINGS
@@ -147,7 +146,6 @@ CONSTANTS: Final[dict[str, object]] = {
     # Invoices
     "FIRST_COUNT_MAX": FIRST_COUNT_MAX,
     "INVOICE_YEARS_MAX": INVOICE_YEARS_MAX,
-    "SALE_NOTICE_DAYS_MAX": SALE_NOTICE_DAYS_MAX,
     "PREFIX_CHARACTERS_MAX": PREFIX_CHARACTERS_MAX,
     # Monitoring
     "HISTORY_EVENTS_MAX": HISTORY_EVENTS_MAX,

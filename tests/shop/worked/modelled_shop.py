@@ -45,7 +45,7 @@ class ModelledShop(Bookshop):
     def on_sale(self, item, at):
         return price_model.on_sale(self.edits[item][-1][1], self.sales, at)
 
-    def edit(self, item, price=None):
+    def edit(self, item, price=None, **given):
         random = self.random
         old = self.edits[item][-1][1] if self.edits[item] else {}
         fields = {
@@ -53,6 +53,7 @@ class ModelledShop(Bookshop):
             "tax_class": random.choice(("standard", "reduced", "unknown")),
             "weight_grams": random.choice((0, 400)),
             "requires_shipping": random.random() < 0.85,
+            **given,
         }
         if price is None:
             price = random.choice((0, 1, 50, 100, 999, random.randrange(20_000)))
