@@ -1,4 +1,4 @@
-"""An earlier release's ``cartnet backup`` is told which release to use."""
+"""An earlier release's ``cartnet backup`` works, or its user learns what to do."""
 
 from __future__ import annotations
 
@@ -7,12 +7,14 @@ import pytest
 
 from cartnet import __version__
 from cartnet.base import versions
+from cartnet.tools.backup.restore import NEWER_SHOP_WARNING
 from tests.postgres.shop import BY_HAND
-from tests.released import BEFORE_V10, releases_from, source
+from tests.released import BEFORE_V10, BEFORE_V11, releases_from, source
 from tests.released.rolling_shop import (
     OLD_TOTAL,
     OPERATOR,
-    open_old_shop,
+    SETTINGS,
+    as_operator,
     replace,
     sell,
     start,
@@ -27,28 +29,79 @@ def back_up(cluster, name, release=None):
     return result
 
 
-@pytest.mark.parametrize("release", releases_from(BEFORE_V10))
-def test_older_command_works_until_the_format_changes(tmp_path, release):
-    groups = {"lb": 3, "s1": 3, "it": 3}
+def upgrade(cluster, release):
+    """Sell before and after an upgrade, without using anything new."""
+    start(cluster, 0, is_old=True, release=release)
+    cluster.wait_until_serving()
+    as_operator(
+        cluster,
+        change_settings=SETTINGS,
+        change_item={"item": "A", "price": 1000},
+        create_app_key={"name": "erp", "scope": "read"},
+    )
+    sell(cluster, OLD_TOTAL)
+    replace(cluster, 0)
+    cluster.wait_until_upgraded()
+    sell(cluster, OLD_TOTAL)
+
+
+def verify(cluster, name):
+    cluster.environment = {}
+    result = cluster.tool("backup", "--verify", name)
+    assert result.returncode == 0, result.stderr
+    assert "2 orders" in result.stdout
+    return result.stderr
+
+
+def check_refusal(cluster, release):
+    """The old command shows the reason at once, but retries for a minute."""
+    refused = back_up(cluster, "refused", release)
+    assert refused.returncode == 1
+    assert refused.stderr.rstrip().endswith(f"Use cartnet {__version__}.")
+    assert "try again" not in refused.stderr
+    assert back_up(cluster, "today").returncode == 0
+
+
+@pytest.fixture
+def replicas(tmp_path):
+    groups = {"lb": 1, "s1": 1, "it": 1}
     with temporary_cluster(tmp_path / "cluster", groups, extra=OPERATOR) as cluster:
-        open_old_shop(cluster, release)
-        replace(cluster, 0)
-        replace(cluster, 1)
-        cluster.stop("host2")  # Every leader is now new, but the format is not.
-        assert back_up(cluster, "during", release).returncode == 0
-        start(cluster, 2)
+        yield cluster
+
+
+def test_older_command_is_refused_if_newer_columns_are_in_use(replicas):
+    upgrade(replicas, BEFORE_V10)
+    check_refusal(replicas, BEFORE_V10)
+
+
+def test_older_command_works_until_it_is_shut_out(replicas):
+    upgrade(replicas, BEFORE_V11)
+    result = back_up(replicas, "old", BEFORE_V11)
+    assert result.returncode == 0, result.stderr
+    assert NEWER_SHOP_WARNING not in verify(replicas, "old")
+
+    notice = {"expected_version": 1, "sale_notice_days": 2}
+    as_operator(replicas, change_settings=notice)
+    check_refusal(replicas, BEFORE_V11)
+
+
+@pytest.mark.parametrize("release", releases_from(BEFORE_V10))
+def test_older_backup_of_a_database_restores_with_a_warning(tmp_path, server, release):
+    engine = server.database(f"older_backup_{release.replace('.', '_')}")
+    with temporary_cluster(
+        tmp_path / "cluster", {"lb": 1}, engine=engine, extra=OPERATOR
+    ) as cluster:
+        upgrade(cluster, release)
+        assert back_up(cluster, "old", release).returncode == 0
+        assert NEWER_SHOP_WARNING in verify(cluster, "old")
+        cluster.stop()
+        with psycopg.connect(engine) as connection:
+            connection.execute("DROP SCHEMA IF EXISTS lb, s1, s2, it CASCADE")
+        restored = cluster.tool("restore", "old")
+        assert NEWER_SHOP_WARNING in restored.stdout, restored.stderr
+        start(cluster, 0)
         cluster.wait_until_serving()
-        cluster.wait_until_upgraded()
         sell(cluster, OLD_TOTAL)
-
-        refused = back_up(cluster, "after", release)
-
-        assert refused.returncode == 1
-        advice = f"Make the backup with cartnet {__version__}."
-        assert advice in refused.stderr.splitlines()[-1]
-        assert "try again" not in refused.stderr
-        assert back_up(cluster, "after").returncode == 0
-        assert cluster.tool("backup", "--verify", "during").returncode == 0
 
 
 def test_database_with_features_of_a_later_release_is_refused(tmp_path, server):

@@ -30,6 +30,7 @@ from cartnet.ops.backups.format import (
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
 from cartnet.replication.cluster.topology import describe_group
+from cartnet.replication.objects import group as groups
 from cartnet.replication.storage import digest, schema
 from cartnet.shop.assembly.machines import TABLES
 from cartnet.shop.pictures.folder import PictureFolder
@@ -240,12 +241,15 @@ class BackupReader:
 
     :ivar contents: the backup's table of contents.
     :ivar lost_pictures: the shared pictures that :meth:`pictures` could not read.
+    :ivar is_of_newer_shop: whether :meth:`load` has found that an older release made
+        the backup from PostgreSQL, where it reads only the columns that it knows.
     """
 
     def __init__(self, path: Path, archive: zipfile.ZipFile) -> None:
         self._path = path
         self._archive = archive
         self.lost_pictures: list[str] = []
+        self.is_of_newer_shop = False
         self.contents = self._read(CONTENTS, Contents)
         newest = max((each.version for each in self.contents.groups), default=0)
         if self.contents.format > FORMAT or newest > versions.NEWEST:
@@ -279,8 +283,15 @@ class BackupReader:
         for name, rows in self.rows(group):
             if rows and name in names:
                 marks = ", ".join("?" * len(rows[0]))
-                tables.cursor.executemany(f"INSERT INTO {name} VALUES ({marks})", rows)  # noqa: S608 (a name from the schema)
+                # The rows that an older release was sent lack the newer columns.
+                columns = TABLES[name].columns[: len(rows[0])]
+                into = f"{name} ({', '.join(each.name for each in columns)})"
+                tables.cursor.executemany(f"INSERT INTO {into} VALUES ({marks})", rows)  # noqa: S608 (names from the schema)
         digest.replace(tables, group.digest)
+        tables.clear_cache()
+        if groups.version(tables) > group.version:
+            self.is_of_newer_shop = True
+            groups.set_version(tables, group.version)  # Let a migration add the rest.
 
     def coverage(self, groups: Iterable[GroupPart]) -> Coverage:
         """Read some groups, and return the shards that their rows refer to."""

@@ -7,8 +7,10 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from twisted.internet.defer import maybeDeferred
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.responses import CopyInfo, CopyPart, CopyStatus
+from cartnet.replication.storage.snapshot import READER_TOO_OLD, ReaderTooOld
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -45,12 +47,16 @@ class BackupSource:
         self._snapshot: Snapshot | None = None
         self._failure: Failure | None = None
         self._expiry_timer: IDelayedCall | None = None
+        self._refused_id: str | None = None
 
-    def take(self, copy: str) -> CopyStatus:
+    def take(self, copy: str, speaks: int = versions.NEWEST) -> CopyStatus:
         """Start a copy, or report the state of the one already started.
 
         :param copy: the id that the reader chose for the copy.
+        :param speaks: the newest format version that the reader supports.
         """
+        if copy == self._refused_id:  # Its retries must not each scan the tables.
+            raise ApiError("conflict", READER_TOO_OLD)
         if copy != self._copy_id:
             if self._copy_id:
                 raise ApiError(
@@ -61,11 +67,13 @@ class BackupSource:
             self._copy_id = copy
             # Flush first: recent changes are only in memory and in the log.
             self._storage.flush().addCallbacks(
-                lambda _: self._copy(copy), self._on_flush_error
+                lambda _: self._copy(copy, speaks), self._on_flush_error
             )
         self._reset_expiry()
         if self._failure is not None:
             reason = self._failure.getErrorMessage()
+            if isinstance(self._failure.value, ReaderTooOld):
+                self._refused_id = copy
             self.stop()
             # Raise `conflict`, because the client would silently retry `unavailable`.
             raise ApiError("conflict", f"the tables cannot be copied: {reason}")
@@ -105,8 +113,8 @@ class BackupSource:
             self._expiry_timer.cancel()
             self._expiry_timer = None
 
-    def _copy(self, copy: str) -> None:
-        copied = maybeDeferred(self._storage.scans.snapshot)
+    def _copy(self, copy: str, speaks: int) -> None:
+        copied = maybeDeferred(self._storage.scans.snapshot, speaks)
         copied.addCallbacks(self._on_snapshot, self._on_failure, (copy,), {}, (copy,))
 
     def _on_snapshot(self, snapshot: Snapshot, copy: str) -> None:

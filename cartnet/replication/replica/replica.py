@@ -35,6 +35,7 @@ from cartnet.replication.replica.startup import ReplicaComponents, build_compone
 from cartnet.replication.replica.status import Heartbeat as HeartbeatResponse
 from cartnet.replication.replica.status import Status
 from cartnet.replication.replica.ticker import Ticker
+from cartnet.replication.storage.snapshot import READER_TOO_OLD
 from cartnet.replication.rpc.arguments import (
     AddReplica,
     HoldLog,
@@ -379,7 +380,8 @@ class Replica:
 
     def versions(self) -> Versions:
         minimum = self._storage.minimum_version
-        return Versions(self.version, minimum, self._listener.older_clients())
+        older = [c for c in self._listener.older_clients() if c.speaks >= minimum]
+        return Versions(self.version, minimum, tuple(older))
 
     def require_version(self, version: int) -> Deferred[None]:
         """See :meth:`cartnet.replication.objects.store.Store.require_version`."""
@@ -533,7 +535,9 @@ class Replica:
         :raises PeerNotReady: the database is not open yet.
         """
         if identity.purpose != "peer":
-            return self._older_client_reason(identity)
+            # `cartnet backup` shows a call's error, but not a handshake's.
+            is_backup = identity.replica == "backup"
+            return None if is_backup else self._older_client_reason(identity)
         if self._components is None:
             raise PeerNotReady(f"{self.name} is still reading its database file")
         return self._components.sessions.rejection_reason(identity)
@@ -568,6 +572,10 @@ class Replica:
         components.sessions.on_peer_message(sender, message)
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
+        client = caller.client if isinstance(caller, InboundConnection) else None
+        speaks = versions.NEWEST if client is None else client.speaks
+        if speaks < self._storage.minimum_version and request.call != "heartbeat":
+            raise ApiError("conflict", READER_TOO_OLD)
         match request.call:
             case "status" | "heartbeat":
                 self._decode_arguments(
@@ -596,7 +604,7 @@ class Replica:
                 decoded = self._decode_arguments(
                     request.call, request.args, trusted=True
                 )
-                return self._handle_backup_call(decoded, caller)
+                return self._handle_backup_call(decoded, speaks)
             case "members" | "add_replica" | "remove_replica":
                 return self._handle_membership_call(
                     self._decode_arguments(
@@ -615,9 +623,7 @@ class Replica:
             return reconfiguration.remove(arguments.name)
         return succeed(reconfiguration.members())
 
-    def _handle_backup_call(
-        self, arguments: Arguments, caller: Caller
-    ) -> Deferred[Any]:
+    def _handle_backup_call(self, arguments: Arguments, speaks: int) -> Deferred[Any]:
         components = self._require_running()
         driver = components.driver
         if isinstance(arguments, HoldLog):
@@ -631,19 +637,9 @@ class Replica:
             return succeed(self._backup_source.read(arguments.copy, arguments.part))
         # Do a linearizable read first, so that the copy has every acknowledged write.
         barrier: Deferred[Any] = driver.read(lambda _: None)
-        barrier.addCallback(lambda _: self._reject_older_backup(caller))
-        return barrier.addCallback(lambda _: self._backup_source.take(arguments.copy))
-
-    def _reject_older_backup(self, caller: Caller) -> None:
-        """Refuse a copy to a release that can neither verify nor redact newer rows."""
-        client = caller.client if isinstance(caller, InboundConnection) else None
-        if client is not None and client.speaks < self.version:
-            # Older commands would replace the message of a `bad_request`.
-            raise ApiError(
-                "conflict",
-                f"The shop runs cartnet {__version__}, and an older release cannot"
-                f" back it up. Make the backup with cartnet {__version__}.",
-            )
+        return barrier.addCallback(
+            lambda _: self._backup_source.take(arguments.copy, speaks)
+        )
 
     def _heartbeat(self) -> HeartbeatResponse:
         if self._components is None or self.gate.state != "alive":

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred
 
+from cartnet.base import versions
 from cartnet.replication.storage import digest, snapshot
 from cartnet.replication.storage.digest import ScrubResult
 from cartnet.replication.storage.transaction import Fence
@@ -29,9 +30,9 @@ class Scans:
         self._disk = disk
         self.is_unverified = False
 
-    def snapshot(self) -> Deferred[Snapshot]:
+    def snapshot(self, speaks: int = versions.NEWEST) -> Deferred[Snapshot]:
         """Take a snapshot of the flushed tables, without blocking reads or writes."""
-        return self._workers.scan(snapshot.take)
+        return self._workers.scan(partial(snapshot.take, speaks=speaks))
 
     def scrub(self) -> Deferred[ScrubResult]:
         """Verify the tables on disk against their digest.

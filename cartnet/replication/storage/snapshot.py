@@ -19,9 +19,11 @@ from weakref import finalize
 
 import msgspec
 
+from cartnet import __version__
+from cartnet.base import versions
 from cartnet.base.disk_room import DiskRoom
 from cartnet.replication.objects.group import version
-from cartnet.replication.objects.layout import Row
+from cartnet.replication.objects.layout import TABLES, Row
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import journal, owner, schema
 from cartnet.replication.storage.table_scan import chunks
@@ -41,6 +43,14 @@ _JSON_GROWTH_MAX: Final = 6
 
 Rows = list[tuple[str, list[Row]]]
 """Pairs of a table's name and some of its rows."""
+
+READER_TOO_OLD: Final = (
+    f"The shop has data that this release cannot read. Use cartnet {__version__}."
+)
+
+
+class ReaderTooOld(Exception):
+    """A column that the snapshot's reader does not know is in use."""
 
 
 @dataclass
@@ -80,9 +90,11 @@ class Snapshot:
         self._file.close()
 
 
-def take(cursor: Cursor) -> Snapshot:
+def take(cursor: Cursor, speaks: int = versions.NEWEST) -> Snapshot:
     """Take a snapshot. The caller must hold a read transaction.
 
+    :param speaks: the reader's format version. Newer columns are left out.
+    :raises ReaderTooOld: if that would lose data.
     :raises OSError: if it does not fit in the temporary folder.
     """
     state = journal.state(cursor)
@@ -99,6 +111,8 @@ def take(cursor: Cursor) -> Snapshot:
     ends: list[int] = []
     try:
         for part in _parts(cursor):
+            if speaks < versions.NEWEST:
+                part[:] = [(name, _narrow(name, rows, speaks)) for name, rows in part]
             file.write(msgspec.json.encode(part))
             ends.append(file.tell())
         file.flush()  # Report a full disk now, not during sending.
@@ -115,6 +129,16 @@ def take(cursor: Cursor) -> Snapshot:
         file,
         ends,
     )
+
+
+def _narrow(table: str, rows: list[Row], speaks: int) -> list[Row]:
+    """Drop unused newer columns, with which an older release gets other hashes."""
+    columns = TABLES[table].columns
+    width = sum(each.since <= speaks for each in columns)
+    defaults = tuple(each.default for each in columns)
+    if any(row[width:] != defaults[width : len(row)] for row in rows):
+        raise ReaderTooOld(READER_TOO_OLD)
+    return [row[:width] for row in rows]
 
 
 def _require_room(cursor: Cursor, replica: str) -> None:

@@ -81,6 +81,11 @@ CLOCK_BEHIND_NOTE: Final = """
 Warning: the backup is dated later than this host's clock. If this clock is wrong, set
 it and restore again: otherwise new orders may get the ids of lost ones."""
 
+NEWER_SHOP_WARNING: Final = (
+    "An older release made this backup of an upgraded shop, so it lacks any data that"
+    " only the newer release stores. Make your backups with the newer release."
+)
+
 CLOCK_TOLERANCE_SECONDS: Final = 60
 """A backup dated further in the future than this causes a warning."""
 
@@ -143,6 +148,8 @@ def restore(
             report = transfer_shop(configuration.topology, read, reconcile, destination)
     if backup.lost_pictures:
         report += f"\nWarning: {backup.describe_lost_pictures()}."
+    if backup.is_of_newer_shop:
+        report += f"\nWarning: {NEWER_SHOP_WARNING}"
     report += LOGGED_OUT_NOTE
     if not contents.credentials:
         report += NO_CREDENTIALS_NOTE

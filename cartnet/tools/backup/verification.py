@@ -13,7 +13,7 @@ from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
 from cartnet.ops.rehearsal import NOTICE
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
-from cartnet.tools.backup.restore import restore
+from cartnet.tools.backup.restore import NEWER_SHOP_WARNING, restore
 from cartnet.tools.backup.workspace import workspace
 
 if TYPE_CHECKING:
@@ -57,6 +57,8 @@ def verify(
     for note in notes:
         if note.startswith(f"Warning: {MISSING_PICTURES}"):
             warn(note.removeprefix("Warning: "))
+    if NEWER_SHOP_WARNING in report:
+        warn(NEWER_SHOP_WARNING)
     if NOTICE in notes:
         warn("This is the backup of a rehearsal. It cannot bring back the real shop.")
     made_at = datetime.fromtimestamp(contents.made_at, UTC)
