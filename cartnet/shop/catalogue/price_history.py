@@ -3,8 +3,8 @@
 The prior price is the lowest price in the 30 days before a reduction began (Article 6a
 of Directive 98/6/EC). A reduction begins when customers see another offer than the one
 they saw last: another price, or the same price newly marked as reduced. They see no
-offer while an item is hidden or removed. Programs may set a price and its mark in two
-calls, so a mark that is missing only on the price's first day begins no reduction.
+offer while an item is hidden or removed. A compare-at price that is set within a day of
+the price belongs to the same reduction.
 
 An item's row holds its prices up to its last edit. Later prices follow from the row and
 the sales, so a sale need not write to any item.

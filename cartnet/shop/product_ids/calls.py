@@ -75,8 +75,7 @@ class Product(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar categories: The id of each of its categories, by path.
     :ivar variations: The ids of a group's variants.
     :ivar options: The name and value of each option of the item, or of all variants.
-    :ivar tax_class_app: The app that has set the tax class of the item, or of every
-        variant that has one.
+    :ivar tax_class_app: The app that has given the item, or all variants, their class.
     """
 
     item: DescribedItem

@@ -126,12 +126,12 @@ def _product(tables: Tables, row: ProductIdRow) -> Product:
     }
     paths = category_paths(items[0].category or "", items[0].extra_categories or ())
     categories = (tables.get(ProductIdRow, ("category", path)) for path in paths)
-    apps = {each.tax_class_app for each in stored if each.tax_class}
+    classes = {(each.tax_class, each.tax_class_app) for each in stored}
     return Product(
         with_description(tables, items[0]),
         sale_prices.reduced(stored[0], sale_prices.schedule(tables)).price,
         {each.name: each.id for each in categories if each},
         sorted(each.id for each in variants),
         sorted(options)[:_OPTIONS_MAX],
-        apps.pop() if len(apps) == 1 else None,
+        stored[0].tax_class_app if len(classes) == 1 else None,
     )

@@ -131,7 +131,7 @@ def find_problems(item: DisplayItem) -> Iterator[Reason]:
 
 
 def _shortfall_after_sale(item: DisplayItem) -> int:
-    """Return by how much ``g:price`` will be too low once the running sale ends."""
+    """Return the price after the running sale minus ``g:price``. It may be negative."""
     period = item.sale_period
     if item.regular_price is None or period is None or period.ends_at is None:
         return 0

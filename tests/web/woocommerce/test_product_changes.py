@@ -223,9 +223,10 @@ class DetailTests(ProductTestCase):
         path = f"products/{self.find('SH-S')['parent_id']}"
         write("reduced")
         assert write("") == ["", ""]
-        self.write("SH-S", tax_class="reduced")
-        assert write("") == ["reduced", ""]  # This only repeats the product's class.
-        assert self.write("SH-S", tax_class="").json["tax_class"] == ""
+        for sku in ("SH-S", "SH-M"):
+            self.write(sku, tax_class="reduced")
+            assert "reduced" in write("")
+            assert self.write(sku, tax_class="").json["tax_class"] == ""
         self.call("change_item", item="SH-S", tax_class="reduced")
         write("reduced")
         assert write("") == ["reduced", "reduced"]

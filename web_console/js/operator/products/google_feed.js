@@ -22,8 +22,8 @@ const PROBLEMS = {
   ],
   price_after_sale: [
     "Wrong price after the sale",
-    "The feed cannot state their regular price yet. Have Google fetch it five minutes after the " +
-      "sale ends. Until it does, it may hide these products or show a wrong price.",
+    "Have Google fetch the feed five minutes after the sale ends. Until then, it lacks the regular " +
+      "price, and may hide these products or show a wrong one.",
   ],
   bad_gtin: ["May be shown less: invalid barcode", "Enter the manufacturer's barcode number."],
   no_gtin: [

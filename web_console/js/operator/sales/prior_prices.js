@@ -69,16 +69,20 @@ export function reductionsSection({ shop }) {
     min: 0,
     max: SALE_NOTICE_DAYS_MAX,
     unit: "days",
-    hint:
-      "Google, and anyone else, can read a sale's prices in the product feed this long before it " +
-      "starts. Empty means 2 days, or no limit if your shop was created before cartnet 0.10.",
+    hint: "Anyone can read a sale's prices in the product feed this long before it starts.",
   });
+  const showDefault = async () => {
+    notice.input.placeholder = "Default";
+    const list = await listSales().catch(() => null);
+    if (list) notice.input.placeholder = String(list.notice_days ?? "No limit");
+  };
   return {
     description:
       "In the EU, a reduction must be based on the lowest price in the 30 days before it.",
     fields: [field, notice],
     content: [field.element, loss, history, notice.element],
-    update(/** @type {{ prior_prices?: boolean }} */ saved) {
+    update(/** @type {{ prior_prices?: boolean, sale_notice_days?: number | null }} */ saved) {
+      if (saved.sale_notice_days === null && !notice.input.placeholder) showDefault();
       loss.hidden = !field.value || Boolean(saved.prior_prices);
       if (field.value && history.hidden)
         listSales().then(
