@@ -20,6 +20,7 @@ from tests.released.rolling_shop import (
     start,
 )
 from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
 
 
 def back_up(cluster, name, release=None):
@@ -109,8 +110,8 @@ def test_database_with_features_of_a_later_release_is_refused(tmp_path, server):
     with temporary_cluster(tmp_path / "cluster", {"lb": 1}, engine=engine) as cluster:
         start(cluster, 0)
         cluster.wait_until_serving()
+        eventually(lambda: back_up(cluster, "before").returncode == 0, "a backup")
         cluster.stop()
-        assert back_up(cluster, "before").returncode == 0
         with psycopg.connect(engine, options=BY_HAND) as connection:
             update = "UPDATE it.machine SET minimum_version = %s"
             connection.execute(update, [versions.NEWEST + 1])

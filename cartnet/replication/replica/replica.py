@@ -35,7 +35,6 @@ from cartnet.replication.replica.startup import ReplicaComponents, build_compone
 from cartnet.replication.replica.status import Heartbeat as HeartbeatResponse
 from cartnet.replication.replica.status import Status
 from cartnet.replication.replica.ticker import Ticker
-from cartnet.replication.storage.snapshot import READER_TOO_OLD
 from cartnet.replication.rpc.arguments import (
     AddReplica,
     HoldLog,
@@ -48,6 +47,7 @@ from cartnet.replication.rpc.handshake import PeerNotReady
 from cartnet.replication.storage.digest import is_damage
 from cartnet.replication.storage.open_files import FileLostError
 from cartnet.replication.storage.owner import StartError
+from cartnet.replication.storage.snapshot import READER_TOO_OLD
 from cartnet.replication.storage.syncs import SyncFailed
 
 if TYPE_CHECKING:

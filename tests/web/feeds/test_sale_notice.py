@@ -15,7 +15,7 @@ pytestmark = pytest.mark.standard
 DAY = 86_400
 PUBLIC = (
     *("/", "/items/lamp", "/offers", "/search?q=lamp", "/sitemap.xml"),
-    *("/api/v1/shop", "/api/v1/inventory", "/api/v1/inventory/lamp"),
+    *("/api/v1/shop", "/api/v1/inventory", "/api/v1/items/lamp", "/api/v1/search"),
 )
 
 
