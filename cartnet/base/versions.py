@@ -279,3 +279,12 @@ LISTED_COPIES: Final = Capability(V11)
 
 STAFF_DISCOUNTS: Final = Capability(V11)
 """Staff can give a discount without a code."""
+
+COMPARE_AT_GRACE: Final = Capability(V11)
+"""A compare-at price within a day of a new price belongs to the same reduction."""
+
+SALE_NOTICE: Final = Capability(V11)
+"""A shop created at this version limits by default how early sales are announced."""
+
+TAX_CLASS_ORIGINS: Final = Capability(V11)
+"""An item records the app that has set its tax class."""

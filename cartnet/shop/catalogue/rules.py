@@ -174,7 +174,12 @@ def _described(item: Item, description: DescriptionRow | None) -> DescribedItem:
 
 
 def list_page(
-    tables: Tables, after: str | None, length_max: int, *, as_shown: bool = False
+    tables: Tables,
+    after: str | None,
+    length_max: int,
+    *,
+    as_shown: bool = False,
+    now: int = 0,
 ) -> DescribedItems:
     """Return a page of items with their descriptions, of at most ``length_max`` bytes.
 
@@ -183,9 +188,10 @@ def list_page(
     :param after: The id of the last item on the previous page.
     :param as_shown: Whether to return what customers see instead: reduced prices with
         their periods, and no hidden items. Any page may then be empty.
+    :param now: The wall-clock time, which decides the future sales that are shown.
     """
     sales = sale_prices.schedule(tables) if as_shown else None
-    periods = SalePeriods(tables) if as_shown else None
+    periods = SalePeriods(tables, now) if as_shown else None
     has_extra = after is None and view.has_extra_categories(tables)
     listed: list[DescribedItem] = []
     length = 0
@@ -212,18 +218,24 @@ def list_page(
 
 
 def put(
-    tables: Tables, index: int, change: ItemChange, *, skip_size_check: bool = False
+    tables: Tables,
+    index: int,
+    change: ItemChange,
+    *,
+    skip_size_check: bool = False,
+    app: str | None = None,
 ) -> CommandRejected | None:
     """Create an item, or update the given fields of an existing one.
 
     :param change: A change with the prices to store. Pass a client's change through
         :func:`cartnet.shop.catalogue.sale_prices.resolve` first.
     :param skip_size_check: Set by an import, which has already checked its final size.
+    :param app: The name of the app that makes the change, if any.
     """
     old = view.get(tables, change.item)
     if is_unchanged(tables, old, change):
         return None
-    new, present = fields.updated(old, change, index), fields.if_present(old)
+    new, present = fields.updated(old, change, index, app), fields.if_present(old)
     if present is None or size.length_of(new) > size.length_of(present):
         new_size = size.current(tables).with_change(old, new)
         rejection = size.check(tables, new_size, adds_item=present is None)

@@ -72,6 +72,8 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     :ivar extra_categories: The other categories that list it, as a JSON list.
     :ivar price_history: Its earlier prices, as the JSON of a
         :class:`~cartnet.shop.catalogue.price_history.History`.
+    :ivar tax_class_origin: ``APP:CLASS`` if an app has set its tax class. It repeats
+        the class because an older process on PostgreSQL changes only ``tax_class``.
     """
 
     item: str
@@ -103,6 +105,13 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     extra_categories: Annotated[str | None, Since(9)] = None
     price_history: Annotated[str | None, Since(9)] = None
     position: Annotated[int | None, Since(10)] = None
+    tax_class_origin: Annotated[str | None, Since(11)] = None
+
+    @property
+    def tax_class_app(self) -> str | None:
+        """The name of the app that has set the present tax class, if any."""
+        app, _, tax_class = (self.tax_class_origin or "").partition(":")
+        return app if tax_class == self.tax_class else None
 
 
 @stored(
@@ -181,6 +190,8 @@ class SalesRow(msgspec.Struct, frozen=True, gc=False):
     :ivar offers_since: The time since which the history follows the rules of
         ``versions.OFFER_HISTORY``, or null if it does not yet.
     :ivar dropped_until: The latest end of a sale that was dropped to make room.
+    :ivar has_grace: In an import job's copy, 1 if ``versions.COMPARE_AT_GRACE`` was
+        available at the commit.
     """
 
     id: int
@@ -191,6 +202,7 @@ class SalesRow(msgspec.Struct, frozen=True, gc=False):
     notified_at: int = 0
     offers_since: Annotated[int | None, Since(10)] = None
     dropped_until: Annotated[int, Since(10)] = 0
+    has_grace: Annotated[int, Since(11)] = 0
 
 
 @stored("import_jobs", "batch", kept=True)

@@ -1,8 +1,9 @@
 // @ts-check
-// The setting `prior_prices`, and the warnings that it shares with sales.
+// The settings for reductions, and the warnings that they share with sales.
 
 import { h, setChildren } from "../../lib/dom.js";
 import { warningNotice } from "../error_notice.js";
+import { integerField } from "../fields.js";
 import { CheckboxField } from "../form_dialog.js";
 import { isMember } from "../settings/european_union.js";
 import { listSales } from "./sale_api.js";
@@ -10,6 +11,7 @@ import { listSales } from "./sale_api.js";
 /** @typedef {import("../shop.js").Shop} Shop */
 
 const PERIOD_SECONDS = 30 * 24 * 3600;
+const SALE_NOTICE_DAYS_MAX = 365;
 
 /**
  * Create a warning if the recorded prices do not cover the last 30 days.
@@ -63,12 +65,24 @@ export function reductionsSection({ shop }) {
     "A compare-at price is no longer enough. The shop must have recorded a higher price before.",
   );
   const history = h("div", { class: "stack", role: "status", hidden: true });
+  const notice = integerField("sale_notice_days", "Notice of a sale", {
+    min: 0,
+    max: SALE_NOTICE_DAYS_MAX,
+    unit: "days",
+    hint: "Anyone can read a sale's prices in the product feed this long before it starts.",
+  });
+  const showDefault = async () => {
+    notice.input.placeholder = "Default";
+    const list = await listSales().catch(() => null);
+    if (list) notice.input.placeholder = String(list.notice_days ?? "No limit");
+  };
   return {
     description:
       "In the EU, a reduction must be based on the lowest price in the 30 days before it.",
-    fields: [field],
-    content: [field.element, loss, history],
-    update(/** @type {{ prior_prices?: boolean }} */ saved) {
+    fields: [field, notice],
+    content: [field.element, loss, history, notice.element],
+    update(/** @type {{ prior_prices?: boolean, sale_notice_days?: number | null }} */ saved) {
+      if (saved.sale_notice_days === null && !notice.input.placeholder) showDefault();
       loss.hidden = !field.value || Boolean(saved.prior_prices);
       if (field.value && history.hidden)
         listSales().then(
