@@ -24,6 +24,18 @@ FILES = {name: export.text for name, export in EXPORTS.items()} | {
     "inventory by column": "Handle,Title,Option1 Value,SKU,HS Code,COO,North,South\n"
     "hat,Hat,S,,,,3,4\n",
 }
+# Some columns matter only for a kind of row that these files lack.
+FILES["WooCommerce in an unknown language"] += (
+    "3,simple,h,Hat,1,0,visible,,,,,taxable,,1,4,,0,0,,,,,0,,,9,,,,,,,,,,,,,1,Ink,Red,1,1"
+)
+FILES["Magento 2"] += (
+    "n,,simple,,Nut,1,Not Visible Individually,2,,,5,1,1,1,,,\n"
+    'box,,bundle,,Box,1,Catalog,9,,,3,1,1,1,fixed,"name=A,sku=n",'
+)
+FILES["Magento 1"] += "r,de,Default,simple,Stift Rot,4,1,1,2,,,"
+FILES["BigCommerce, older format"] += "Product,2,Bag,B,10,Y,Y,none,0,Golf"
+FILES["eBay's upload format"] += "Add,H,Hat,,,5.00,1,"
+
 COMMON = "Description=Long.|Short description=Brief.|Tags=new|Brand=Lux|Barcode="
 FURTHER = {
     "Shopify": "Product Category=Home|Variant Inventory Policy=|Variant Taxable="
@@ -66,7 +78,7 @@ CELLS = (
     *("", "Other: one", "0", "1", "7", "yes", "none", "hidden", "service", "end"),
     *("2001-01-01", "2099-01-01", "https://x.example/z", "4006381333931", "USD"),
 )
-WARNING_ROLES = {"backorders", "gift card", "listing", "members", "currency"}
+WARNING_ROLES = {"backorders", "gift card", "listing", "currency"}
 """The roles whose only effect may be a warning, or a refusal of the row."""
 
 KEY_ROLES = {"id", "token", "product", "handle"}
@@ -91,10 +103,12 @@ def read(rows):
 
 def has_effect(rows, at, *, may_warn=False):
     before = read(rows)
-    for cell in CELLS:
-        for number in range(1, len(rows)):
+    everywhere = range(1, len(rows))
+    for numbers in (everywhere, *zip(everywhere)):
+        for cell in CELLS:
             changed = [list(row) for row in rows]
-            changed[number][at] = cell
+            for number in numbers:
+                changed[number][at] = cell
             with suppress(UnreadableFile):
                 after = read(changed)
                 if may_warn and (after.notices != before.notices or after.errors.count):
@@ -104,7 +118,7 @@ def has_effect(rows, at, *, may_warn=False):
     return False
 
 
-@pytest.mark.standard
+@pytest.mark.full
 @pytest.mark.parametrize("case", FILES)
 def test_changing_a_read_column_changes_the_result(case):
     rows = table(case)
@@ -114,11 +128,11 @@ def test_changing_a_read_column_changes_the_result(case):
         at = parsed.header.titles.index(title)
         roles = {role for role, found in parsed.header.positions.items() if at in found}
         if not (
-            has_effect(rows, at, may_warn=bool(roles & WARNING_ROLES))
-            or (roles & KEY_ROLES and has_effect(rows + rows[1:], at))
+            (roles & KEY_ROLES and has_effect(rows + rows[1:], at))
+            or has_effect(rows, at, may_warn=bool(roles & WARNING_ROLES))
         ):
             idle.append(title)
-    assert idle == []
+    assert not idle
 
 
 def test_the_files_have_every_role_of_every_platform():

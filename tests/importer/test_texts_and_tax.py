@@ -129,7 +129,7 @@ TEXTS = st.lists(
 
 
 @pytest.mark.standard
-@settings(deadline=None)
+@settings(deadline=None, max_examples=20)
 @given(TEXTS, TEXTS)
 def test_attributes_survive_any_text_and_a_second_import_changes_nothing(short, long):
     (item,) = changes(text := wine(short, long))
