@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from functools import cache
 from importlib.metadata import distribution
+from pathlib import Path
 from typing import Any, Final
 
 from cartnet.base.errors import ApiError
@@ -37,5 +38,5 @@ def common_password_error() -> ApiError:
 def _words() -> str:
     """Return the words, one per line. An import would keep 94,000 strings alive."""
     module: dict[str, Any] = {}
-    exec(_LISTS.read_text(encoding="utf-8"), module)  # noqa: S102
+    exec(Path(str(_LISTS)).read_bytes(), module)  # noqa: S102
     return "\n".join(["", *map("\n".join, module["FREQUENCY_LISTS"].values()), ""])
