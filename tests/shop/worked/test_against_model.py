@@ -106,7 +106,7 @@ def test_compare_at_price_in_a_second_edit(shop):
         shop.skip(31 * DAY)
         shop.edit("tea", price=price, compare_at_price=0)
         shop.skip(seconds)
-        shop.edit("tea", compare_at_price=900)
+        shop.edit("tea", price=price, compare_at_price=900)
 
         now = shop.next_second()
         (item,) = shop.ask("get_items", ids=["tea"])["items"]
