@@ -1,6 +1,7 @@
 // @ts-check
 // The settings for reductions, and the warnings that they share with sales.
 
+import { SALE_NOTICE_DAYS_MAX } from "../../../generated/constants.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { warningNotice } from "../error_notice.js";
 import { integerField } from "../fields.js";
@@ -11,7 +12,6 @@ import { listSales } from "./sale_api.js";
 /** @typedef {import("../shop.js").Shop} Shop */
 
 const PERIOD_SECONDS = 30 * 24 * 3600;
-const SALE_NOTICE_DAYS_MAX = 365;
 
 /**
  * Create a warning if the recorded prices do not cover the last 30 days.
