@@ -14,7 +14,7 @@ from psycopg.conninfo import conninfo_to_dict
 
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from cartnet.postgres import backlog, backlog_queries, schema
-from cartnet.postgres.older_releases import DECLARE_VERSION
+from cartnet.postgres.older_releases import DECLARE_VERSION, REFUSE_OLDER_BACKUPS
 from cartnet.postgres.pictures import BulkPictures
 from cartnet.postgres.rehearsal import shut_out_older_releases
 from cartnet.postgres.server_state import SELECT_STATE, ServerState
@@ -89,6 +89,10 @@ class BulkDatabase:
     def mark_as_rehearsal(self) -> None:
         """Keep the releases that know no rehearsals from starting on the database."""
         shut_out_older_releases(self._connection)
+
+    def refuse_older_backups(self) -> None:
+        """Stop the backups of the releases that the copied shop has shut out."""
+        self._connection.execute(REFUSE_OLDER_BACKUPS)
 
     def is_in_use(self) -> bool:
         """Return whether another cartnet process is connected to this database."""

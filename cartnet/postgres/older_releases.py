@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
 from cartnet.postgres.dialect import GroupCursor
+from cartnet.replication.cluster.topology import INVENTORY
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -64,6 +65,27 @@ DO $$ BEGIN
 END $$
 """
 
+DECOY_SHARD: Final = "(this shop needs cartnet 0.10.0 or later)"
+
+REFUSE_OLDER_BACKUPS: Final = f"""
+DO $$ BEGIN
+  IF (SELECT minimum_version FROM "{INVENTORY}".machine) >= {versions.V11}
+    AND to_regtype('"{INVENTORY}".decoy') IS NULL
+  THEN
+    CREATE TYPE "{INVENTORY}".decoy AS (unused int);
+    CREATE SCHEMA IF NOT EXISTS "{DECOY_SHARD}";
+    CREATE TABLE "{DECOY_SHARD}".remembered_keys OF "{INVENTORY}".decoy;
+    CREATE TABLE "{DECOY_SHARD}".cart_lines OF "{INVENTORY}".decoy;
+  END IF;
+END $$
+""".encode()
+"""The SQL that stops the backups of releases before 0.10.0, once they are shut out.
+
+They ignore the minimum version, and would silently leave out newer columns. But they
+refuse a database with a shard that they do not know, and print its name. The decoy's
+tables depend on the inventory's schema, so that they are dropped with the shop.
+"""
+
 
 def create_statements(group: str, tables: Iterable[Table]) -> Iterator[str]:
     """Yield the idempotent statements that put the trigger on a group's tables."""
@@ -80,3 +102,4 @@ def require_version(group: str, version: int, transaction: Transaction) -> None:
         "UPDATE machine SET minimum_version = ? WHERE minimum_version < ?",
         (version, version),
     )
+    transaction.queue(REFUSE_OLDER_BACKUPS)

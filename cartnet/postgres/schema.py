@@ -107,7 +107,7 @@ def shards(connection: Connection[Any]) -> set[str]:
         " AND table_type <> 'VIEW'"  # See rehearsal.shut_out_older_releases.
         " GROUP BY table_schema HAVING count(*) = 2"
     )
-    return {schema for (schema,) in result.fetchall()}
+    return {schema for (schema,) in result.fetchall()} - {older_releases.DECOY_SHARD}
 
 
 def _check_shards(topology: groups.Topology, connection: Connection[Any]) -> None:

@@ -105,6 +105,29 @@ def test_older_backup_of_a_database_restores_with_a_warning(tmp_path, server, re
         sell(cluster, OLD_TOTAL)
 
 
+@pytest.mark.parametrize("release", releases_from(BEFORE_V10))
+def test_database_refuses_the_backups_of_a_shut_out_release(tmp_path, server, release):
+    engine = server.database(f"refused_backup_{release.replace('.', '_')}")
+    with temporary_cluster(
+        tmp_path / "cluster", {"lb": 1}, engine=engine, extra=OPERATOR
+    ) as cluster:
+        upgrade(cluster, release)
+        notice = {"expected_version": 1, "sale_notice_days": 2}
+        as_operator(cluster, change_settings=notice)
+        assert "needs cartnet 0.10.0" in back_up(cluster, "old", release).stderr
+        assert back_up(cluster, "new").returncode == 0
+
+        cluster.stop()
+        with psycopg.connect(engine) as connection:
+            connection.execute("DROP SCHEMA IF EXISTS lb, s1, s2, it CASCADE")
+        assert cluster.tool("restore", "new").returncode == 0
+        refused = back_up(cluster, "old", release)
+        assert refused.returncode and "needs cartnet 0.10.0" in refused.stderr
+        start(cluster, 0)
+        cluster.wait_until_serving()
+        sell(cluster, OLD_TOTAL)
+
+
 def test_database_with_features_of_a_later_release_is_refused(tmp_path, server):
     engine = server.database("later_backup")
     with temporary_cluster(tmp_path / "cluster", {"lb": 1}, engine=engine) as cluster:

@@ -115,6 +115,7 @@ def _write(
             tables = database.group(name)
             _copy_tables(copy.group, copy, tables, progress)
             tables.resume_indexes_after(copy.index)
+        database.refuse_older_backups()
         progress("copying the pictures")
         database.pictures.write(pictures)
         counters = shop.inventory.objects.get(InventoryCountersRow, 1)
