@@ -7,7 +7,7 @@ import pytest
 
 from cartnet import __version__
 from cartnet.base import versions
-from cartnet.tools.backup.restore import NEWER_SHOP_WARNING
+from cartnet.ops.backups.archive import NEWER_SHOP_WARNING
 from tests.postgres.shop import BY_HAND
 from tests.released import BEFORE_V10, BEFORE_V11, releases_from, source
 from tests.released.rolling_shop import (
@@ -122,7 +122,8 @@ def test_database_refuses_the_backups_of_a_shut_out_release(tmp_path, server, re
             connection.execute("DROP SCHEMA IF EXISTS lb, s1, s2, it CASCADE")
         assert cluster.tool("restore", "new").returncode == 0
         refused = back_up(cluster, "old", release)
-        assert refused.returncode and "needs cartnet 0.10.0" in refused.stderr
+        assert refused.returncode == 1
+        assert "needs cartnet 0.10.0" in refused.stderr
         start(cluster, 0)
         cluster.wait_until_serving()
         sell(cluster, OLD_TOTAL)

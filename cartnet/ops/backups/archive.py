@@ -54,6 +54,11 @@ SHARED_PICTURES_CHECK_DAYS: Final = 16
 once in this many days.
 """
 
+NEWER_SHOP_WARNING: Final = (
+    "An older release made this backup of an upgraded shop, so it lacks any data that"
+    " only the newer release stores. Make your backups with the newer release."
+)
+
 _CREDENTIAL_TABLES: Final = (
     "accounts",
     "tokens",

@@ -86,6 +86,10 @@ HandlerFactory: TypeAlias = (
 """Creates a group's request handler from its store and a fatal-error callback."""
 
 
+def _is_backup(client: Identity) -> bool:
+    return client.replica == "backup"
+
+
 class Replica:
     """One run (incarnation) of a replica, from its start until it stops or crashes.
 
@@ -536,8 +540,7 @@ class Replica:
         """
         if identity.purpose != "peer":
             # `cartnet backup` shows a call's error, but not a handshake's.
-            is_backup = identity.replica == "backup"
-            return None if is_backup else self._older_client_reason(identity)
+            return None if _is_backup(identity) else self._older_client_reason(identity)
         if self._components is None:
             raise PeerNotReady(f"{self.name} is still reading its database file")
         return self._components.sessions.rejection_reason(identity)
@@ -574,7 +577,9 @@ class Replica:
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         client = caller.client if isinstance(caller, InboundConnection) else None
         speaks = versions.NEWEST if client is None else client.speaks
-        if speaks < self._storage.minimum_version and request.call != "heartbeat":
+        is_too_old = speaks < self._storage.minimum_version
+        # Other clients are disconnected instead, since a resent write may have applied.
+        if is_too_old and client and _is_backup(client) and request.call != "heartbeat":
             raise ApiError("conflict", READER_TOO_OLD)
         match request.call:
             case "status" | "heartbeat":

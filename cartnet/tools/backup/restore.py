@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final
 from cartnet.base import versions
 from cartnet.config.listeners import check_address_conflicts
 from cartnet.ops import rehearsal
-from cartnet.ops.backups.archive import open_backup
+from cartnet.ops.backups.archive import NEWER_SHOP_WARNING, open_backup
 from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.errors import ToolError
 from cartnet.replication.objects import group as groups
@@ -80,11 +80,6 @@ app keys and stored webhooks are also as in the backup."""
 CLOCK_BEHIND_NOTE: Final = """
 Warning: the backup is dated later than this host's clock. If this clock is wrong, set
 it and restore again: otherwise new orders may get the ids of lost ones."""
-
-NEWER_SHOP_WARNING: Final = (
-    "An older release made this backup of an upgraded shop, so it lacks any data that"
-    " only the newer release stores. Make your backups with the newer release."
-)
 
 CLOCK_TOLERANCE_SECONDS: Final = 60
 """A backup dated further in the future than this causes a warning."""

@@ -7,13 +7,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from cartnet.config.configuration import Configuration
-from cartnet.ops.backups.archive import open_backup
+from cartnet.ops.backups.archive import NEWER_SHOP_WARNING, open_backup
 from cartnet.ops.backups.format import MISSING_PICTURES
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
 from cartnet.ops.rehearsal import NOTICE
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
-from cartnet.tools.backup.restore import NEWER_SHOP_WARNING, restore
+from cartnet.tools.backup.restore import restore
 from cartnet.tools.backup.workspace import workspace
 
 if TYPE_CHECKING:

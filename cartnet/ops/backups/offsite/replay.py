@@ -13,7 +13,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base import versions
-from cartnet.ops.backups.archive import open_backup
+from cartnet.ops.backups.archive import NEWER_SHOP_WARNING, open_backup
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import BucketError
 from cartnet.ops.backups.offsite.encryption import UnreadableObject
@@ -127,12 +127,14 @@ class Outcome:
         the last round in which it answered. If it never answered, this is the time of
         the full backup.
     :ivar lost_pictures: why some pictures could not be read.
+    :ivar is_of_newer_shop: whether an older release has left data out of the base.
     """
 
     time: int
     pictures: set[str]
     silent_since: dict[str, int] = field(default_factory=dict)
     lost_pictures: list[str] = field(default_factory=list)
+    is_of_newer_shop: bool = False
 
     def warnings(self) -> list[str]:
         lines = [
@@ -145,6 +147,8 @@ class Outcome:
                 f"The bucket lacks an intact copy of"
                 f" {count(len(self.lost_pictures), 'picture')}. {self.lost_pictures[0]}"
             )
+        if self.is_of_newer_shop:
+            lines.append(NEWER_SHOP_WARNING)
         return lines
 
 
@@ -199,6 +203,7 @@ class Replay(ExitStack):
                 cursor.execute("PRAGMA journal_mode = OFF")
                 cursor.execute("BEGIN")
                 self.groups[group_part.name] = ReplayedGroup(cursor, base, group_part)
+            self.outcome.is_of_newer_shop = base.is_of_newer_shop
         path.unlink()
 
     def apply_rounds(
