@@ -219,3 +219,12 @@ def test_only_etsy_writes_spaces_as_underscores():
 def test_prices_with_a_fraction_cannot_be_cents(price, is_asked):
     found = parse(f"Code,Name,Preis\nA,Basin,{price}\nB,Tap,594").notices
     assert any("Did you mean" in each.text for each in found) == is_asked
+
+
+@pytest.mark.parametrize("size", ["", "M"])
+def test_variation_for_any_size_gets_a_warning(size):
+    text = (
+        f'{WOO}variable,T,Tee,,,,,Colour,Red,1,Size,"M, L",1\n'
+        f"variation,T-R,Tee - Red,9,T,,,Colour,Red,,Size,{size},\n"
+    )
+    assert ("cannot choose that option" in notices(text)) == (not size)

@@ -20,7 +20,12 @@ from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.fields.cells.money import parse_number
 from cartnet.importer.fields.cells.price_remarks import is_on_request
 from cartnet.importer.fields.product_rows import ProductRow, StoredNumber
-from cartnet.importer.products.options import Option, option_values, platform_options
+from cartnet.importer.products.options import (
+    Option,
+    has_open_option,
+    option_values,
+    platform_options,
+)
 from cartnet.importer.products.scratch import DiskMap
 from cartnet.importer.products.structures import STRUCTURES, Product, has_group_keys
 from cartnet.importer.products.variant_rules import RULES_MAX
@@ -38,8 +43,12 @@ _SKIPPED_KINDS: Final = {
     "rule": "it only changes the variants of the product above",
     "other": "it is not a product",
 }
-_INHERITED_LISTS: Final = "option name|category|category levels|gallery|taxes".split(
-    "|"
+_INHERITED_LISTS: Final = (
+    "option name",
+    "category",
+    "category levels",
+    "gallery",
+    "taxes",
 )
 _NOT_ALPHANUMERIC: Final = re.compile(r"[\W_]")
 _STORED_DIGITS_MAX: Final = 15
@@ -264,6 +273,12 @@ class RowCompleter:
     def _is_variant(self, item: ItemRow, labels: list[str]) -> bool:
         row, product, structure = item.row, item.product, self._platform.structure
         if row.kind == "variant":
+            if self._platform.name == "WooCommerce" and has_open_option(row):
+                text = (
+                    "These variants stood for any value of an option, such as any size."
+                    " Customers cannot choose that option until you add variants for it"
+                )
+                row.note(text, is_warning=True)
             return structure != "reference" or bool(item.parents)
         has_choices = product.has_choices or any(row.lists.get("choices", ()))
         if has_choices or (labels and structure == "position"):

@@ -60,6 +60,12 @@ def platform_options(row: ProductRow, header: Header) -> list[Option]:
     return [option for option in options if option.value]
 
 
+def has_open_option(row: ProductRow) -> bool:
+    """Return whether a row names an option, but gives it no value."""
+    names, values = row.lists.get("option name", ()), row.lists.get("option value", ())
+    return any(name and not value for name, value in zip(names, values, strict=False))
+
+
 def option_values(row: ProductRow, header: Header) -> list[str]:
     """Return all texts in a row that tell it from the other variants of its product."""
     labels = [one_line(text) for text in map(row.text, _LABEL_ROLES) if text]
