@@ -39,9 +39,9 @@ def find_target(tables: Tables, address: str) -> RedirectTarget:
     """Return the item or the path to which an old address leads.
 
     An item whose handle (its URL slug) appears in the address takes precedence over a
-    stored redirect. If redirects form a chain, only the first target is returned,
-    because it may be one of the shop's own pages. Only the web server knows those
-    pages.
+    stored redirect without a query. If redirects form a chain, only the first target is
+    returned, because it may be one of the shop's own pages. Only the web server knows
+    those pages.
 
     :raises ApiError: ``not_found``, or ``unavailable`` before the group has started.
     """
@@ -108,6 +108,9 @@ def find_item(tables: Tables, address: str) -> str | None:
     """Return the id of the item for sale whose handle is in an address, or None."""
     if not versions.PRODUCT_FIELDS.is_available(version(tables)):
         return None
+    *with_query, _ = matching_digests(address)
+    if any(tables.get(RedirectRow, digest) for digest in with_query):
+        return None  # The owner has stored where this query, such as a variant, leads.
     rows = (view.find_by_handle(tables, handle) for handle in handles_in(address))
     return next((row.item for row in rows if row is not None), None)
 

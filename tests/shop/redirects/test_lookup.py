@@ -133,3 +133,12 @@ def test_lookup_reads_no_table_in_full(group):
     assert sqlite_steps(group, look_up) < 60
     finish_work(group)
     assert sqlite_steps(group, look_up) < 60
+
+
+def test_only_a_redirect_with_a_query_precedes_a_handle(group):
+    commit(group, "b", [StagedItem(sku, "Tee", 5, handle="tee") for sku in ("a", "b")])
+    group.do(put({"/products/tee?variant=2": "/items/b", "/products/tee": "/"}))
+
+    assert find(group, "/products/tee?variant=2&utm_source=x") == "/items/b"
+    assert find(group, "/products/tee?variant=3") == "a"
+    assert find(group, "/products/tee") == "a"
