@@ -85,7 +85,7 @@ def _to_discount(code: str, cells: Cells, shop: Settings, now: float) -> Discoun
     discount_rows.resolve_value(cells)
     discount = parse_terms(code, cells, shop, now)
     if not is_valid(code, DiscountCode) or SCIENTIFIC_ID.fullmatch(code):
-        raise Skipped("The name is not a code of 1 to 40 characters without spaces.")
+        raise Skipped("A code can have 40 characters, and no spaces. Rename it.")
     if not is_valid(to_arguments(discount), PutDiscountArgs):
         raise Skipped("A code must give exactly one discount, and end after its start.")
     return discount

@@ -56,7 +56,7 @@ _SHOPIFY_COLUMNS: Final = frozenset(
 ) | {"discount class", "once per customer", "usage limit"}
 _ZERO_IS_NO_LIMIT: Final = ("usage_limit", "limit_usage_to_x_items", "maximum_amount")
 _REQUIREMENTS: Final = (
-    ("status", "active|scheduled|publish", "The code is expired, inactive or hidden."),
+    ("status", "active|scheduled|publish", "The file marks the code as inactive."),
     ("discount class", "order|shipping", "The code is only for certain products."),
     ("customers", "all", "The code is only for certain customers."),
     ("context", "all", "The code is only for certain customers or markets."),

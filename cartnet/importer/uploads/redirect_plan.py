@@ -191,7 +191,7 @@ def _explain_missing(address: str) -> str:
             f"No product is visible at {address}. Add or show the product, or choose"
             " another new address."
         )
-    return f"This shop has no page at {address}. Redirect that address too."
+    return f"This shop has no page at {address}. Add the page, or redirect it too."
 
 
 def _may_be_page(address: str) -> bool:

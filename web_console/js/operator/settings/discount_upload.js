@@ -36,7 +36,8 @@ export class DiscountUpload {
     const create = () => this.#send(content, false, trust);
     const box = h("input", { type: "checkbox", checked: trust });
     box.onchange = () => this.file.run(box, () => this.#send(content, true, !trust));
-    const label = "All minimums are amounts, and include tax if this shop's prices do";
+    const label =
+      "Also create codes with a minimum. All minimums are amounts, and include tax if this shop's prices do.";
     const rows = discounts.map((discount) => [
       h("bdi", { class: "mono wrap-anywhere" }, discount.code),
       describeTerms(discount),

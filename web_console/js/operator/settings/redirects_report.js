@@ -34,7 +34,9 @@ export function redirectReport(fileName, report) {
         "p",
         { class: "wrap-anywhere" },
         h("bdi", {}, fileName),
-        `: ${plural(added, "redirect")} added${counts.join("")}.`,
+        added > 0 || counts.length > 0
+          ? `: ${plural(added, "redirect")} added${counts.join("")}.`
+          : ": No redirects are needed.",
       ),
     ),
     problemList("skipped", "Left out", "These rows were not saved.", report.skipped, skipped),
