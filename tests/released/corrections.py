@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any, Final
 
-from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, BEFORE_V10
+from tests.released import BEFORE_V7, BEFORE_V8, BEFORE_V9, BEFORE_V10, BEFORE_V11
 from tests.released.comparison import Difference
 
 _PAYMENT_WITHOUT_ORDERS_RIGHT: Final = (
@@ -93,11 +93,24 @@ def _empty_instance_ids() -> dict[Difference, str]:
     return dict.fromkeys(differences, "apps cannot tell the shipping methods apart")
 
 
+def _cash_as_transaction_id() -> dict[Difference, str]:
+    """Return the differences from a release that gives every cash sale the same id."""
+    order = (
+        "/wp-json/wc/v3/orders/2002"
+        " -H 'Authorization: Basic {app}' -H 'X-Forwarded-Proto: https'"
+    )
+    hold = """-H 'Content-Type: application/json' -d '{"status": "on-hold"}'"""
+    requests = f'until "invoice_number" curl {order}', f"curl -X PUT {order} {hold}"
+    differences = (Difference(r, "body.transaction_id", "cash", "") for r in requests)
+    return dict.fromkeys(differences, "apps take all cash sales for one transaction")
+
+
 CORRECTED: Final[Mapping[str, Mapping[Difference, str]]] = {
     BEFORE_V7: _BUGS_OF_0_5_0,
     BEFORE_V8: _ignored_weights(),
     BEFORE_V9: _ignored_weights(),
     BEFORE_V10: _empty_instance_ids(),
+    BEFORE_V11: _cash_as_transaction_id(),
 }
 """Each release's allowed differences, as the failing test prints them, and why it was
 wrong. The test also fails if a listed difference no longer occurs.
