@@ -119,6 +119,7 @@ def translate_titles(titles: Sequence[str], first_row: Sequence[object]) -> list
     # Confirm the layout with the first row. Plugins can add unknown kinds of product,
     # so the tax status "taxable" also counts as evidence.
     if layout and (any(map(_is_kind, first_row[1:2])) or "taxable" in first_row):
+        layout = _unshifted_part(layout, english)
         english[: len(layout)] = layout
         _translate_attributes(english, titles, len(layout))
     return english
@@ -173,6 +174,18 @@ def _complete_layout(titles: Sequence[str]) -> list[str] | None:
         if is_long_enough and all(title.endswith((")", "）")) for title in sizes):
             return [*before, *_FROM_WEIGHT]
     return None
+
+
+def _unshifted_part(layout: list[str], english: Sequence[str]) -> list[str]:
+    """Cut a layout where known titles show that a column was deleted or moved."""
+    names = [normalise_title(title) for title in english[: len(layout)]]
+    known = {*layout, "gtin", "attribute 1 name"}
+    shifted = [at for at, name in enumerate(names) if name in known - {layout[at]}]
+    # A single title may just have another meaning in the shop's language.
+    if len(shifted) < 2 and all(names[at] in layout for at in shifted):
+        return layout
+    confirmed = (at + 1 for at in range(shifted[0]) if names[at] == layout[at])
+    return layout[: max(confirmed, default=0)]
 
 
 def _translate_attributes(
