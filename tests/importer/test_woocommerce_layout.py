@@ -7,7 +7,7 @@ import pytest
 from cartnet.importer.fields.columns.column_names import normalise_title
 from cartnet.importer.fields.columns.woocommerce import translate_titles
 
-TITLES = (
+HEADER = (
     "ID,Type,SKU,GTIN,Name,Published,Is featured?,Visibility in catalog,"
     "Short description,Description,Date sale price starts,Date sale price ends,"
     "Tax status,Tax class,In stock?,Stock,Low stock amount,Backorders allowed?,"
@@ -16,7 +16,8 @@ TITLES = (
     "Shipping class,Images,Download limit,Download expiry days,Parent,Grouped products,"
     "Upsells,Cross-sells,External URL,Button text,Position,Attribute 1 name,"
     "Attribute 1 value(s),Attribute 1 visible,Attribute 1 global"
-).split(",")
+)
+TITLES = HEADER.split(",")
 
 
 @pytest.mark.parametrize("deleted", TITLES)
