@@ -102,4 +102,5 @@ def require_version(group: str, version: int, transaction: Transaction) -> None:
         "UPDATE machine SET minimum_version = ? WHERE minimum_version < ?",
         (version, version),
     )
-    transaction.queue(REFUSE_OLDER_BACKUPS)
+    if version >= versions.V11:
+        transaction.queue(REFUSE_OLDER_BACKUPS)
