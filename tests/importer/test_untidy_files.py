@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 from cartnet.importer.fields.cells.html_text import plain_line, plain_text
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.plan.report import Report, format_report
+from cartnet.importer.plan.slugs import NO_SLUGS
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem
 from tests.importer.files import by_row, changes, compare, csv_text, items, parse, read
@@ -209,7 +210,7 @@ def test_dates_of_a_sale(start: str, end: str, price: int, warning: str) -> None
 
     assert items(text)[0].price == price
     warnings = notices(text, warning=True)
-    assert warning in warnings if warning else not warnings
+    assert warning in warnings if warning else warnings == NO_SLUGS.text
 
 
 def test_ignored_columns_that_may_matter() -> None:
@@ -248,6 +249,7 @@ def test_products_that_are_left_out_get_a_warning() -> None:
         "Each of these rows was left out, because the file has none of its"
         " variants: Cap (row 3)",
         "The price of these items is 0: 3",
+        NO_SLUGS.text,
     ]
 
 

@@ -38,7 +38,7 @@ RUN_TIMEOUT_SECONDS = 1800
 CONFIGURATION = """
 # These calls have rules that their schemas do not express: they encode an e-mail
 # address, look up a country, decode a cursor or a host:port, compare one argument with
-# another, or parse JSON text or a file.
+# another, refuse a common password, or parse JSON text or a file.
 [[operations]]
 include-operation-id = [
     "create_account", "change_account", "checkout", "quote", "put_sale",
@@ -46,7 +46,7 @@ include-operation-id = [
     "refund_order", "put_discount", "change_settings", "find_items", "create_shard",
     "send_test_mail", "mark_order", "import_redirects", "confirm_refund",
     "import_tax_table", "import_shipments", "export_shipments", "annotate_order",
-    "import_discounts",
+    "import_discounts", "change_password",
 ]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 

@@ -206,7 +206,7 @@ def observe(now, translate, tables):
             [translate(each) for each in names],
             replace(item, category=None, extra_categories=None),
             row.price_history,
-            SalePeriods(tables).find(row),
+            SalePeriods(tables, now).find(row),
         ]
     cart, shop = [(item, 1) for item in ITEMS], Settings(name="Shop", currency="EUR")
     for code in (None, *CODES):
