@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 import pytest
 from playwright.sync_api import Page, expect
 
@@ -14,11 +16,12 @@ DEMAND = "You need a new password"
 
 
 @pytest.fixture
-def user(browsers: Browsers, shop: ShopHelper) -> str:
+def user(browsers: Browsers, shop: ShopHelper) -> Iterator[str]:
     browsers.allow_error("40[01]")
     name = shop.unique_name("careless")
     shop.operator.call("create_account", {"username": name, "password": COMMON})
-    return name
+    yield name
+    shop.operator.call("put_staff", {"user": name, "rights": []})
 
 
 def hire(shop: ShopHelper, user: str) -> None:
