@@ -28,14 +28,18 @@ from cartnet.shop.carts.results import PricedCart
 from cartnet.shop.catalogue.calls import SharedChangeArgs, StagedItemArgs
 from cartnet.shop.catalogue.results import DescribedItem, ImportStatus, Item
 from cartnet.shop.discounts.results import Discount
+from cartnet.shop.documents.results import Document
 from cartnet.shop.notifications.results import ReceiverState, UndeliveredMail
 from cartnet.shop.orders.results import Order
+from cartnet.shop.pricing.results import Quote
+from cartnet.shop.sales.results import ListedSale
 from cartnet.shop.settings.model import (
     PaymentMethod,
     Settings,
     ShippingMethod,
     ShippingMethodArgs,
 )
+from cartnet.shop.webhooks.results import Webhook
 from cartnet.shop.withdrawals.results import Withdrawal
 from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.http.routes import ROUTES, HttpRoute
@@ -66,6 +70,10 @@ SHARED: Final = {
     Discount: "discount",
     ReceiverState: "receiver",
     UndeliveredMail: "mail",
+    Quote: "quote",
+    Document: "document",
+    Webhook: "webhook",
+    ListedSale: "sale",
 }
 """Types that several calls use, whose fields are listed once in a table of types."""
 
