@@ -1,7 +1,7 @@
 // The owner's overview: orders that need attention, takings, sales, and low stock.
 
 import { ORDERS_COUNTED_MAX } from "../../generated/constants.js";
-import { ApiError, api } from "../lib/api.js";
+import { api } from "../lib/api.js";
 import { h, setAttribute, setChildren, svg } from "../lib/dom.js";
 import { formatInteger, formatMoney, plural } from "../lib/format.js";
 import { needsSeries, noSeriesNotice } from "./books/books_notices.js";
@@ -12,7 +12,7 @@ import { openWithdrawalsNotice } from "./orders/withdrawals.js";
 import { PreorderCard } from "./preorders/preorder_card.js";
 import { warnOfUnusablePostcodes } from "./settings/tax_table.js";
 import { errorNotice, warningNotice } from "./widgets/error_notice.js";
-import { attempt } from "./widgets/requests.js";
+import { attempt, RequestSequence } from "./widgets/requests.js";
 import { section, tile } from "./widgets/sections.js";
 
 const REFRESH_MS = 30_000;
@@ -51,7 +51,7 @@ export class SalesOverview {
   #days = DEFAULT_PERIOD;
   #shownSignature = "";
   #timer = 0;
-  #loadId = 0;
+  #loads = new RequestSequence();
   #withdrawals = openWithdrawalsNotice();
 
   constructor({ shop, account }) {
@@ -113,10 +113,13 @@ export class SalesOverview {
   }
 
   async #load() {
-    this.#loadId += 1;
-    const loadId = this.#loadId;
+    const isOutdated = this.#loads.start();
     this.#withdrawals.load();
-    try {
+    const showError = (error) => {
+      setChildren(this.problem, errorNotice(error, { read: true }));
+      if (!this.#shownSignature) this.body.replaceChildren();
+    };
+    await attempt(async () => {
       const [overview, unmatched, held] = await Promise.all([
         api("GET", `/overview?days=${2 * this.#days}`),
         listUnmatchedPayments(this.account),
@@ -126,14 +129,10 @@ export class SalesOverview {
       const isBusy = period.reduce((sum, { orders }) => sum + orders, 0) > TAKINGS_ORDERS_MAX;
       // A shard runs one read at a time, so asking earlier could make the overview time out.
       const takings = await loadTakings(isBusy ? 1 : this.#days);
-      if (loadId !== this.#loadId) return;
+      if (isOutdated()) return;
       this.problem.replaceChildren();
       this.#show({ ...overview, takings }, unmatched.length, held);
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      setChildren(this.problem, errorNotice(error, { read: true }));
-      if (!this.#shownSignature) this.body.replaceChildren();
-    }
+    }, showError);
   }
 
   #show(overview, unmatchedCount, held) {

@@ -14,7 +14,7 @@ import { parseInteger } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
 import { showErrorIn } from "../widgets/error_notice.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
-import { attempt } from "../widgets/requests.js";
+import { attempt, attemptAsBusy } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
 import {
   formatPermissions,
@@ -329,13 +329,13 @@ export class ApiTokens {
   }
 
   async #resume(name, button) {
-    button.setAttribute("aria-busy", "true");
-    await attempt(async () => {
+    const send = async () => {
       const { receivers } = await api("POST", `/receivers/${encodeURIComponent(name)}/resume`, {
         key: newIdempotencyKey(),
       });
       this.#showReceivers(receivers);
       toast(`Retrying ${name}.`);
-    }, showErrorIn(this.problem)).finally(() => button.removeAttribute("aria-busy"));
+    };
+    await attemptAsBusy(button, send, showErrorIn(this.problem));
   }
 }

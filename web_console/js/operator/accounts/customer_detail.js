@@ -40,18 +40,17 @@ export class CustomerDetail {
   }
 
   async #load() {
-    try {
-      await this.shop.ready;
-      this.#show(await api("GET", `/account?${new URLSearchParams({ user: this.user })}`));
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
+    const showError = (error) =>
       setChildren(
         this.accountCard,
         error.code === "not_found"
           ? h("p", { class: "notice" }, "This account does not exist or has been deleted.")
           : errorNotice(error),
       );
-    }
+    await attempt(async () => {
+      await this.shop.ready;
+      this.#show(await api("GET", `/account?${new URLSearchParams({ user: this.user })}`));
+    }, showError);
   }
 
   #show({ user, created_at: since, sessions, email = null }) {

@@ -8,7 +8,7 @@ import { normaliseEmail, normaliseText } from "../../lib/input.js";
 import { findOrders } from "../orders/order_api.js";
 import { buyerUrl, customerUrl, isGuest } from "../orders/order_labels.js";
 import { showErrorIn } from "../widgets/error_notice.js";
-import { attempt } from "../widgets/requests.js";
+import { attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { searchField, section, table } from "../widgets/sections.js";
 import { findBuyers, nullInUpgrade } from "./buyer_api.js";
 import { buyerList } from "./buyer_list.js";
@@ -18,7 +18,7 @@ const ORDERS_MAX = 100; // The number of orders that a customer search looks thr
 /** The Customers view. */
 export class Customers {
   title = "Customers";
-  #searches = 0;
+  #searches = new RequestSequence();
 
   constructor(shop, account) {
     Object.assign(this, { shop, account });
@@ -70,21 +70,19 @@ export class Customers {
    * @param isSubmitted whether to open a page at once, if it is the only result
    */
   async #find(isSubmitted = false) {
-    this.#searches += 1;
-    const search = this.#searches;
+    const isOutdated = this.#searches.start();
     const text = normaliseText(this.search.value);
     const seesOrders = this.account.hasPermission("orders");
     if (!text && !seesOrders) return;
     this.problem.replaceChildren();
-    this.find.setAttribute("aria-busy", "true");
-    await attempt(async () => {
+    const search = async () => {
       const [page] = await Promise.all([
         seesOrders && findBuyers({ text }).catch(nullInUpgrade),
         this.shop.ready,
       ]);
       const hasBuyers = page?.buyers?.length > 0;
       const customers = await this.#lookUp(text, hasBuyers);
-      if (search !== this.#searches) return;
+      if (isOutdated()) return;
       const hasList = hasBuyers || page?.without_email?.length > 0;
       setChildren(this.buyers, hasList && buyerList(this.shop, text, page));
       if (hasList && customers.size === 0) this.results.replaceChildren();
@@ -98,7 +96,8 @@ export class Customers {
       // In an upgrade, the list lacks buyers whose own page already works.
       else if (seesOrders && customers.size === 0 && /^\S+@\S+$/.test(text))
         location.hash = buyerUrl(normaliseEmail(text));
-    }, showErrorIn(this.problem)).finally(() => this.find.removeAttribute("aria-busy"));
+    };
+    await attemptAsBusy(this.find, search, showErrorIn(this.problem));
   }
 
   /**

@@ -1,6 +1,6 @@
 // The dialogs with which the operator and staff turn their second factor on and off.
 
-import { ApiError, api } from "../../lib/api.js";
+import { api } from "../../lib/api.js";
 import { copyButton } from "../../lib/clipboard.js";
 import { openDialog } from "../../lib/dialog.js";
 import { h, setText } from "../../lib/dom.js";
@@ -9,6 +9,7 @@ import { qrCode } from "../../lib/qr_code.js";
 import { toast } from "../../lib/toast.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
+import { attempt } from "../widgets/requests.js";
 import { section } from "../widgets/sections.js";
 
 /** Create the card that turns the second factor on or off. `refresh()` loads its state. */
@@ -16,7 +17,8 @@ export function secondFactorCard() {
   const state = h("span", {});
   const button = h("button", { class: "button", hidden: true });
   const refresh = async () => {
-    try {
+    const showError = (error) => setText(state, error.message);
+    await attempt(async () => {
       const { enabled, recovery_codes_left: left } = await api("GET", "/account/totp");
       const description =
         `You have ${plural(left, "recovery code")} left. To move to a new phone or get new ` +
@@ -26,10 +28,7 @@ export function secondFactorCard() {
       setText(button, enabled ? "Turn off …" : "Set up …");
       button.onclick = () => (enabled ? turnOff(description, refresh) : setUpSecondFactor(refresh));
       button.hidden = false;
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      setText(state, error.message);
-    }
+    }, showError);
   };
   return { element: section("factor", "Second factor", state, null, button), refresh };
 }

@@ -2,11 +2,12 @@
 // The Staff view: who may use the operator's page, and with which permissions.
 
 import { ApiError, api } from "../../lib/api.js";
-import { h, setChildren } from "../../lib/dom.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
 import { normaliseText } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
 import { errorNotice } from "../widgets/error_notice.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
+import { attempt } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
 import {
   formatPermissions,
@@ -46,26 +47,25 @@ export class Staff {
   draw() {}
 
   async opened() {
-    try {
+    const showError = (/** @type {Error} */ error) =>
+      setChildren(this.staff, h("div", { class: "card-pad" }, errorNotice(error)));
+    await attempt(async () => {
       const { staff, totp_required: required } = await api("GET", "/staff");
       this.#showStaff(staff);
       this.requirement.showValue(required);
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      setChildren(this.staff, h("div", { class: "card-pad" }, errorNotice(error)));
-    }
+    }, showError);
   }
 
   async #saveRequirement() {
     const required = this.requirement.value;
-    try {
-      await api("PUT", "/totp-requirement", { body: { required } });
-      toast(required ? "Staff now need a second factor." : "A second factor is now optional.");
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
+    const revert = (/** @type {Error} */ error) => {
       this.requirement.showValue(!required);
       this.requirement.showError(error.message);
-    }
+    };
+    await attempt(async () => {
+      await api("PUT", "/totp-requirement", { body: { required } });
+      toast(required ? "Staff now need a second factor." : "A second factor is now optional.");
+    }, revert);
   }
 
   #showStaff(/** @type {{ user: string, rights: string[] }[]} */ staff) {
@@ -125,14 +125,12 @@ export class Staff {
   async #showFactors(/** @type {Map<string, Element>} */ cells) {
     for (const [user, cell] of cells) {
       if (!this.staff.contains(cell)) return; // A newer list has replaced this one.
-      try {
+      const showUnknown = () => setText(cell, "Unknown");
+      await attempt(async () => {
         const { totp } = await api("GET", `/account?${new URLSearchParams({ user })}`);
         cell.className = totp ? "badge ok" : "badge warn";
         cell.textContent = totp ? "On" : "Not set up";
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error;
-        cell.textContent = "Unknown";
-      }
+      }, showUnknown);
     }
   }
 

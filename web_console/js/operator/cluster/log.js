@@ -1,10 +1,10 @@
 // Shows the end of a replica's log, with automatic refresh, a filter and a pause button.
 
-import { ApiError } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { errorNotice } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
+import { attempt } from "../widgets/requests.js";
 
 const REFRESH_MS = 2000;
 const LEVEL = /^\S+ (debug|info|warn|error|critical)\s/;
@@ -91,7 +91,11 @@ export class LogViewer {
   }
 
   async #refresh() {
-    try {
+    const showError = (error) => {
+      // While disconnected, keep the old lines. The connection badge already shows the problem.
+      if (this.socket.open) setChildren(this.problem, errorNotice(error));
+    };
+    await attempt(async () => {
       const { lines } = await this.socket.call("get_log", {
         replica: this.name,
         lines: Number(this.count.value),
@@ -99,11 +103,7 @@ export class LogViewer {
       this.#lines = lines;
       this.problem.replaceChildren();
       this.#draw();
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      // While disconnected, keep the old lines. The connection badge already shows the problem.
-      if (this.socket.open) setChildren(this.problem, errorNotice(error));
-    }
+    }, showError);
   }
 
   #draw() {

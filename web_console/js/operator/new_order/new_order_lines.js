@@ -3,7 +3,7 @@
 
 import { QUANTITY_MAX, STOCK_MAX } from "../../../generated/constants.js";
 import { announce } from "../../lib/announce.js";
-import { ApiError, api } from "../../lib/api.js";
+import { api } from "../../lib/api.js";
 import { h, icon, setText } from "../../lib/dom.js";
 import { formatAmount, formatInteger, formatMoney } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
@@ -13,6 +13,7 @@ import { LineTexts } from "../personal_text/line_texts.js";
 import { combobox } from "../widgets/combobox.js";
 import { integerField, moneyField, reportEdit } from "../widgets/fields.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
+import { attempt } from "../widgets/requests.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
 
@@ -20,7 +21,8 @@ import { openFormDialog } from "../widgets/form_dialog.js";
 export class OrderLines {
   /** @type {Map<string, ReturnType<typeof createLine>>} */
   rows = new Map();
-  scans = Promise.resolve(); // Resolves when all codes scanned so far have been looked up.
+  /** @type {Promise<unknown>} Resolves when all codes scanned so far have been looked up. */
+  scans = Promise.resolve();
   list = h("ul", { class: "new-lines", "aria-label": "Order items" });
 
   constructor(/** @type {Context} */ context) {
@@ -86,10 +88,7 @@ export class OrderLines {
   }
 
   #enqueue(/** @type {string} */ failure, /** @type {() => Promise<void>} */ lookUp) {
-    this.scans = this.scans.then(lookUp).catch((error) => {
-      if (!(error instanceof ApiError)) throw error;
-      toast(failure);
-    });
+    this.scans = this.scans.then(() => attempt(lookUp, () => toast(failure)));
     return this.scans;
   }
 }

@@ -1,6 +1,6 @@
 // The page of one order: its lines, customer, payment, refunds, history and available actions.
 
-import { ApiError, newIdempotencyKey } from "../../lib/api.js";
+import { newIdempotencyKey } from "../../lib/api.js";
 import { copyButton } from "../../lib/clipboard.js";
 import { h, KeyedList, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, formatPercent, isolateText, plural } from "../../lib/format.js";
@@ -9,7 +9,7 @@ import { trackingLink } from "../../lib/tracking_links.js";
 import { textList } from "../personal_text/line_texts.js";
 import { errorNotice } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
-import { Submission } from "../widgets/requests.js";
+import { attempt, Submission } from "../widgets/requests.js";
 import { requestName, resumeExchange } from "./exchange_request.js";
 import { getOrder } from "./order_api.js";
 import { copiesNotice, listUnits } from "./order_copies.js";
@@ -92,17 +92,17 @@ export class OrderDetail {
 
   async #load() {
     if (this.#submission.isBusy || (document.hidden && this.order)) return;
-    try {
+    const showError = (error) => {
+      if (!this.order) setChildren(this.loading, errorNotice(error));
+    };
+    await attempt(async () => {
       await this.shop.ready;
       const before = this.order;
       const order = await getOrder(this.id);
       // The response to an action may have brought a newer order in the meantime.
       if (!this.#submission.isBusy && this.order === before) this.#show(order);
       await Promise.all([this.withdrawals.load(), this.mail.load(), this.#loadOriginal(order)]);
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      if (!this.order) setChildren(this.loading, errorNotice(error));
-    }
+    }, showError);
   }
 
   async #loadOriginal({ staff_entry: entry }) {

@@ -1,11 +1,12 @@
 // The orders that are selected in the order list, and the bulk actions on them.
 
-import { ApiError, newIdempotencyKey } from "../../lib/api.js";
+import { newIdempotencyKey } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { icon } from "../widgets/icons.js";
+import { attempt } from "../widgets/requests.js";
 import { handOverWarnings, isBlocked, orderName } from "./order_labels.js";
 import { setDelivery } from "./order_steps.js";
 
@@ -161,13 +162,12 @@ export class OrderSelection {
     this.pack.setAttribute("aria-busy", "true");
     const [updated, errors] = [[], []];
     for (const order of orders) {
-      try {
+      const listError = (error) =>
+        errors.push(h("li", {}, `Order ${orderName(order)}: ${error.message}`));
+      await attempt(async () => {
         updated.push(await setDelivery(order, delivery, { key: newIdempotencyKey() }));
         this.#ids.delete(order.id);
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error;
-        errors.push(h("li", {}, `Order ${orderName(order)}: ${error.message}`));
-      }
+      }, listError);
     }
     this.busy = false;
     this.pack.removeAttribute("aria-busy");

@@ -7,6 +7,7 @@ import { plural } from "../../lib/format.js";
 import { errorNotice, warningNotice } from "../widgets/error_notice.js";
 import { SelectField } from "../widgets/fields.js";
 import { icon } from "../widgets/icons.js";
+import { attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { searchField } from "../widgets/sections.js";
 import { findOrders } from "./order_api.js";
 import { exportOrders } from "./order_export.js";
@@ -36,7 +37,7 @@ export class Orders {
   #revision = null;
   #reloadTimer = 0;
   #timer = 0;
-  #loadId = 0;
+  #loads = new RequestSequence();
   #searchTimer = 0;
   #shownMissingShards = "";
 
@@ -270,8 +271,7 @@ export class Orders {
   /** Reload the newest orders, and keep the older pages below them. */
   async #load() {
     if (this.selection.busy || (document.hidden && this.pages.loaded)) return;
-    this.#loadId += 1;
-    const loadId = this.#loadId;
+    const isOutdated = this.#loads.start();
     const { pages } = this;
     if (this.filter === REFUND_FILTER) this.unmatched.load();
     this.heldBack.load();
@@ -280,7 +280,7 @@ export class Orders {
       for (const order of this.pages.orders) this.rows.get(order.id)?.update(order);
     });
     const firstPage = await this.#fetchPage(this.#query());
-    if (loadId !== this.#loadId) return;
+    if (isOutdated()) return;
     if (!firstPage) {
       this.#scheduleReload(RETRY_MS);
       return;
@@ -296,9 +296,7 @@ export class Orders {
 
   async #loadMore() {
     const { pages } = this;
-    this.more.setAttribute("aria-busy", "true");
-    const older = await this.#fetchPage(this.#query(pages.next));
-    this.more.removeAttribute("aria-busy");
+    const older = await attemptAsBusy(this.more, () => this.#fetchPage(this.#query(pages.next)));
     if (!older || pages !== this.pages) return;
     pages.add(older);
     this.#draw();

@@ -1,13 +1,13 @@
 // The list of emails that are delayed or have failed, for one order or for all orders.
 
 import { MAIL_BACKLOG_SECONDS, MAILS_LISTED_MAX } from "../../../generated/constants.js";
-import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
+import { api, newIdempotencyKey } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { toast } from "../../lib/toast.js";
-import { errorNotice, warningNotice } from "../widgets/error_notice.js";
+import { showErrorIn, warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { icon } from "../widgets/icons.js";
-import { attempt } from "../widgets/requests.js";
+import { attempt, attemptAsBusy } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
 import { CHANGE_LABELS, orderName } from "./order_labels.js";
 
@@ -185,17 +185,12 @@ export class UndeliveredMail {
   }
 
   async #retry() {
-    this.retry.setAttribute("aria-busy", "true");
     this.problem.replaceChildren();
-    try {
+    const send = async () => {
       await api("POST", "/mail/retry", { body: this.filter, key: newIdempotencyKey() });
       toast(`The ${this.order ? "" : "delayed "}emails are being sent again.`);
       await this.load();
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      setChildren(this.problem, errorNotice(error));
-    } finally {
-      this.retry.removeAttribute("aria-busy");
-    }
+    };
+    await attemptAsBusy(this.retry, send, showErrorIn(this.problem));
   }
 }

@@ -1,11 +1,12 @@
 // The payments that could not pay for their order, and so are due to be refunded.
 
-import { ApiError, api } from "../../lib/api.js";
+import { api } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { formatMoney, isolateText } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { errorNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
+import { attempt } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
 
 const REASONS = {
@@ -45,13 +46,13 @@ export class UnmatchedPayments {
   }
 
   async load() {
-    try {
-      this.#show(await listUnmatchedPayments(this.account));
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
+    const showError = (error) => {
       this.#shownSignature = "";
       setChildren(this.element, errorNotice(error, { read: true }));
-    }
+    };
+    await attempt(async () => {
+      this.#show(await listUnmatchedPayments(this.account));
+    }, showError);
   }
 
   #show(payments) {

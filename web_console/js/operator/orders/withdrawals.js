@@ -5,6 +5,7 @@ import { h, setAttribute, setChildren } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { errorNotice, warningNotice } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
+import { RequestSequence } from "../widgets/requests.js";
 import { withdrawalCard } from "./withdrawal_card.js";
 import { WithdrawalSelection } from "./withdrawal_selection.js";
 
@@ -17,7 +18,7 @@ class WithdrawalsPanel {
   /** The ids of the orders that the open statements on the page name. */
   withdrawn = new Set();
   #shownSignature = "";
-  #loadId = 0;
+  #loads = new RequestSequence();
 
   /** @param draw a function that turns a response of GET /withdrawals into elements */
   constructor(query, draw) {
@@ -26,11 +27,10 @@ class WithdrawalsPanel {
 
   /** Refresh the element, and resolve to the error if that fails. */
   async load() {
-    this.#loadId += 1;
-    const loadId = this.#loadId;
+    const isOutdated = this.#loads.start();
     try {
       const page = await api("GET", `/withdrawals?${new URLSearchParams(this.query)}`);
-      if (loadId !== this.#loadId || JSON.stringify(page) === this.#shownSignature) return null;
+      if (isOutdated() || JSON.stringify(page) === this.#shownSignature) return null;
       this.#shownSignature = JSON.stringify(page);
       const open = page.withdrawals.filter((each) => !each.resolved_at);
       this.withdrawn = new Set(open.map(({ order }) => order));

@@ -1,12 +1,13 @@
 // @ts-check
 // The Google view: the product feed's address, and the products that Google would refuse.
 
-import { ApiError, api } from "../../lib/api.js";
+import { api } from "../../lib/api.js";
 import { copyButton } from "../../lib/clipboard.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { itemUrl } from "../items/item_api.js";
 import { errorNotice } from "../widgets/error_notice.js";
+import { attempt } from "../widgets/requests.js";
 import { backLink, section, table } from "../widgets/sections.js";
 
 const REPORT_TIMEOUT_MS = 600_000; // The report reads the whole catalogue.
@@ -53,13 +54,12 @@ export class GoogleFeed {
 
   async opened() {
     setChildren(this.element, h("p", { class: "muted", role: "status" }, "Checking products …"));
-    try {
+    const showError = (/** @type {Error} */ error) =>
+      setChildren(this.element, h("div", { role: "alert" }, errorNotice(error, { read: true })));
+    await attempt(async () => {
       const report = await api("GET", "/feed-report", { timeout: REPORT_TIMEOUT_MS });
       setChildren(this.element, feedSection(report), problemSections(report));
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      setChildren(this.element, h("div", { role: "alert" }, errorNotice(error, { read: true })));
-    }
+    }, showError);
   }
 }
 

@@ -1,12 +1,12 @@
 // @ts-check
 // The preview of the items in a sale, and of their prices.
 
-import { ApiError } from "../../lib/api.js";
 import { h, setText } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
 import { findItems, getItems } from "../items/item_api.js";
 import { salePrice, withoutSale } from "../items/sale_api.js";
 import { AffectedItems } from "../products/selection_dialogs.js";
+import { attempt, RequestSequence } from "../widgets/requests.js";
 import { isNamed } from "./exclusion_fields.js";
 
 /**
@@ -20,7 +20,7 @@ export class SalePreview {
   /** @type {Map<string, Promise<Page>>} By query, so that typing causes no further requests. */
   #pages = new Map();
   #percent = "";
-  #showCount = 0;
+  #loads = new RequestSequence();
 
   constructor() {
     this.summary = h("p", { class: "label", role: "status" });
@@ -38,12 +38,12 @@ export class SalePreview {
    */
   async show(selection, excluded, percent) {
     this.#percent = percent;
-    this.#showCount += 1;
-    const count = this.#showCount;
+    const isOutdated = this.#loads.start();
     /** @type {Item[]} */
     let items = [];
     let summary = "The preview could not be loaded.";
-    try {
+    const forgetPages = () => this.#pages.clear();
+    await attempt(async () => {
       const pages = selection ? await this.#load(selection) : [];
       const found = new Map(pages.flatMap((page) => page.items).map((item) => [item.id, item]));
       items = [...found.values()].filter((item) => !isNamed(item, excluded)).map(withoutSale);
@@ -51,11 +51,8 @@ export class SalePreview {
         items = items.filter(({ price, compare_at_price: usual = 0 }) => usual <= price);
       const isSample = pages.some(({ next }) => next);
       summary = `Preview: ${isSample ? "the first " : ""}${plural(items.length, "item")}`;
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      this.#pages.clear();
-    }
-    if (count !== this.#showCount) return;
+    }, forgetPages);
+    if (isOutdated()) return;
     setText(this.summary, summary);
     this.list.show(items);
     this.list.element.hidden = items.length === 0;

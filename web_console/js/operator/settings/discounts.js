@@ -7,7 +7,7 @@ import { toast } from "../../lib/toast.js";
 import { Sales } from "../sales/sales.js";
 import { describeSelection } from "../sales/selection_fields.js";
 import { showReadErrorIn } from "../widgets/error_notice.js";
-import { attempt } from "../widgets/requests.js";
+import { attempt, RequestSequence } from "../widgets/requests.js";
 import { searchField, section, table } from "../widgets/sections.js";
 import { editDiscount, removeDiscount } from "./discount_dialogs.js";
 
@@ -42,7 +42,7 @@ export class Discounts {
 class DiscountCodes {
   #discounts = null;
   #timer = 0;
-  #loadCount = 0;
+  #loads = new RequestSequence();
   #signature = "";
 
   constructor(shop, account) {
@@ -77,11 +77,10 @@ class DiscountCodes {
   }
 
   async #load() {
-    this.#loadCount += 1;
-    const count = this.#loadCount;
+    const isOutdated = this.#loads.start();
     await attempt(async () => {
       const [{ discounts }] = await Promise.all([api("GET", "/discounts"), this.shop.ready]);
-      if (count !== this.#loadCount) return;
+      if (isOutdated()) return;
       this.#discounts = discounts;
       this.problem.replaceChildren();
       this.draw();

@@ -1,8 +1,9 @@
 // The field of the Settings view that chooses the products on the home page.
 
-import { ApiError, api } from "../../lib/api.js";
+import { api } from "../../lib/api.js";
 import { setText } from "../../lib/dom.js";
 import { SelectField } from "../widgets/fields.js";
+import { attempt } from "../widgets/requests.js";
 
 const ALL_PRODUCTS = [undefined, "All products"];
 const HINT = "Customers still reach all other products through the categories.";
@@ -23,16 +24,15 @@ export class HomeCategoryField extends SelectField {
   }
 
   async load() {
-    try {
+    const showError = () =>
+      setText(this.error, "The categories could not be loaded. Reload the page.");
+    await attempt(async () => {
       const { paths, isComplete } = await loadCategories();
       const offered = new Set([...paths, this.value].filter(Boolean));
       this.#paths = isComplete ? paths : null;
       this.setChoices([ALL_PRODUCTS, ...[...offered].map((path) => [path, path])]);
       this.update();
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      setText(this.error, "The categories could not be loaded. Reload the page.");
-    }
+    }, showError);
   }
 
   update() {

@@ -10,7 +10,7 @@ import { DropZone } from "../widgets/drop_zone.js";
 import { showErrorIn, showReadErrorIn } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { formatBytes } from "../widgets/numbers.js";
-import { attempt, Submission } from "../widgets/requests.js";
+import { attempt, RequestSequence, Submission } from "../widgets/requests.js";
 import { searchField, table } from "../widgets/sections.js";
 import { FILE_TYPES, upload } from "../widgets/upload.js";
 import { addressText, readable, redirectReport } from "./redirects_report.js";
@@ -23,7 +23,7 @@ export class Redirects {
   #shown = [];
   #next = null;
   #total = 0;
-  #loadId = 0;
+  #loads = new RequestSequence();
   #timer = 0;
   #submission = new Submission();
 
@@ -80,13 +80,12 @@ export class Redirects {
 
   /** Show the first page of the list, or append the page that follows the source `after`. */
   #load(after = null) {
-    this.#loadId += 1;
-    const loadId = this.#loadId;
+    const isOutdated = this.#loads.start();
     const search = this.search.value.trim();
     const query = new URLSearchParams({ ...(search && { search }), ...(after && { after }) });
     return attempt(async () => {
       const { redirects, next, total } = await api("GET", `/redirects?${query}`);
-      if (loadId !== this.#loadId) return;
+      if (isOutdated()) return;
       this.#shown = after ? [...this.#shown, ...redirects] : redirects;
       this.#next = next;
       this.#total = total;

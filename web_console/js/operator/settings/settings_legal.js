@@ -13,6 +13,7 @@ import { pageTitles } from "../../lib/page_titles.js";
 import { FieldGroup, FieldList, fieldRow, reportEdit, SelectField } from "../widgets/fields.js";
 import { showFieldError, TextField } from "../widgets/form_dialog.js";
 import { MARKDOWN_HINT, showPreview } from "../widgets/markdown_preview.js";
+import { attempt } from "../widgets/requests.js";
 import { linkField } from "./settings_checkout.js";
 
 /** The start of an own page's address, which is also its path in the API. */
@@ -234,14 +235,14 @@ class PageRow extends FieldGroup {
 
   async #preview() {
     if (this.text.read() === null) return this.text.input.focus();
-    try {
-      const body = { text: this.#markdown };
-      showPreview(this.title.value, (await api("POST", "/page-preview", { body })).html);
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
+    const showError = (error) => {
       showFieldError(this.text, error);
       this.text.input.focus();
-    }
+    };
+    await attempt(async () => {
+      const body = { text: this.#markdown };
+      showPreview(this.title.value, (await api("POST", "/page-preview", { body })).html);
+    }, showError);
   }
 }
 

@@ -1,11 +1,11 @@
 // @ts-check
 // A form field for several values, which are chosen by name.
 
-import { ApiError } from "../../lib/api.js";
 import { h, icon, setChildren } from "../../lib/dom.js";
 import { normaliseText } from "../../lib/input.js";
 import { reportEdit } from "./fields.js";
 import { TextField } from "./form_dialog.js";
+import { attempt } from "./requests.js";
 
 /** @typedef {[value: string, name: string]} Choice */
 
@@ -74,14 +74,13 @@ export class ChipsField extends TextField {
 
   async #search() {
     const text = this.input.value;
-    if (!this.search || this.#offered.some(([, name]) => name === text)) return;
-    try {
-      const choices = await this.search(text.trim());
+    const { search } = this;
+    if (!search || this.#offered.some(([, name]) => name === text)) return;
+    const showError = () => this.showError("The list could not be loaded. Try again.");
+    await attempt(async () => {
+      const choices = await search(text.trim());
       if (text === this.input.value) this.offer(choices);
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      this.showError("The list could not be loaded. Try again.");
-    }
+    }, showError);
   }
 
   /** Add the only choice that the text identifies. "Mug", "M-1" or "Mu" may be "Mug (M-1)". */

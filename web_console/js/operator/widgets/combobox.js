@@ -2,9 +2,9 @@
 // A search field that lists its results below itself, following ARIA's combobox pattern.
 
 import { SEARCH_CHARACTERS_MAX } from "../../../generated/constants.js";
-import { ApiError } from "../../lib/api.js";
 import { h, icon, setAttribute, setChildren } from "../../lib/dom.js";
 import { TextField } from "./form_dialog.js";
+import { attempt } from "./requests.js";
 
 const SEARCH_DELAY_MS = 200;
 
@@ -56,15 +56,13 @@ export function combobox(label, { placeholder, search, describe, pick, enter }) 
     clearTimeout(timer);
     highlight(-1);
     const own = setTimeout(async () => {
-      try {
+      const showError = () => field.showError("The search failed. Try again.");
+      await attempt(async () => {
         const results = await search(input.value.trim());
         if (timer !== own) return;
         show(results);
         field.showError(results.length === 0 && input.value && "Nothing was found.");
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error;
-        field.showError("The search failed. Try again.");
-      }
+      }, showError);
     }, SEARCH_DELAY_MS);
     timer = own;
   }

@@ -7,7 +7,7 @@ import { ApiError } from "../../lib/api.js";
  * Call `action`, and resolve to its result. If it throws an ApiError, resolve to the result of
  * `onError` instead, or to undefined without one. Other errors are rethrown.
  *
- * Prefer a try statement if the error needs its own handling, or must return from the caller.
+ * Prefer a try statement if the error needs long handling, or must return from the caller.
  *
  * @template T, [U=undefined]
  * @param {() => T | Promise<T>} action
@@ -19,6 +19,27 @@ export async function attempt(action, onError) {
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     return onError?.(error);
+  }
+}
+
+/**
+ * Call `attempt` and resolve to its result, with `button` marked as busy meanwhile.
+ * @type {(button: Element, ...rest: Parameters<typeof attempt>) => Promise<unknown>}
+ */
+export function attemptAsBusy(button, action, onError) {
+  button.setAttribute("aria-busy", "true");
+  return attempt(action, onError).finally(() => button.removeAttribute("aria-busy"));
+}
+
+/** Numbers a view's requests, so that a late response does not replace a newer one. */
+export class RequestSequence {
+  #count = 0;
+
+  /** Count a request, and return a function that tells whether a later one has started. */
+  start() {
+    this.#count += 1;
+    const number = this.#count;
+    return () => number !== this.#count;
   }
 }
 
@@ -37,12 +58,10 @@ export class Submission {
   async run(button, action, onError) {
     if (this.isBusy) return;
     this.isBusy = true;
-    button.setAttribute("aria-busy", "true");
     try {
-      return await attempt(action, onError);
+      return await attemptAsBusy(button, action, onError);
     } finally {
       this.isBusy = false;
-      button.removeAttribute("aria-busy");
     }
   }
 }
