@@ -6,6 +6,7 @@ import { h, KeyedList, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, formatPercent, isolateText, plural } from "../../lib/format.js";
 import { labelledValues, paymentMethodName, totalParts } from "../../lib/invoice.js";
 import { trackingLink } from "../../lib/tracking_links.js";
+import { thumbnail } from "../items/thumbnails.js";
 import { textList } from "../personal_text/line_texts.js";
 import { errorNotice } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
@@ -16,29 +17,26 @@ import { copiesNotice, listUnits } from "./order_copies.js";
 import { customerSteps, noteSteps, parcelSteps } from "./order_corrections.js";
 import { orderDataButtons } from "./order_data.js";
 import { documentList } from "./order_documents.js";
+import { historyList } from "./order_history.js";
 import {
-  awaitedLine,
   buyerUrl,
-  changeLabels,
   customerUrl,
-  DISPUTED_REFUND_LABELS,
   displayName,
   hadServerError,
   isGuest,
   mayNotBeOwed,
   orderName,
+  PAID_BY,
   refundLabel,
   statusBadges,
 } from "./order_labels.js";
 import { paymentNotices } from "./order_payment_notices.js";
 import { mainSteps, paymentSteps, refundSteps } from "./order_steps.js";
-import { thumbnail } from "./order_thumbnails.js";
 import { Refundable } from "./refund_amounts.js";
 import { UndeliveredMail } from "./undelivered_mail.js";
 import { orderWithdrawals } from "./withdrawals.js";
 
 const REFRESH_MS = 5_000;
-const PAID_BY = { cash: "Cash", card: "Card", transfer: "Bank transfer", other: "Other method" };
 
 /** The view of one order. It calls `retitle()` once its title is known. */
 export class OrderDetail {
@@ -139,7 +137,7 @@ export class OrderDetail {
       this.#notes(order),
       this.#shipment(order),
       this.#payment(order),
-      this.#history(order),
+      card("history", "History", historyList(order, this.shop, this.original)),
     );
     this.slips.show([order]);
   }
@@ -322,68 +320,6 @@ export class OrderDetail {
     return card("documents", "Documents", list);
   }
 
-  #history(order) {
-    const { changes = [], refunds = [], placed_at: placedAt, user } = order;
-    const labels = changeLabels(order);
-    const furtherShipments = changes.filter(({ what }) => what === "shipped").slice(1);
-    const labelOf = (change) => {
-      const { what, refund: id, another_parcel: isAnotherParcel } = change;
-      if (isAnotherParcel && furtherShipments.includes(change)) return "Another parcel shipped";
-      const refund = what.startsWith("refund_") && refunds.find((each) => each.id === id);
-      const label = (refund?.disputed && DISPUTED_REFUND_LABELS[what]) || (labels[what] ?? what);
-      return refund ? `${label}: ${formatMoney(refund.amount, order)}` : label;
-    };
-    const entry = (at, label, by, note, internalNote) =>
-      h(
-        "li",
-        {},
-        h("span", { class: "change-what" }, label),
-        h(
-          "span",
-          { class: "muted small" },
-          `${this.shop.formatDateTime(at)} · `,
-          by ? h("bdi", {}, by) : "automatic",
-        ),
-        note && h("p", { class: "typed wrap-anywhere", dir: "auto" }, note),
-        internalNote &&
-          h(
-            "p",
-            { class: "typed wrap-anywhere" },
-            h("span", { class: "badge" }, "Internal"),
-            " ",
-            h("bdi", {}, internalNote),
-          ),
-      );
-    return card(
-      "history",
-      "History",
-      h(
-        "ol",
-        { class: "changes" },
-        changes
-          .filter(({ what }) => what !== "noted")
-          .toReversed()
-          .map((change) =>
-            entry(
-              change.at,
-              labelOf(change),
-              change.by && displayName(change.by),
-              describeNote(order, change),
-              change.internal_note,
-            ),
-          ),
-        order.staff_entry
-          ? entry(
-              placedAt,
-              "Entered by staff",
-              order.staff_entry.by,
-              describeEntry(order, this.original),
-            )
-          : entry(placedAt, "Ordered", displayName(user), null),
-      ),
-    );
-  }
-
   #notes(order) {
     const notes = (order.changes ?? []).filter(
       (each) => each.what === "noted" && each.internal_note,
@@ -532,45 +468,6 @@ export function contactLines({ name, email, address, phone }) {
     phone &&
       h("p", {}, h("a", { href: `tel:${phone.replace(/[^\d+]/g, "")}` }, h("bdi", {}, phone))),
   ];
-}
-
-/** Return a change's note, in words if it is only an order's number or a pre-order's holder. */
-function describeNote(order, { what, note }) {
-  if (what === "refund_moved") return `To order ${note}`;
-  const line = what === "released" && awaitedLine(order, note);
-  return line ? `Pre-order of ${line.name}` : note;
-}
-
-/** List the choices with which staff entered an order, one on each line. */
-function describeEntry(order, original) {
-  const { prices = {}, shipping_price: shipping, ...entry } = order.staff_entry;
-  const href = entry.copied_from && `#orders/${encodeURIComponent(entry.copied_from)}`;
-  // A copy is entered with all its prices, so only those that differ from the original's are choices.
-  const listsPrices = !entry.returned && (!href || original);
-  const isKept = (item) =>
-    original?.lines.some((old) => old.item === item && old.price === prices[item]);
-  const changed = order.lines.filter(
-    ({ item }) => listsPrices && Object.hasOwn(prices, item) && !isKept(item),
-  );
-  const isShippingKept = original && shipping === (original.shipping ?? 0);
-  const isDiscounted =
-    order.discount > 0 && !order.discount_code && order.discount !== original?.discount;
-  const lines = [
-    entry.paid_by && `Paid: ${PAID_BY[entry.paid_by]}`,
-    entry.handed_over && "Handed over",
-    ...changed.map(
-      ({ item, name }) =>
-        `Price of ${isolateText(name)} set to ${formatMoney(prices[item], order)}`,
-    ),
-    listsPrices &&
-      shipping !== undefined &&
-      !isShippingKept &&
-      `Shipping set to ${formatMoney(shipping, order)}`,
-    listsPrices && isDiscounted && `Discount of ${formatMoney(order.discount, order)} given`,
-    entry.notify === false && "No email sent",
-    href && h("a", { href }, "View the original order"),
-  ].filter(Boolean);
-  return lines.length > 0 && lines.map((line, index) => [index > 0 && "\n", line]);
 }
 
 /** Return the taxes that an order's prices contain, as pairs of label and amount. */

@@ -29,6 +29,14 @@ const DELIVERY_LABELS = {
 /** The labels that replace “Packed” and “Shipped” if the customer collects the order. */
 const PICKUP_LABELS = { packed: "Ready to collect", shipped: "Collected" };
 
+/** @type {Record<string, string>} The ways in which an order that staff entered was paid. */
+export const PAID_BY = {
+  cash: "Cash",
+  card: "Card",
+  transfer: "Bank transfer",
+  other: "Other method",
+};
+
 /** Return whether the customer collects an order. */
 export function isPickup({ shipping_method: method }) {
   return Boolean(method?.pickup);
@@ -251,7 +259,10 @@ export function changeLabels(order) {
   };
 }
 
-/** The labels that replace the usual ones for a refund that a dispute holds up or has paid. */
+/**
+ * The labels that replace the usual ones for a refund that a dispute holds up or has paid.
+ * @type {Record<string, string>}
+ */
 export const DISPUTED_REFUND_LABELS = {
   refund_pending: "Refund waiting for the dispute",
   refund_done: "Settled by the dispute",

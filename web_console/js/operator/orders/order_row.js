@@ -2,8 +2,8 @@
 
 import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
+import { thumbnail } from "../items/thumbnails.js";
 import { displayName, orderName, statusBadges } from "./order_labels.js";
-import { thumbnail } from "./order_thumbnails.js";
 
 const THUMBNAILS_MAX = 3;
 

@@ -3,8 +3,8 @@
 
 import { THUMBNAIL_WIDTHS } from "../../../generated/constants.js";
 import { h, icon } from "../../lib/dom.js";
-import { getItems, pictureUrl } from "../items/item_api.js";
 import { attempt } from "../widgets/requests.js";
+import { getItems, pictureUrl } from "./item_api.js";
 
 /** @type {[string, Element][]} The thumbnails whose items are about to be looked up together. */
 const waiting = [];

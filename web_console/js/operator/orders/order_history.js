@@ -1,0 +1,114 @@
+// @ts-check
+// The history on the page of an order: who placed and changed the order, and when.
+
+import { h } from "../../lib/dom.js";
+import { formatMoney, isolateText } from "../../lib/format.js";
+import {
+  awaitedLine,
+  changeLabels,
+  DISPUTED_REFUND_LABELS,
+  displayName,
+  PAID_BY,
+} from "./order_labels.js";
+
+/** @typedef {{ lines: any[], changes?: any[], refunds?: any[], [field: string]: any }} Order */
+
+/**
+ * Create the list of an order's changes, newest first.
+ * @param {Order} order
+ * @param {import("../widgets/shop.js").Shop} shop
+ * @param {Order} [original] the order from which staff copied it
+ */
+export function historyList(order, shop, original) {
+  const { changes = [], refunds = [], placed_at: placedAt, user } = order;
+  /** @type {Record<string, string>} */
+  const labels = changeLabels(order);
+  const furtherShipments = changes.filter(({ what }) => what === "shipped").slice(1);
+  const labelOf = (/** @type {any} */ change) => {
+    const { what, refund: id, another_parcel: isAnotherParcel } = change;
+    if (isAnotherParcel && furtherShipments.includes(change)) return "Another parcel shipped";
+    const refund = what.startsWith("refund_") && refunds.find((each) => each.id === id);
+    const label = (refund?.disputed && DISPUTED_REFUND_LABELS[what]) || (labels[what] ?? what);
+    return refund ? `${label}: ${formatMoney(refund.amount, order)}` : label;
+  };
+  /** @type {(at: number, label: string, by: string, note: unknown, internal?: string) => Node} */
+  const entry = (at, label, by, note, internalNote) =>
+    h(
+      "li",
+      {},
+      h("span", { class: "change-what" }, label),
+      h(
+        "span",
+        { class: "muted small" },
+        `${shop.formatDateTime(at)} · `,
+        by ? h("bdi", {}, by) : "automatic",
+      ),
+      note && h("p", { class: "typed wrap-anywhere", dir: "auto" }, note),
+      internalNote &&
+        h(
+          "p",
+          { class: "typed wrap-anywhere" },
+          h("span", { class: "badge" }, "Internal"),
+          " ",
+          h("bdi", {}, internalNote),
+        ),
+    );
+  return h(
+    "ol",
+    { class: "changes" },
+    changes
+      .filter(({ what }) => what !== "noted")
+      .toReversed()
+      .map((change) =>
+        entry(
+          change.at,
+          labelOf(change),
+          change.by && displayName(change.by),
+          describeNote(order, change),
+          change.internal_note,
+        ),
+      ),
+    order.staff_entry
+      ? entry(placedAt, "Entered by staff", order.staff_entry.by, describeEntry(order, original))
+      : entry(placedAt, "Ordered", displayName(user), null),
+  );
+}
+
+/** Return a change's note, in words if it is only an order's number or a pre-order's holder. */
+function describeNote(/** @type {Order} */ order, /** @type {any} */ { what, note }) {
+  if (what === "refund_moved") return `To order ${note}`;
+  const line = what === "released" && awaitedLine(order, note);
+  return line ? `Pre-order of ${line.name}` : note;
+}
+
+/** List the choices with which staff entered an order, one on each line. */
+function describeEntry(/** @type {Order} */ order, /** @type {Order=} */ original) {
+  const { prices = {}, shipping_price: shipping, ...entry } = order.staff_entry;
+  const href = entry.copied_from && `#orders/${encodeURIComponent(entry.copied_from)}`;
+  // A copy is entered with all its prices, so only those that differ from the original's are choices.
+  const listsPrices = !entry.returned && (!href || original);
+  const isKept = (/** @type {string} */ item) =>
+    original?.lines.some((old) => old.item === item && old.price === prices[item]);
+  const changed = order.lines.filter(
+    ({ item }) => listsPrices && Object.hasOwn(prices, item) && !isKept(item),
+  );
+  const isShippingKept = original && shipping === (original.shipping ?? 0);
+  const isDiscounted =
+    order.discount > 0 && !order.discount_code && order.discount !== original?.discount;
+  const lines = [
+    entry.paid_by && `Paid: ${PAID_BY[entry.paid_by]}`,
+    entry.handed_over && "Handed over",
+    ...changed.map(
+      ({ item, name }) =>
+        `Price of ${isolateText(name)} set to ${formatMoney(prices[item], order)}`,
+    ),
+    listsPrices &&
+      shipping !== undefined &&
+      !isShippingKept &&
+      `Shipping set to ${formatMoney(shipping, order)}`,
+    listsPrices && isDiscounted && `Discount of ${formatMoney(order.discount, order)} given`,
+    entry.notify === false && "No email sent",
+    href && h("a", { href }, "View the original order"),
+  ].filter(Boolean);
+  return lines.length > 0 && lines.map((line, index) => [index > 0 && "\n", line]);
+}
