@@ -103,7 +103,7 @@ export function openArrival(entries, done) {
     description: [
       "This ends the pre-order, and releases its orders for packing. ",
       entries.some(isTracked) && HOW_TO_COUNT,
-      !isAlone && " A variant that you leave empty keeps waiting.",
+      !isAlone && " A variant that you leave empty keeps waiting, but 0 ends its pre-order.",
     ],
     fields,
     content: [fieldRow(...fields), orders],

@@ -2,6 +2,7 @@
 
 import { ITEM_IDS_MAX } from "../../../generated/constants.js";
 import { ApiError, api } from "../../lib/api.js";
+import { toast } from "../../lib/toast.js";
 import { getItems } from "../items/item_api.js";
 import { listSales } from "../items/sale_api.js";
 
@@ -9,6 +10,9 @@ import { listSales } from "../items/sale_api.js";
 const PART_ITEMS = 150;
 /** Matches the fields that an edit can do without during an upgrade. */
 const OPTIONAL_FIELDS = /expected_price|variant_position/;
+const ORDER_NOT_SAVED =
+  "The order of the variants cannot be saved yet. Arrange them again once every host runs the " +
+  "new release.";
 
 // The two ways of saving do not know each other's keys, so a retry must go the same way.
 const wayOfKey = new Map();
@@ -58,7 +62,9 @@ async function sendChanges(changes, key, send) {
       keysWithoutOptionalFields.add(key);
     }
   }
-  return send(withoutOptionalFields(changes));
+  const response = await send(withoutOptionalFields(changes));
+  if (changes.some(([, fields]) => fields.variant_position)) toast(ORDER_NOT_SAVED);
+  return response;
 }
 
 function withoutOptionalFields(changes) {
