@@ -2,15 +2,15 @@
 
 Read in this order::
 
-    values.py       converts and validates an item's fields
-    categories.py   reads the main category and the further ones
-    taxes.py        reads the tax rate and the tax class
-    stock.py        reads the stock, and decides whether it is tracked
-    visibility.py   decides which items are hidden
-    pictures.py     reads the addresses of pictures
-    shipping.py     reads the weight, and whether an item needs shipping
-    packaging.py    reads the GTIN and the net content
-    selling.py      reads the pre-order date, the text field and the variant's position
-    descriptions.py reads the description, which may be HTML
-    attributes.py   reads the attributes that are added to the description
+    values.py        converts and validates an item's fields
+    categories.py    reads the main category and the further ones
+    taxes.py         reads the tax rate and the tax class
+    stock.py         reads the stock, and decides whether it is tracked
+    visibility.py    decides which items are hidden
+    pictures.py      reads the addresses of pictures
+    shipping.py      reads the weight, and whether an item needs shipping
+    packaging.py     reads the GTIN and the net content
+    offer_details.py reads the pre-order date, the text field and the variant's position
+    descriptions.py  reads the description, which may be HTML
+    attributes.py    reads the attributes that are added to the description
 """

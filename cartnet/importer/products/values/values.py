@@ -24,9 +24,9 @@ from cartnet.importer.products.values.categories import (
     read_first_tag,
 )
 from cartnet.importer.products.values.descriptions import description_fields
+from cartnet.importer.products.values.offer_details import offer_fields
 from cartnet.importer.products.values.packaging import read_gtin, read_net_content
 from cartnet.importer.products.values.pictures import picture_fields
-from cartnet.importer.products.values.selling import selling_fields
 from cartnet.importer.products.values.shipping import read_weight, requires_shipping
 from cartnet.importer.products.values.stock import read_stock
 from cartnet.importer.products.values.taxes import tax_fields
@@ -100,7 +100,7 @@ def read_fields(item: ItemRow, context: Context) -> dict[str, Any]:
         "gtin": read_gtin(row, header),
         "net_content": read_net_content(row, header),
         "handle": _handle(item, header),
-        **selling_fields(row, header),
+        **offer_fields(row, header),
     }
     if yes_or_no(row.text("gift card")):
         text = "These are gift cards, but cartnet does not issue codes for them"

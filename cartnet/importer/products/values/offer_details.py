@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from cartnet.importer.fields.product_rows import ProductRow
 
 
-def selling_fields(row: ProductRow, header: Header) -> dict[str, Any]:
+def offer_fields(row: ProductRow, header: Header) -> dict[str, Any]:
     """Return the fields that a row sets. In cartnet's export, empty cells clear them.
 
     :raises InvalidCell: if a value is invalid.
