@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 PREORDERS_PER_PAGE_MAX: Final = 200
-"""The most items, and the most orders, in one response of `list_preorders`."""
+"""The limit in `list_preorders` on each of orders, ordered items and due items."""
 
 _HELD: Final = """held_by IS NOT NULL AND log_index > ? AND (
   SELECT COUNT(*) FROM order_lines l WHERE l.log_index = orders.log_index

@@ -79,7 +79,7 @@ class PreorderRoutes:
         await gather(map(add, await self._forwarder.shards.all(deadline)))
         ids = {each.item for each in orders}.union([item] if item else self._due_ids())
         items = await self._get_items(sorted(ids), deadline)
-        result.items = _sum_by_item(orders, items)[:PREORDERS_PER_PAGE_MAX]
+        result.items = _most_urgent(_sum_by_item(orders, items))
         if item is not None:
             result.orders = sorted(orders, key=lambda each: each.number)
             is_exact = not (result.unsettled or result.missing_shards)
@@ -190,6 +190,13 @@ def _sum_by_item(orders: list[WaitingOrder], items: list[Item]) -> list[AwaitedI
         totals[order.item].units += order.units
         totals[order.item].orders += 1
     return sorted(totals.values(), key=lambda it: (it.preorder_date or "", it.item))
+
+
+def _most_urgent(items: list[AwaitedItem]) -> list[AwaitedItem]:
+    """Shorten a sorted list. Due items that nobody has ordered have their own limit."""
+    ordered = [each.item for each in items if each.orders]
+    left_out = set(ordered[PREORDERS_PER_PAGE_MAX:])
+    return [each for each in items if each.item not in left_out]
 
 
 def _unfinished() -> ApiError:

@@ -80,6 +80,22 @@ def test_overdue_item_is_listed_without_orders(shop):
     assert shop.staff("list_preorders")["items"][0]["orders"] == 0
 
 
+def test_full_list_starts_with_the_orders_that_need_the_owner(shop, monkeypatch):
+    monkeypatch.setattr(routes, "PREORDERS_PER_PAGE_MAX", 2)
+    for item in "unsold1", "unsold2", "withdrawn":
+        shop.put(item, preorder_date="2000-01-01")
+    shop.put("wreath", preorder_date="2000-01-02")
+    shop.buy(shop.ann, vase=1, withdrawn=1, wreath=1)
+    shop.change("withdrawn", preorder_date="")
+
+    def listed():
+        return [each["item"] for each in shop.staff("list_preorders")["items"]]
+
+    assert listed() == ["withdrawn", "unsold1", "unsold2", "wreath"]
+    arrive(shop, "withdrawn")
+    assert listed() == ["unsold1", "unsold2", "wreath", "vase"]
+
+
 def test_renamed_and_removed_item(shop):
     shop.buy(shop.ann, vase=1)
     shop.change("vase", name="Urn", hidden=True)
