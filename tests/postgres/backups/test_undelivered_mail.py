@@ -22,5 +22,6 @@ def test_mail_of_a_missing_event(shop: CopiedShop) -> None:
         )
 
     shop.copy()
+    shop.files.close()
 
     assert shop.sql("SELECT place FROM it.undelivered_mails") == [(1,)]
