@@ -28,7 +28,6 @@ _DESCRIPTIONS: Final = {
     versions.PRODUCT_FIELDS.since: "Product titles, brands, GTINs, net contents, old"
     " addresses and the formatting of descriptions",
     FIELD_VERSIONS["extra_categories"]: "Further categories",
-    versions.V11: "The positions of variants",
 }
 
 
@@ -39,11 +38,15 @@ def fields_since(version: int) -> list[str]:
 
 def left_out_notice(version: int) -> Notice:
     """Return the warning that the fields of a format version were left out."""
-    remedy = "Import the file again"
     if version == FIELD_VERSIONS["variant_position"]:
-        remedy = "Import the column variant_position"  # The rows order only new items.
+        return Notice(
+            "The order of the variants was not saved, because the shop still accepts an"
+            " older release. Once every host is upgraded, arrange them on the product's"
+            " page, or import the column variant_position.",
+            warning=True,
+        )
     return Notice(
         f"{_DESCRIPTIONS[version]} were left out, because the shop is still being"
-        f" upgraded. {remedy} when that has finished.",
+        " upgraded. Import the file again when that has finished.",
         warning=True,
     )

@@ -267,7 +267,7 @@ def _version_for_item(change: ItemChange) -> int:
 
 def _version_for_staging(changes: Sequence[ItemChange], above: int) -> int:
     """Return the same for an import, whose stored changes include expected prices."""
-    for_fields = required_version(changes, above=above)
+    for_fields = required_version(changes, above=above, as_rows=True)
     return max(for_fields, expected_price_version(changes))
 
 

@@ -274,6 +274,8 @@ class CatalogueHandlers(Listener):
         if context.request.session is not None or not is_checked:
             session = self._dispatcher.session_hash(context)
         command = self._dispatcher.build_command(context, session)
+        if isinstance(command, StageItems | AddImportItems):
+            command = await self._drop_empty_v11_fields(context, command)
         _reject_newer_fields(command, self._dispatcher.store.version)
         command = await self._admit_variant_positions(context, command)
         command = await with_plain_descriptions(command, self._dispatcher.environment)
@@ -281,13 +283,35 @@ class CatalogueHandlers(Listener):
             _drop_positions(command), context.deadline
         )
 
+    async def _drop_empty_v11_fields(
+        self, context: RequestContext[Any], command: StageItems | AddImportItems
+    ) -> StageItems | AddImportItems:
+        """Drop an import's empty dates and text fields, which 0.9.0 could not decode.
+
+        Until that release is shut out, no item has a value that they would clear.
+        """
+        items = tuple(
+            replace(
+                each,
+                preorder_date=each.preorder_date or None,
+                text_field=each.text_field or None,
+            )
+            for each in command.items
+        )
+        if items == command.items:
+            return command
+        read = self._dispatcher.read_linearizable
+        _, minimum = await read(context, group.read_versions)
+        return command if minimum >= versions.V11 else replace(command, items=items)
+
     async def _admit_variant_positions(
         self, context: RequestContext[Any], command: Any
     ) -> Any:
-        """Return a command, without the variant positions that the shop cannot store.
+        """Refuse variant positions that the shop cannot store yet, and drop empty ones.
 
         The first position shuts out release 0.9.0. In an upgraded shop, only reordering
-        does that, and not the positions that forms and imports give to new items.
+        does that. The positions that forms and imports give to new items are refused,
+        so that these callers leave them out, and tell the owner.
         """
         is_single = not hasattr(command, "items")
         if is_single and self._dispatcher.store.version >= versions.V11:
@@ -310,6 +334,12 @@ class CatalogueHandlers(Listener):
             # The balancer would retry `unavailable` until its deadline.
             message = "Finish the upgrade on every host, and then arrange the variants."
             raise ApiError("conflict", message, {NEEDS_VERSION: versions.V11})
+        if any(each.variant_position for each in changes):
+            message = (
+                "New items cannot have a variant_position while the shop accepts"
+                " release 0.9.0. Add them without it, and then arrange them."
+            )
+            raise ApiError("conflict", message, {"upgrading": True})
         plain = tuple(replace(each, variant_position=None) for each in changes)
         return plain[0] if is_single else replace(command, items=plain)
 

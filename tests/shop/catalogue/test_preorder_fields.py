@@ -56,24 +56,47 @@ def test_only_a_value_shuts_out_older_processes(market: Market) -> None:
     assert market.ask("list_items", market.operator)["has_selling_fields"]
 
 
-@pytest.mark.parametrize("is_new", [True, False])
-def test_only_a_new_shop_lets_new_variants_shut_out(
-    market, monkeypatch, is_new
-) -> None:
-    read, first = group.read_versions, versions.V11 if is_new else versions.V10
-    monkeypatch.setattr(group, "read_versions", lambda t: (first, read(t)[1]))
-    staff, new = market.operator, {"name": "N", "price": 1, "variant_position": 2}
-    sibling = {"ids": ["B"], "variant_position": 1}
-    market.ask("change_items", staff, items=[sibling, {"ids": ["x"], **new}], add=["x"])
-    market.ask("stage_items", staff, batch="b", part=0, items=[{"item": "y", **new}])
-    market.ask("import_items", staff, batch="b", parts=1)
+@pytest.mark.parametrize("call", ["stage_items", "add_import_items"])
+def test_empty_values_are_not_staged_beside_older_processes(market, call) -> None:
+    item = {"item": "A", "preorder_date": "", "text_field": {}, "variant_position": 0}
+    market.ask("begin_import", market.operator, batch="b")
+    market.ask(call, market.operator, batch="b", part=0, items=[item])
 
-    for item in "xy":
-        assert ("variant_position" in market.ask("get_item", item=item)) == is_new
-    assert (market.groups["it"].query(minimum_version) == versions.V11) == is_new
+    query = market.groups["it"].query
+    assert query(minimum_version) < versions.V11
+    stored = query(lambda tables: "".join(tables.cursor.connection.iterdump()))
+    assert [name for name in item if f'"{name}":' in stored] == ["item"]
+
+
+def add_variant(market: Market, call: str) -> None:
+    staff, new = market.operator, {"name": "N", "price": 1, "variant_position": 2}
+    if call == "change_items":
+        sibling = {"ids": ["B"], "variant_position": 1}
+        market.ask(call, staff, items=[sibling, {"ids": ["x"], **new}], add=["x"])
+    else:
+        market.ask(call, staff, batch="b", part=0, items=[{"item": "x", **new}])
+        market.ask("import_items", staff, batch="b", parts=1)
+
+
+@pytest.mark.parametrize("call", ["change_items", "stage_items"])
+def test_new_shop_keeps_the_order_of_new_variants(market, call) -> None:
+    add_variant(market, call)
+    assert market.ask("get_item", item="x")["variant_position"] == 2
+    assert market.groups["it"].query(minimum_version) == versions.V11
+
+
+@pytest.mark.parametrize("call", ["change_items", "stage_items"])
+def test_upgraded_shop_refuses_it_until_a_reordering(market, monkeypatch, call) -> None:
+    read = group.read_versions
+    monkeypatch.setattr(group, "read_versions", lambda t: (versions.V10, read(t)[1]))
+    with pytest.raises(ApiError, match="variant_position") as refusal:
+        add_variant(market, call)
+    assert (refusal.value.code, refusal.value.needs_upgrade) == ("conflict", True)
+    assert market.groups["it"].query(minimum_version) < versions.V11
 
     change(market, variant_position=1)
-    assert market.ask("get_item", item="A")["variant_position"] == 1
+    add_variant(market, call)
+    assert market.ask("get_item", item="x")["variant_position"] == 2
     assert market.groups["it"].query(minimum_version) == versions.V11
 
 

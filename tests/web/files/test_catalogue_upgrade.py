@@ -1,4 +1,4 @@
-"""Imports during a rolling upgrade from release 0.6.0."""
+"""Imports during a rolling upgrade from an earlier release."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.importer import importer
+from cartnet.replication.objects import group
 from cartnet.web.files.shop_client import ShopClient
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
@@ -67,3 +68,21 @@ class UpgradeTests(SynchronousTestCase):
 
         with patch.object(ShopClient, "send_raw", older_call):
             self.assert_new_fields_are_left_out()
+
+    def test_lost_order_of_variants_is_reported(self) -> None:
+        """The shop was created by release 0.9.0, and has not shut it out."""
+        self.patch(group, "read_versions", lambda _: (versions.V10, versions.V10))
+        headers = {"Authorization": self.bearer, "Content-Type": "text/csv"}
+        for name, small_import_items in ("small", 10), ("job", 0):
+            self.patch(importer, "SMALL_CATALOGUE_ITEMS_MAX", small_import_items)
+            file = (
+                "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\n"
+                f"{name},{name},Grind,Fine,{name}-fine,9\n"
+                f"{name},,,Coarse,{name}-coarse,9\n"
+            ).encode()
+
+            report = self.console.request("POST", "/api/v1/catalogue", file, **headers)
+
+            self.assertIn("order of the variants", str(report.json["notices"]))
+            item = self.console.api("GET", f"/items/{name}-fine").json
+            self.assertEqual(item["options"], {"Grind": "Fine"})
