@@ -87,7 +87,7 @@ def statements(encode):
     yield (
         "INSERT INTO documents (log_index, part, order_index, written_by_change,"
         " content) VALUES (9, 0, 1, 0, ?)",
-        (encode({"number": "INV-70", "note": "INV-7"}),),
+        (compact({"number": "INV-70", "note": "INV-7"}),),
     )
 
 

@@ -73,18 +73,6 @@ class CollationTests(TestCase):
         found = await shard.read(partial(finder.find, criteria=wanted))
         self.assertEqual([each.id for each in found.orders], [order.id])
 
-    async def test_lower_case_of_a_json_field_is_that_of_ascii(self) -> None:
-        def read(tables):
-            tables.cursor.execute(
-                "SELECT LOWER(json_extract(content, '$.number'))"
-                " FROM (SELECT ? AS content) AS document",
-                ('{"number":"INV-7"}',),
-            )
-            return tables.cursor.fetchall()
-
-        shard = (await self.shop()).groups["s1"]
-        self.assertEqual(await shard.read(read), [("inv-7",)])
-
 
 @pytest.mark.parametrize(
     ("written", "sent"),

@@ -190,10 +190,12 @@ def whole_values(typed: str) -> list[Sql]:
         "order_events WHERE order_index = log_index AND LOWER(tracking) = ?": term,
     }
     if _DOCUMENT_NUMBER.fullmatch(text):
+        # Parsing each document takes PostgreSQL twice as long. No user's text can
+        # imitate this field, because JSON escapes its quotes.
         children[
             "documents WHERE order_index = orders.log_index"
-            " AND LOWER(json_extract(content, '$.number')) = ?"
-        ] = text
+            " AND content LIKE ? ESCAPE '~'"
+        ] = containing(f'"number":"{text}"')
     # With EXISTS, PostgreSQL may read the whole table to build a hash.
     return [
         ("number = ?", [parse_order_number(typed)]),
