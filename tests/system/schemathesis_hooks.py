@@ -34,8 +34,13 @@ def after_call(
     case: schemathesis.Case,
     response: schemathesis.Response,
 ) -> None:
-    """Record when each request began and ended, for the test to judge."""
+    """Record the requests' times and the refusals of valid ones, for the test."""
     ended = time.monotonic()
     request = f"{case.method} {response.request.url[:200]}"
     with open("response-times", "a") as file:
         print(json.dumps([ended - response.elapsed, ended, request]), file=file)
+    is_valid = case.meta is not None and case.meta.generation.mode.is_positive
+    if is_valid and response.status_code == 400:
+        operation = case.operation.definition.raw["operationId"]
+        with open("refusals", "a") as file:
+            print(json.dumps([operation, response.text]), file=file)

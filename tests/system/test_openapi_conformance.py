@@ -29,6 +29,9 @@ SHOPPING = "^/api/v1/(account|cart|checkout|orders|session)"
 
 ENDING_THE_SESSION = ("login", "logout", "end_sessions")
 
+TAKING_TEXTS = ("merge_cart", "add_to_cart", "set_cart_texts")
+"""The calls that check personal texts against an item's field and a line's quantity."""
+
 HOOKS = Path(__file__).with_name("schemathesis_hooks.py")
 
 RESPONSE_SECONDS_MAX = 4
@@ -49,9 +52,13 @@ include-operation-id = [
     "send_test_mail", "mark_order", "import_redirects", "confirm_refund",
     "import_tax_table", "import_shipments", "export_shipments", "annotate_order",
     "import_discounts", "change_password", "delete_account", "control_shard",
-    "merge_cart", "add_to_cart", "set_cart_texts",
 ]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
+
+# These are TAKING_TEXTS. The test checks that they refuse only the texts.
+[[operations]]
+include-operation-id = ["merge_cart", "add_to_cart", "set_cart_texts"]
+checks.positive_data_acceptance.expected-statuses = ["2xx", 400, 401, 403, 404, 409]
 
 # A schema cannot limit a body's bytes. A list of long entries reaches that limit
 # first, and is rejected with 413 before its entries are counted.
@@ -138,3 +145,11 @@ class OpenApiConformanceTests(SynchronousTestCase):
                 and meter.seconds(began, ended) > RESPONSE_SECONDS_MAX
             ]
             self.assertEqual(slow, [])
+
+            lines = (cluster.folder / "refusals").read_text().splitlines()
+            unexplained = [
+                error
+                for operation, error in map(json.loads, lines)
+                if operation in TAKING_TEXTS and "text" not in error
+            ]
+            self.assertEqual(unexplained, [])
