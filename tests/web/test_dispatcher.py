@@ -346,7 +346,7 @@ class WatchTests(ConsoleTestCase):
         self.assertEqual(self.watch.ended.code, "unauthenticated")
         self.assertEqual(self.observed.watchers, [])
 
-    @pytest.mark.standard
+    @pytest.mark.full
     def test_ends_unconfirmed(self) -> None:
         """A watch ends an hour after its session was last confirmed."""
         self.no_leader()

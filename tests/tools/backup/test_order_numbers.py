@@ -24,7 +24,7 @@ from tests.tools.backup.small_disk import quiet
 from tests.verification.offline.cluster_files import ClusterFiles, done, topology
 from tests.verification.offline.trade import Trade
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 RAISED = 70_000
 NOW = 1_100

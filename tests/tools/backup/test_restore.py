@@ -38,7 +38,7 @@ from tests.replication.storage.doubles import sqlite
 from tests.tools.backup.shops import NOW, elsewhere
 from tests.verification.offline.cluster_files import ClusterFiles, topology
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 
 class RestoreTests(SynchronousTestCase):
@@ -92,6 +92,7 @@ class RestoreTests(SynchronousTestCase):
         self.assertEqual(list(self.target.data.glob("*.db")), [])
         return str(caught.exception)
 
+    @pytest.mark.standard
     def test_whole(self) -> None:
         """A restore has all the data, decides pending orders and passes ``check``."""
         self.back_up()
@@ -111,6 +112,7 @@ class RestoreTests(SynchronousTestCase):
         self.assertEqual(hashes, [("$argon2id$hash",)])
         self.assertEqual(self.rows("s1r0", "SELECT * FROM sessions"), [])
 
+    @pytest.mark.standard
     def test_order_during_backup_is_undone(self) -> None:
         """An order that only the inventory's copy knows of is undone."""
         self.back_up(shops=True)
@@ -239,6 +241,7 @@ class RestoreTests(SynchronousTestCase):
         for folder in replica_folders(self.target):
             self.assertEqual(folder.read(name), data)
 
+    @pytest.mark.standard
     def test_damaged(self) -> None:
         """A flipped bit in any archive member is detected, and so is truncation."""
         self.back_up()
@@ -254,6 +257,7 @@ class RestoreTests(SynchronousTestCase):
         self.backup.write_bytes(whole[: len(whole) // 2])
         self.assertIn("is not a backup", self.restore_error())
 
+    @pytest.mark.standard
     def test_nothing_is_overwritten(self) -> None:
         """Neither an existing shop nor an existing backup is overwritten."""
         self.back_up()
