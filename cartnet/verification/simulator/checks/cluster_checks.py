@@ -167,11 +167,9 @@ class ClusterChecks:
                 states[name] = row
             if len(set(states.values())) > 1:
                 return f"{group.name} differs: {states}"
-            applied = self._applied_index(group)
-            if any(row[0] < applied for row in states.values()):
-                return (
-                    f"{group.name} has applied {applied}, but its files are at {states}"
-                )
+            last = self._commit_index(group)
+            if any(row[0] < last for row in states.values()):
+                return f"{group.name} committed {last}, but its files are at {states}"
         for missing in (
             convergence.pending_orders,
             convergence.pending_restocks,
@@ -181,14 +179,14 @@ class ClusterChecks:
                 return missed
         return None
 
-    def _applied_index(self, group: Group) -> int:
-        """Return the highest index that any replica of a group has applied."""
+    def _commit_index(self, group: Group) -> int:
+        """Return the highest index that any replica of a group has committed."""
         running = [
-            replica.raft.applied_index
+            replica.raft.commit_index
             for replica in self._cluster.replicas.values()
             if replica.group.name == group.name and replica.raft is not None
         ]
-        return max([self.committed_logs[group.name].applied_index, *running])
+        return max([*self.committed_logs[group.name].committed, *running], default=0)
 
     def check_all(self, workload: Workload) -> None:
         """Check the logs, the customers' responses and the tables of all replicas.
