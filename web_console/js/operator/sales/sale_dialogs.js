@@ -139,7 +139,7 @@ function describePeriod({ info }, start, end) {
 function describeNotice(shop, days = Infinity, start = 0) {
   const time = start - days * 24 * 3600;
   const when = time > Date.now() / 1000 ? `on ${shop.formatDateTime(time)}` : "as soon as you save";
-  const reason = ", in the product feed. You can change the notice under Settings → Reductions";
+  const reason = ", in the product feed. Set the notice period under Settings → Reductions";
   return `The prices become public ${when}${start ? reason : ""}.`;
 }
 
