@@ -21,6 +21,7 @@ def user(browsers: Browsers, shop: ShopHelper) -> Iterator[str]:
     name = shop.unique_name("careless")
     shop.operator.call("create_account", {"username": name, "password": COMMON})
     yield name
+    browsers.close()  # A page that is still loading would be refused.
     shop.operator.call("put_staff", {"user": name, "rights": []})
 
 
