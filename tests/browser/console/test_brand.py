@@ -101,7 +101,7 @@ def test_brand(browsers: Browsers, shop: ShopHelper) -> None:
         assert violations(visitor) == []
 
     visitor.get_by_role("link", name="Produkte ansehen").click()
-    expect(visitor.get_by_role("heading", level=1)).to_be_focused()
+    expect(visitor.locator("#products")).to_be_focused()
     visitor.get_by_role("link", name="Item A").click()
     expect(visitor.locator("article")).to_be_visible()
     visitor.go_back()
