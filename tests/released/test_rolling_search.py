@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sqlite3
 from contextlib import closing
 
 import pytest
@@ -104,6 +105,9 @@ def test_the_sample_shop_is_set_up_beside_the_old_release(cluster):
 def test_a_host_that_rolls_back_rebuilds_its_index(cluster):
     open_old_shop(cluster, BEFORE_V10)
     upgrade(cluster, 0)
+    with closing(sqlite3.connect(cluster.folder / "db/it0.search.db")) as index:
+        query = "SELECT 1 FROM sqlite_master WHERE name = 'search_reduced'"
+        eventually(lambda: index.execute(query).fetchall(), "the index is upgraded")
     cluster.stop("host0")
     for path in (cluster.folder / "db").glob("*.db*"):
         if path.name.partition(".db")[0] in ("lb0", "s1r0", "it0"):
