@@ -75,6 +75,7 @@ MUTANTS: Final = ("tests/simulator/test_mutants.py",)
 OPENAPI: Final = ("tests/system/test_openapi_conformance.py",)
 PROGRAMS: Final = ("tests/released/test_programs*",)
 STOREFRONT: Final = under("tests/browser", "storefront")
+CONSOLE: Final = under("tests/browser", "console")
 WHEEL_TESTS: Final = (
     "tests/test_packaging.py",
     "tests/test_tap.py",
@@ -114,7 +115,8 @@ PARTS: Final = {
     "hosts": Part(under("tests/system", "hosts")),
     "openapi": Part(OPENAPI, unread=TEST_MODULES + PROSE),
     "storefront": Part(STOREFRONT),
-    "operator": Part(("tests/browser/*",), STOREFRONT),
+    "console": Part(CONSOLE),
+    "operator": Part(("tests/browser/*",), STOREFRONT + CONSOLE),
     "wheel": Part(command=(".ci/wheel", "-n2", "--no-skips", *WHEEL_TESTS), unread=()),
     "newest": Part(command=(".ci/newest",), unread=(), valid_days=7),
 }
