@@ -45,7 +45,10 @@ VARY_OR_NULL: Final = frozenset(
 )
 """Fields that differ from run to run, and that may also be null for a while."""
 
-NEW_NAMES: Final = {"rights": ["settings"], "fields": ["extra_categories"]}
+NEW_NAMES: Final = {
+    "rights": ["settings"],
+    "fields": ["extra_categories", "preorder_date", "text_field", "variant_position"],
+}
 """Fields that list names, and the names that may follow those of the release."""
 
 PROSE_PATHS: Final = re.compile(
@@ -210,8 +213,9 @@ def differences(
 
 def has_only_new_names(key: str, released: Any, today: Any) -> bool:
     """Return whether a field lists the release's names, and then the new ones."""
-    is_list = key in NEW_NAMES and isinstance(released, list)
-    return is_list and today == released + NEW_NAMES[key]
+    if key not in NEW_NAMES or not isinstance(released, list):
+        return False
+    return today == released + [name for name in NEW_NAMES[key] if name not in released]
 
 
 def _difference(request: str, at: str, released: Any, today: Any) -> Difference:
