@@ -160,7 +160,7 @@ def _other_effects(rows: list[RateRow], settings: Settings) -> Iterator[str]:
     yield (
         "Carts show the rates in the settings until the customer enters a postcode."
         " Another program that sells for this shop must send the postcode with its"
-        " quotes, or its checkouts may be refused because the total has changed."
+        " quotes, or its checkouts may fail with price_changed."
     )
 
 

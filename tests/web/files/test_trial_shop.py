@@ -182,7 +182,7 @@ def test_repeat_after_an_interruption(shop, call):
 
     shop.ask("POST", SET_UP)
     assert shop.ask("GET", "/settings")["version"] == 1
-    assert shop.sales() == {"Sample sale": "running"}
+    assert shop.sales() == {"sample-1": "running"}
 
 
 @pytest.mark.parametrize("call", ["change_settings", "put_sale", "remove_sale"])
@@ -190,7 +190,7 @@ def test_a_call_that_arrives_twice(shop, call):
     shop.intercept(call, lambda forward: forward().addCallback(lambda _: forward()))
     shop.ask("POST", SET_UP)
     assert shop.ask("DELETE", SAMPLE)["sale_ended"]
-    assert shop.sales() == {"Sample sale": "ended"}
+    assert shop.sales() == {"sample-1": "ended"}
 
 
 def test_a_concurrent_save_wins(shop):
@@ -217,7 +217,7 @@ def test_removal_ends_only_the_sample_sale(shop):
         shop.ask("PUT", f"/sales/{name}", **{"percent": "20", **terms})
     expected = dict.fromkeys(owners, "running")
 
-    for name in ("Sample sale", "Sample sale 2"):
+    for name in ("sample-5", "sample-6"):
         shop.ask("POST", SET_UP)
         assert shop.sales() == {**expected, name: "running"}
         shop.ask("DELETE", SAMPLE)

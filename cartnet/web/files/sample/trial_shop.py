@@ -128,8 +128,7 @@ async def start_sale(shop: ShopClient, samples: Iterable[str]) -> None:
     # A sale that names no items would reduce all of the owner's.
     if items and not any(map(_is_running_sample, sales)):
         taken = {each.sale for each in sales}  # Ended sales keep their names.
-        names = (f"Sample sale {n}".removesuffix(" 1") for n in count(1))
-        name = next(name for name in names if name not in taken)
+        name = next(name for n in count(1) if (name := f"sample-{n}") not in taken)
         sale = PUT_SALE(sale=name, percent=_SALE_PERCENT, items=tuple(items))
         await shop.send_raw(sale, waits=False)
 
@@ -150,7 +149,7 @@ async def end_sale(shop: ShopClient) -> bool:
 
 def _is_running_sample(sale: ListedSale) -> bool:
     return bool(
-        re.fullmatch(r"Sample sale( \d+)?|sample-\d+", sale.sale)  # Or 0.9.0's name.
+        re.fullmatch(r"sample-\d+", sale.sale)
         and (sale.state, sale.percent) == ("running", _SALE_PERCENT)
         and sale.items
         and _SALE_ITEMS.issuperset(sale.items)
