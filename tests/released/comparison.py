@@ -101,7 +101,7 @@ PATTERNS: Final = {
     r"\b(in|up) \d+ s\b": r"\1 N s",
     r"\b(\w+)=\d+\b": r"\1=N",
     r"\busers=-": "users=N",
-    r"\b(pid|PID|format|revision) \d+": r"\1 N",
+    r"\b(pid|PID|format|revision|commit index) \d+": r"\1 N",
     r"^\d{10}-": "TIME-",
     r"\bgroups, \d+ rows\b": "groups, N rows",
     r"\b\d+ bytes\b": "N bytes",
