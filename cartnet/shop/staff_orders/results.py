@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Annotated, Any
 
 import msgspec
 
 from cartnet.shop.orders.results import ListedCopy
+
+OrderArguments = Annotated[
+    dict[str, Any], msgspec.Meta(extra_json_schema={"additionalProperties": True})
+]
+"""Arguments for ``create_order``. Generated clients would otherwise allow no fields."""
 
 
 class MissingItem(msgspec.Struct, frozen=True):
@@ -32,7 +37,7 @@ class OrderCopy(msgspec.Struct, frozen=True):
     :ivar cannot_replace: Set if the order is cancelled, but the draft is a plain copy.
     """
 
-    arguments: dict[str, Any]
+    arguments: OrderArguments
     original_total: int | None
     missing: tuple[MissingItem, ...]
     copies: tuple[ListedCopy, ...]
@@ -51,4 +56,4 @@ class ExchangeQuote(msgspec.Struct, frozen=True):
     is_even: bool
     returned_value: int
     new_value: int
-    arguments: dict[str, Any]
+    arguments: OrderArguments
