@@ -129,6 +129,7 @@ class CallTests(SmtpTestCase):
             self.send("one key", to=f"n{number}@example.org")
         self.assertEqual(self.refusal("another"), "rate_limited")
         await self.until(lambda: len(self.server.received) == TEST_MAILS_PER_HOUR_MAX)
+        await self.until(lambda: not connections())
         self.assertEqual(self.send("one key", to="n0@example.org")["state"], "accepted")
         self.market.clock.advance(3600)
         self.assertEqual(self.send("another")["to"], SENDER)
