@@ -46,7 +46,9 @@ export async function changeItems(socket, edit, key, onProgress) {
     }
   }
   wayOfKey.set(key, "steps");
-  return changeDuringUpgrade(socket, { changes: withoutOptionalFields(changes), add, remove }, key);
+  return sendWithoutOptionalFields(changes, (sent) =>
+    changeDuringUpgrade(socket, { changes: sent, add, remove }, key),
+  );
 }
 
 /** Call `send(changes)`, without their optional fields if some process is too old for those. */
@@ -62,13 +64,15 @@ async function sendChanges(changes, key, send) {
       keysWithoutOptionalFields.add(key);
     }
   }
-  const response = await send(withoutOptionalFields(changes));
-  if (changes.some(([, fields]) => fields.variant_position)) toast(ORDER_NOT_SAVED);
-  return response;
+  return sendWithoutOptionalFields(changes, send);
 }
 
-function withoutOptionalFields(changes) {
-  return changes.map(([id, { expected_price, variant_position, ...fields }]) => [id, fields]);
+async function sendWithoutOptionalFields(changes, send) {
+  const response = await send(
+    changes.map(([id, { expected_price, variant_position, ...fields }]) => [id, fields]),
+  );
+  if (changes.some(([, fields]) => fields.variant_position)) toast(ORDER_NOT_SAVED);
+  return response;
 }
 
 /** Send `regular_price` once sales exist, because a `price` that equals a sale price is ignored. */
