@@ -11,7 +11,10 @@ from cartnet.shop.orders.results import ListedCopy
 OrderArguments = Annotated[
     dict[str, Any], msgspec.Meta(extra_json_schema={"additionalProperties": True})
 ]
-"""Arguments for ``create_order``. Generated clients would otherwise allow no fields."""
+"""Arguments for ``create_order``.
+
+Without ``additionalProperties``, generated clients allow no fields in this object.
+"""
 
 
 class MissingItem(msgspec.Struct, frozen=True):
