@@ -31,28 +31,28 @@ def run_benchmark(name: str, options: str) -> str:
     "layout",
     ["one-server", "replicas", pytest.param("postgresql", marks=needs_postgresql)],
 )
-def test_sale_sells_exactly_its_units(layout):
+def test_rush_sells_exactly_its_units(layout):
     sizes = "--items 5 --regulars 2 --rush 40 --units 10"
     times = "--warm-up 0 --seconds 1 --rush-seconds 1"
-    output = run_benchmark("sale", f"--layout {layout} {sizes} {times}")
+    output = run_benchmark("rush", f"--layout {layout} {sizes} {times}")
     assert "Exactly 10 units were sold." in output
     assert ("killed the process" in output) == (layout == "replicas")
     assert "bad_request" not in output
     assert "shown: file" not in output
 
 
-def test_sale_resumes_after_its_leader_is_isolated():
+def test_rush_resumes_after_its_leader_is_isolated():
     sizes = "--items 5 --regulars 2 --rush 40 --units 10"
     times = "--warm-up 0 --seconds 1 --rush-seconds 2"
-    output = run_benchmark("sale", f"--layout replicas --isolate {sizes} {times}")
+    output = run_benchmark("rush", f"--layout replicas --isolate {sizes} {times}")
     assert "isolated it0" in output
     assert "Exactly 10 units were sold." in output
 
 
-def test_sale_takes_turns_with_a_release():
+def test_rush_takes_turns_with_a_release():
     sizes = "--layout one-server --items 1 --regulars 1 --rush 4 --units 2"
     times = "--warm-up 0 --seconds 0.1 --rush-seconds 0 --repeats 2"
-    output = run_benchmark("sale", f"--against {LATEST} {sizes} {times}")
+    output = run_benchmark("rush", f"--against {LATEST} {sizes} {times}")
     ours, theirs = "one-server", f"one-server of {LATEST}"
     assert re.findall("after the rush; (.+?):", output) == [ours, theirs, theirs, ours]
     assert f"| 2 (2 to 2) | 2 (2 to 2) | 1.00 x {theirs} |" in output
@@ -62,7 +62,7 @@ def test_sale_takes_turns_with_a_release():
 def test_comparison_measures_both_versions():
     sizes = "--repeats 1 --items 1 --guests 2 --rush 4 --units 2 --watchers 3"
     parts = "--only first-page visit rush stock"
-    output = run_benchmark("sale.compare", f"--against {BEFORE_V9} {sizes} {parts}")
+    output = run_benchmark("rush.compare", f"--against {BEFORE_V9} {sizes} {parts}")
     assert "| requests besides pictures | 7 | 61 |" in output
     assert output.count("| ms of processor") == 4
     assert "| messages |" in output
