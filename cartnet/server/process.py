@@ -7,6 +7,7 @@ import signal
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from itertools import count
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 from twisted.application.service import Service
@@ -501,19 +502,22 @@ class Process(Service):
 
 def _handle_first_stop_signal_only() -> None:
     """Wrap the SIGTERM and SIGINT handlers so that only the first signal is handled."""
+    arrivals = count()
+
+    def on_signal(
+        handler: Callable[[int, FrameType | None], Any],
+        number: int,
+        frame: FrameType | None,
+    ) -> None:
+        # A second signal can interrupt this function before signals are ignored.
+        if next(arrivals) == 0:
+            _ignore_stop_signals()
+            handler(number, frame)
+
     for number in (signal.SIGTERM, signal.SIGINT):
         handler = signal.getsignal(number)
         if callable(handler):
-            signal.signal(number, partial(_on_stop_signal, handler))
-
-
-def _on_stop_signal(
-    handler: Callable[[int, FrameType | None], Any],
-    number: int,
-    frame: FrameType | None,
-) -> None:
-    _ignore_stop_signals()
-    handler(number, frame)
+            signal.signal(number, partial(on_signal, handler))
 
 
 def _ignore_stop_signals() -> None:
