@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import sqlite3
+from contextlib import closing
+
 import psycopg
 import pytest
 
@@ -73,6 +76,9 @@ def replicas(tmp_path):
 
 def test_older_command_is_refused_if_newer_columns_are_in_use(replicas):
     upgrade(replicas, BEFORE_V10)
+    indexed = "SELECT 1 FROM orders WHERE lookup_revision > 0"
+    with closing(sqlite3.connect(replicas.folder / "db" / "s1r0.db")) as shard:
+        eventually(lambda: shard.execute(indexed).fetchall(), "an indexed order")
     check_refusal(replicas, BEFORE_V10)
 
 
