@@ -90,6 +90,12 @@ SHARD_CHANGE_PROBABILITY: Final = 0.35
 STARVATION_PROBABILITY: Final = 0.3
 """The probability that processes are starved of CPU time."""
 
+STARVED_STRIPE_REQUEST_SECONDS: Final = 3.0
+"""The request timeout of a starved shop with Stripe, which is the product's default.
+A cancellation there makes seven calls in a row, and each can wait for a stall. With a
+shorter timeout, the response to every retry can come too late.
+"""
+
 FAULTY_MINORITY_PROBABILITY: Final = 0.6
 """The probability that a minority of each group is healed only after the others have
 accepted writes and finished the pending orders.
@@ -342,6 +348,8 @@ def draw(seed: int, former: Path | None = None) -> SimulationOptions:
     terms = _terms(seed, is_sale=drawn.sale > 0)
     may_save = terms is not None and not drawn.sale
     is_saved = may_save and Random(f"{seed} settings").random() < SETTINGS_PROBABILITY
+    if is_saved and drawn.starved:
+        drawn = replace(drawn, request_timeout=STARVED_STRIPE_REQUEST_SECONDS)
     books = terms is not None and Random(f"{seed} books").random() < BOOKS_PROBABILITY
     random = Random(f"{seed} catalogue")
     catalogue = None
