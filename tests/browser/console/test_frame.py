@@ -80,6 +80,7 @@ def test_a_right_opens_its_addresses_and_no_others(
             expect(current).to_have_attribute("href", f"#{view}")
             wait_until_loaded(page)
     finally:
+        page.close()  # Its unfinished reads would be refused once the right is gone.
         shop.operator.call("put_staff", {"user": user, "rights": []})
 
 
