@@ -49,7 +49,17 @@ V10: Final = 10
 V11: Final = 11
 """Adds the columns, tables and commands of release 0.10.0."""
 
-RELEASES: Final = {V7: "0.6.0", V8: "0.7.0", V9: "0.8.0", V10: "0.9.0", V11: "0.10.0"}
+V12: Final = 12
+"""Adds the columns, tables and commands of release 0.11.0."""
+
+RELEASES: Final = {
+    V7: "0.6.0",
+    V8: "0.7.0",
+    V9: "0.8.0",
+    V10: "0.9.0",
+    V11: "0.10.0",
+    V12: "0.11.0",
+}
 """The release that introduced each format version. Only the versions that a shop can
 require all its processes to support are listed.
 """
