@@ -16,22 +16,10 @@ from tests.released.rolling_shop import (
 )
 from tests.shop.preorders.workshop import DATE, FIELD, texts
 from tests.system.clusters import temporary_cluster
-from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 from tests.system.line_clients import ErrorResponse, LineClient
 
 LINE = {"item": "A", "quantity": 1}
-
-
-def refusal_of_text(cluster, session, key):
-    """Return the error for a line with a text, or None if the outcome is unknown."""
-    args = {"items": [LINE | {"texts": texts(a=1)}]}
-    with (
-        LineClient(cluster.balancers[0]) as line,
-        pytest.raises(ErrorResponse) as refusal,
-    ):
-        line.call("merge_cart", args, session=session, key=key)
-    return None if refusal.value.code == "timeout" else str(refusal.value)
 
 
 def upgrade_and_sell(cluster):
@@ -51,8 +39,13 @@ def upgrade_and_sell(cluster):
         guest("add_to_cart", f"add{host}", host=-1, **LINE)
         listed = staff("list_preorders")
         assert listed["items"] == []
-        refusal = partial(refusal_of_text, cluster, session, f"text{host}")
-        assert "text" in eventually(refusal, "a definite response")
+        with (
+            LineClient(cluster.balancers[0]) as line,
+            pytest.raises(ErrorResponse, match="text"),
+        ):
+            line.call(
+                "merge_cart", {"items": [LINE | {"texts": texts(a=1)}]}, session=session
+            )
     replace(cluster, hosts - 1)
 
     fields = {"ids": ["A"], "preorder_date": DATE, "text_field": FIELD}

@@ -237,7 +237,7 @@ class GroupClient:
                 if action is RetryAction.RAISE:
                     break
                 if action is RetryAction.BACK_OFF:
-                    await self._back_off(backoff_seconds)
+                    await self._back_off(backoff_seconds, pending.deadline)
                     backoff_seconds = min(2 * backoff_seconds, RETRY_SECONDS_MAX)
                 link = sent = None
             raise outcome.error()
@@ -258,12 +258,13 @@ class GroupClient:
                 return link
         return None
 
-    async def _back_off(self, seconds: float) -> None:
-        """Sleep for ``seconds`` with jitter, or until this client is stopped."""
+    async def _back_off(self, seconds: float, deadline: float) -> None:
+        """Sleep for ``seconds`` with jitter, but not past the deadline or a stop."""
         if self._stopped:
             return
         jittered = seconds * self._random.uniform(0.5, 1.5)
-        waiting: Deferred[None] = deferLater(self._clock, jittered)
+        remaining = max(0.0, deadline - self._clock.seconds())
+        waiting: Deferred[None] = deferLater(self._clock, min(jittered, remaining))
         self._backoff_waits[waiting] = None
         try:
             await waiting
@@ -359,7 +360,7 @@ class GroupClient:
             if last_error.code == "overloaded":
                 break
             if not unanswered:
-                await self._back_off(backoff_seconds)
+                await self._back_off(backoff_seconds, deadline)
                 backoff_seconds = min(2 * backoff_seconds, RETRY_SECONDS_MAX)
         raise last_error
 

@@ -219,6 +219,20 @@ class OutcomeTests(GroupClientTestCase):
         self.assertEqual(api_error.message, "unavailable, it says")
         self.assertIn(len(self.members[0].requests), range(6, 20))
 
+    def test_backoff_ends_at_the_deadline(self) -> None:
+        """A call that is refused again and again fails at its deadline, not later."""
+        self.lead(0)
+        for member in self.members:
+            member.answer = lambda request: error("unavailable")
+        for ask in 10 * [self.client.call, self.client.call_any_member]:
+            deadline = self.clock.seconds() + 3
+            options = {"resend": True} if ask == self.client.call else {}
+
+            with self.assertRaises(ApiError):
+                self.group.run(ask("checkout", {}, deadline=deadline, **options))
+
+            self.assertLess(self.clock.seconds(), deadline + 0.05)
+
     def test_unkeyed_write_is_not_resent(self) -> None:
         """A write without a key fails with ``timeout`` when its connection breaks."""
         self.lead(0)
