@@ -60,6 +60,13 @@ Use it only where any previous release will do. A test that needs a release with
 feature uses one of the ``BEFORE_`` names, even while that name is the same release.
 """
 
+FROZEN, FROZEN_RELEASE = max(
+    (version, release)
+    for version, release in versions.RELEASES.items()
+    if Path(__file__).with_name(f"{release}.tar.xz").exists()
+)
+"""The newest archived release and its format version. It can be this very release."""
+
 
 def releases_from(oldest: str) -> tuple[str, ...]:
     """Return a release and all later ones."""

@@ -20,16 +20,9 @@ from cartnet import __version__
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
 from cartnet.verification.simulator.release import current_module, load
-from tests.released import source
+from tests.released import FROZEN, FROZEN_RELEASE, source
 
 pytestmark = pytest.mark.standard
-
-FROZEN, RELEASE = max(
-    (version, release)
-    for version, release in versions.RELEASES.items()
-    if Path(__file__).with_name(f"{release}.tar.xz").exists()
-)
-"""The newest archived release and its format version. It can be this very release."""
 
 KINDS = ("balancer", "shard", "inventory")
 
@@ -51,7 +44,7 @@ STORED_AS_JSON = (
 
 
 def released_module(name):
-    return load(source(RELEASE)).module(name)
+    return load(source(FROZEN_RELEASE)).module(name)
 
 
 def declared_version(hint):
@@ -193,7 +186,7 @@ def test_released_versions_are_unchanged(facts):
 def test_every_earlier_format_is_frozen():
     assert released_module("base.versions").NEWEST == FROZEN
     assert versions.NEWEST - FROZEN <= 1
-    assert __version__ != RELEASE or versions.NEWEST == FROZEN
+    assert __version__ != FROZEN_RELEASE or versions.NEWEST == FROZEN
 
 
 @pytest.mark.parametrize(
@@ -235,10 +228,13 @@ def test_only_a_value_of_a_later_version_may_be_added(hint, is_allowed):
 
 
 def test_the_archive_has_what_the_next_release_needs():
-    with tarfile.open(Path(__file__).with_name(f"{RELEASE}.tar.xz")) as archive:
+    with tarfile.open(Path(__file__).with_name(f"{FROZEN_RELEASE}.tar.xz")) as archive:
         assert "comment" in archive.pax_headers, "The archive must name its commit."
-    folder = source(RELEASE)
+    folder = source(FROZEN_RELEASE)
     needed = "README.md cartnet.ini deploy docs examples twisted web_console"
 
     assert set(needed.split()) <= {path.name for path in folder.iterdir()}
-    assert f'__version__ = "{RELEASE}"' in (folder / "cartnet/__init__.py").read_text()
+    assert (
+        f'__version__ = "{FROZEN_RELEASE}"'
+        in (folder / "cartnet/__init__.py").read_text()
+    )

@@ -5,10 +5,12 @@ Decoding validates types and bounds, but never looks at the shop's state.
 
 from __future__ import annotations
 
+from functools import cache
 from typing import TYPE_CHECKING, Annotated, Any, Literal, Union, get_args, get_origin
 
 import msgspec
 from msgspec import Meta
+from msgspec.structs import FieldInfo
 
 from cartnet.replication.rpc.arguments import Arguments
 
@@ -27,10 +29,18 @@ def list_of(count_max: int, noun: str, count_min: int = 1) -> Meta:
     return Meta(min_length=count_min, max_length=count_max, description=description)
 
 
-def fields_of(field_type: Any) -> dict[str, msgspec.structs.FieldInfo]:
+@cache  # Evaluating annotations is slow, and every process reads those of every call.
+def struct_fields(
+    struct: type[msgspec.Struct],
+) -> tuple[FieldInfo, ...]:
+    """Return a struct's fields, with their annotations evaluated."""
+    return msgspec.structs.fields(struct)
+
+
+def fields_of(field_type: Any) -> dict[str, FieldInfo]:
     """Return an object type's fields by their JSON names; ``{}`` for any other type."""
     if isinstance(field_type, type) and issubclass(field_type, Arguments):
-        return {each.encode_name: each for each in msgspec.structs.fields(field_type)}
+        return {each.encode_name: each for each in struct_fields(field_type)}
     parts = () if get_origin(field_type) is tuple else get_args(field_type)
     return next(filter(None, map(fields_of, parts)), {})
 

@@ -11,6 +11,7 @@ from typing_extensions import ParamSpec, TypeVar
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.argument_versions import ArgumentVersions
 from cartnet.shop.api.decoder import ArgumentDecoder
 from cartnet.shop.api.marks import SafeToLog, marked_fields
 from cartnet.shop.machines.commands import KeyedCommand
@@ -110,13 +111,14 @@ class Call(Generic[A, R, P]):
     :ivar too_early: Builds the error to raise if the call's group has not reached the
         format version ``since``. It applies only to a call without a ``command``. If it
         is None, the default error is raised.
-    :ivar shuts_out_older: Whether processes below the format version ``since`` would
-        misread the data that the call writes. The call's first use then makes all
-        groups refuse those processes. If it depends on the call's arguments whether
-        they would misread the data, this field is a function that returns the version
-        to require, or 0.
+    :ivar shuts_out_older: A hand-written rule for a feature before format version 12;
+        later ones need none. It says whether processes below the format version
+        ``since`` would misread the data that the call writes. The call's first use then
+        makes all groups refuse those processes. If that depends on the arguments, this
+        field is a function that returns the version to require, or 0.
     :ivar audit: How the audit log records the call, or None if it does not. The default
         for a command by staff is ``staff``.
+    :ivar is_export: Whether it only reads, although it is audited and is not a GET.
     :ivar count_nested_keys: See :class:`~cartnet.shop.api.decoder.ArgumentDecoder`.
     """
 
@@ -139,6 +141,7 @@ class Call(Generic[A, R, P]):
     too_early: Callable[[], ApiError] | None = None
     shuts_out_older: bool | Callable[[A], int] = False
     audit: AuditKind | None = None
+    is_export: bool = False
     count_nested_keys: Callable[[A], int] | None = None
 
     def __post_init__(self) -> None:
@@ -148,6 +151,7 @@ class Call(Generic[A, R, P]):
         self.count_keys = decoder.count_keys
         self.trusted_fields = decoder.trusted_fields
         self.logged_fields = frozenset(marked_fields(self.arguments, SafeToLog))
+        self.argument_versions = ArgumentVersions(self.arguments)
         names = self.arguments.__struct_fields__
         json_names = self.arguments.__struct_encode_fields__
         self._json_names = dict(zip(names, json_names, strict=True))
@@ -193,6 +197,14 @@ class Call(Generic[A, R, P]):
         if self.response is None:
             return cast("R", None)
         return msgspec.json.decode(encoded, type=self.response)
+
+    @property
+    def is_staff_write(self) -> bool:
+        """Whether staff or their programs change the shop with it."""
+        is_for_staff = self.right is not None or self.access == "operator"
+        is_get = self.http is not None and self.http.startswith("GET ")
+        is_audited_write = self.audit is not None and not (is_get or self.is_export)
+        return is_for_staff and (self.command is not None or is_audited_write)
 
     @property
     def kinds(self) -> tuple[Kind, ...]:

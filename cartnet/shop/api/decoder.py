@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, Final, Generic, TypeVar, get_type_hints
+from typing import Any, Final, Generic, TypeVar
 
 import msgspec
 
@@ -16,7 +16,12 @@ from cartnet.replication.rpc.strict_json import (
     NotJson,
     parse_strictly,
 )
-from cartnet.shop.api.arguments import describe_type, element_of, fields_of
+from cartnet.shop.api.arguments import (
+    describe_type,
+    element_of,
+    fields_of,
+    struct_fields,
+)
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.api.marks import OnlyFromCluster, marked_fields
 
@@ -44,9 +49,8 @@ class ArgumentDecoder(Generic[A]):
         self._call = call
         self._arguments = arguments
         self._count_nested_keys = count_nested_keys
-        hints = get_type_hints(arguments, include_extras=True)
-        fields = msgspec.structs.fields(arguments)
-        self._field_types = {each.name: hints[each.name] for each in fields}
+        fields = struct_fields(arguments)
+        self._field_types = {each.name: each.type for each in fields}
         optional = (each for each in fields if not each.required)
         self._optional = {each.name: each.default for each in optional}
         self._required_count = len(self._field_types) - len(self._optional)

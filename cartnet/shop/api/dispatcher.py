@@ -192,6 +192,8 @@ class Dispatcher:
                 "this call is internal to the cluster: connect to a balancer instead",
             )
         args = call.decode(bytes(request.args), trusted=caller.trusted)
+        if call.argument_versions.newest > self.store.version and not call.is_read:
+            args = self._without_newer_arguments(call, args)
         deadline = self.environment.clock.seconds() + self.request_timeout
         context = RequestContext(request, caller, call, args, deadline)
         if "by" in call.trusted_fields and args.by:
@@ -202,6 +204,13 @@ class Dispatcher:
         if self.guard is not None and (admission := self.guard(context)) is not None:
             return _call_after(admission, handler, context)
         return handler(context)
+
+    def _without_newer_arguments(self, call: Call[A, Any], args: A) -> A:
+        """Keep arguments that an older follower could not decode out of the log."""
+        if call.argument_versions.required_version(args) > self.store.version:
+            raise self._still_upgrading()
+        older = call.argument_versions.drop_unused(args, self.store.version)
+        return msgspec.convert(older, call.arguments)
 
     async def _check_version(self, handler: Handler, context: RequestContext) -> Any:
         if self.store.version < context.call.since:

@@ -80,15 +80,22 @@ def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments
 
 
 def downgrade_arguments(version: int, call: str, args: Any) -> Any:
-    """Drop the omittable arguments, and the caller's kind, if ``version`` is older."""
+    """Drop what a peer at an older ``version`` lacks, and the call can do without.
+
+    That is the omittable and the unused arguments, and the caller's kind.
+    """
+    if version >= versions.NEWEST:
+        return args
     is_old = not versions.CALLER_KINDS.is_available(version)
     if is_old and isinstance(args, dict) and args.get("by"):
         args = {**args, "by": CallerId.parse(args["by"]).name}
     marks = _OMITTABLE.get(call, {})
     newer = [name for name, mark in marks.items() if mark.since > version]
-    if not newer or not isinstance(args, dict):
-        return args
-    return {name: value for name, value in args.items() if name not in newer}
+    if newer and isinstance(args, dict):
+        args = {name: value for name, value in args.items() if name not in newer}
+    if call in CALLS and CALLS[call].argument_versions.newest > version:
+        args = CALLS[call].argument_versions.drop_unused(args, version)
+    return args
 
 
 CALL_TABLE: Final = CallTable(

@@ -131,7 +131,7 @@ class Router:
         self.rate_limits = limits
         self._routed: dict[str, tuple[AnyCall, Handler]] = {}
         for name, call in ROUTED.items():
-            route = gate.wrap(call, routes.find(call), routes.require_right)
+            route = gate.wrap(call, routes.find(call), routes.is_staff)
             self._routed[name] = call, limits.wrap(name, audit.wrap(call, route))
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:

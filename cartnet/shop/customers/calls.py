@@ -57,6 +57,7 @@ EXPORT_GUEST: Final = Call(
     is_large=True,
     group="router",
     audit="staff",
+    is_export=True,
 )
 
 ERASE_GUEST: Final = Call(
@@ -88,6 +89,7 @@ EXPORT_ORDER: Final = Call(
     is_large=True,
     group="router",
     audit="staff",
+    is_export=True,
 )
 
 ERASE_ORDER: Final = Call(

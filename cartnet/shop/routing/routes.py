@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.request_context import RequestContext, Response
 from cartnet.shop.routing.rights import RightsChecker
+from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -92,6 +93,20 @@ class Routes:
         return await self.rights.require(
             context.request.session, right, context.deadline
         )
+
+    async def is_staff(self, context: RequestContext) -> bool:
+        """Return whether the caller makes a call as staff, and not as a customer.
+
+        :raises ApiError: if the caller may not make the call at all.
+        """
+        session, call = context.request.session, context.call
+        if call.access == "staff":
+            await self.require_right(context)
+            return True
+        caller = await self.rights.find(session, context.deadline)
+        if call.access == "operator":
+            return self.rights.is_inventory_session(session) and caller.user == OPERATOR
+        return call.right in caller.rights
 
     def forward_by_session(
         self, context: RequestContext, args: object = None

@@ -14,6 +14,7 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
+from cartnet.shop.api.argument_versions import FIRST_DERIVED
 from cartnet.shop.api.marks import marked_fields
 from cartnet.shop.settings.model import PaymentMethod, Settings, ShippingMethod
 
@@ -62,6 +63,6 @@ def version_for(changes: Mapping[str, Any]) -> int:
         for setting, fields in NEWER_METHOD_FIELDS.items()
         for method in changes.get(setting) or ()
         for name, mark in fields.items()
-        if name in method
+        if name in method and mark.version < FIRST_DERIVED
     ]
     return max(needed, default=versions.SAVED_SETTINGS.since)

@@ -3,8 +3,11 @@
 A replica group upgrades its format version without waiting for its clients, such as web
 servers. A client on an older release would ignore the saved settings, or misread
 refunds. So the first call that needs the new format version waits until no older
-process is left, and then makes every group refuse such processes permanently. A call's
-definition requests this by setting ``shuts_out_older``.
+process is left, and then makes every group refuse such processes permanently.
+
+A write by staff or a program needs the version of its call, and that of the arguments
+which it uses (:mod:`cartnet.shop.api.argument_versions`). Reads and customers' calls
+shut nobody out. Features before format version 12 have rules of their own.
 """
 
 from __future__ import annotations
@@ -18,6 +21,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.replication.objects.store import Versions
+from cartnet.shop.api.argument_versions import FIRST_DERIVED
 from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.calls import GET_VERSIONS, REQUIRE_VERSION
 from cartnet.shop.api.errors import still_upgrading
@@ -26,7 +30,7 @@ from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.shards.clients import ShardClients
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Awaitable, Callable, Mapping
 
     from twisted.internet.interfaces import IReactorTime
 
@@ -34,6 +38,8 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Topology
     from cartnet.shop.api.request_context import Handler, RequestContext
     from cartnet.shop.shards.follower import ShardMap
+
+    StaffCheck = Callable[[RequestContext], Awaitable[bool]]
 
 GATE_SECONDS_MAX: Final = 2.0
 """The longest that the first use of a new feature waits for an upgrade to finish."""
@@ -76,26 +82,26 @@ class ReleaseGate:
         # groups are therefore known to require it too.
         return [self._balancers, *shards, self._inventory]
 
-    def wrap(self, call: AnyCall, handler: Handler, check_right: Handler) -> Handler:
+    def wrap(self, call: AnyCall, handler: Handler, is_staff: StaffCheck) -> Handler:
         """Wrap a call's route so that it first shuts out older processes, if needed.
 
-        This applies to calls with ``shuts_out_older``. The group that handles such a
-        call can also demand a format version with the error detail ``NEEDS_VERSION``,
-        for example because the catalogue would become large.
+        The group that handles such a call can also demand a format version with the
+        error detail ``NEEDS_VERSION``, for example because the catalogue would become
+        large.
 
-        :param check_right: Raises unless the caller may make the call.
+        :param is_staff: Returns whether the caller is staff, or raises if the caller
+            may not make the call.
         """
-        if not call.shuts_out_older:
-            return handler
-        return partial(self._call, handler, check_right)
+        is_new = max(call.since, call.argument_versions.newest) >= FIRST_DERIVED
+        if call.shuts_out_older or (is_new and call.is_staff_write):
+            return partial(self._call, handler, is_staff)
+        return handler
 
     async def _call(
-        self, handler: Handler, check_right: Handler, context: RequestContext
+        self, handler: Handler, is_staff: StaffCheck, context: RequestContext
     ) -> object:
-        rule = context.call.shuts_out_older
-        version = rule(context.args) if callable(rule) else context.call.since
-        if version > self._minimum:
-            await check_right(context)
+        version = _required_version(context)
+        if version > self._minimum and await is_staff(context):
             await self.require(version, context.deadline)
         try:
             return await handler(context)
@@ -132,6 +138,20 @@ class ReleaseGate:
             for group in self._groups:
                 await _require_version(group, version, deadline)
         self._minimum = max(self._minimum, version)
+
+    async def require_newest(self, deadline: float) -> None:
+        """Act like :meth:`require` for this release, even on a shard that is new."""
+        await self._shards.all(deadline)
+        await self.require(versions.NEWEST, deadline)
+
+    async def seconds_without_older(self, deadline: float) -> int:
+        """Return for how long no replica has had a client of an older release.
+
+        :raises ApiError: ``unavailable`` if a group is down.
+        """
+        reports = await self._ask_groups(self._groups, deadline)
+        seconds = (e.seconds_without_older for group in reports.values() for e in group)
+        return min(seconds, default=0)
 
     async def extend_to(self, shard: Client, deadline: float) -> None:
         """Make a joining shard refuse the processes that the other groups refuse.
@@ -188,6 +208,16 @@ class ReleaseGate:
             for each in outcomes
             if isinstance(each, msgspec.Raw)
         ]
+
+
+def _required_version(context: RequestContext) -> int:
+    """Return the format version that every process needs for a request, or 0."""
+    call, rule = context.call, context.call.shuts_out_older
+    needed = [rule(context.args) if callable(rule) else call.since if rule else 0]
+    if call.is_staff_write:
+        needed.append(call.since if call.since >= FIRST_DERIVED else 0)
+        needed.append(call.argument_versions.required_version(context.args))
+    return max(needed)
 
 
 def _are_all_silent(outcomes: list[msgspec.Raw | ApiError]) -> bool:

@@ -1,0 +1,176 @@
+"""Derives the format version that a request needs from the marks on its arguments.
+
+From format version 12 on, a new argument has the mark ``Since``, at any depth. So does
+a new value of an existing one::
+
+    texts: Annotated[Texts, Since(versions.V12)] | None = None
+    kind: Literal["post", "pickup"] | Annotated[Literal["drone"], Since(versions.V12)]
+
+A request uses a new argument only if it gives a value that is neither the default nor
+empty. Otherwise the argument is dropped on the way to an older process or group, which
+cannot have stored anything that an empty value would clear.
+"""
+
+from __future__ import annotations
+
+from functools import cache
+from typing import (
+    TYPE_CHECKING,
+    Annotated,
+    Any,
+    Final,
+    Literal,
+    NamedTuple,
+    get_args,
+    get_origin,
+)
+
+import msgspec
+
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
+from cartnet.shop.api.arguments import struct_fields
+from cartnet.shop.api.marks import OnlyFromCluster, marked_fields
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+FIRST_DERIVED: Final = versions.V12
+"""Older calls and arguments have hand-written rules; see ``Call.shuts_out_older``."""
+
+_ANY_KEY: Final = "*"
+_EMPTY: Final[tuple[object, ...]] = (None, "", [], {})
+
+
+class Argument(NamedTuple):
+    """A field of a call's arguments, or of an object within them.
+
+    :ivar path: The JSON keys that lead to the field. Lists add no step, and ``*``
+        stands for any key of a mapping.
+    :ivar default: The default as a JSON value, or None if there is none.
+    :ivar since: The version in the field's mark ``Since``, or 0.
+    :ivar values: The version of each literal value that the field takes, or 0.
+    """
+
+    path: tuple[str, ...]
+    hint: Any
+    default: object
+    since: int
+    values: dict[object, int]
+
+    def is_used(self, value: object) -> bool:
+        """Return whether a JSON value asks for more than leaving the field out does."""
+        is_empty = value in _EMPTY and self.default in _EMPTY
+        return not is_empty and value != self.default
+
+    def version_for(self, value: object) -> int:
+        """Return the format version that giving the field a JSON value needs, or 0."""
+        given = value if isinstance(value, list) else [value]
+        needed = [since for literal, since in self.values.items() if literal in given]
+        return max([self.since, *needed]) if self.is_used(value) else 0
+
+
+class ArgumentVersions:
+    """The arguments of one call that have marks of ``FIRST_DERIVED`` or later.
+
+    :ivar newest: The highest version in those marks, or 0 if there are none.
+    """
+
+    def __init__(self, arguments: type) -> None:
+        marked = [
+            (version, each)
+            for each in list_arguments(arguments)
+            if (version := max([each.since, *each.values.values()])) >= FIRST_DERIVED
+        ]
+        self._marked = [each for _, each in marked]
+        self.newest = max((version for version, _ in marked), default=0)
+
+    def required_version(self, args: object) -> int:
+        """Return the format version that a request's arguments need, or 0.
+
+        :param args: A struct, a dict or encoded JSON.
+        """
+        given = _as_json(args) if self._marked else None
+        needed = [
+            argument.version_for(holder[argument.path[-1]])
+            for argument in self._marked
+            for holder in _find_holders(given, argument.path)
+        ]
+        return max((each for each in needed if each >= FIRST_DERIVED), default=0)
+
+    def drop_unused(self, args: object, version: int) -> Any:
+        """Return the arguments as JSON, less the unused ones that a version lacks."""
+        given = _as_json(args)
+        for argument in self._marked:
+            name = argument.path[-1]
+            for holder in _find_holders(given, argument.path):
+                if argument.since > version and not argument.is_used(holder[name]):
+                    del holder[name]
+        return given
+
+
+def _as_json(args: object) -> Any:
+    return msgspec.json.decode(msgspec.json.encode(args))
+
+
+def _find_holders(value: object, path: tuple[str, ...]) -> Iterator[dict[str, Any]]:
+    """Yield each JSON object within ``value`` that has the last key of ``path``."""
+    if isinstance(value, list):
+        for element in value:
+            yield from _find_holders(element, path)
+    elif isinstance(value, dict):
+        key, rest = path[0], path[1:]
+        if key == _ANY_KEY:
+            yield from _find_holders(list(value.values()), rest)
+        elif key in value:
+            yield from _find_holders(value[key], rest) if rest else [value]
+
+
+def list_arguments(hint: Any) -> Iterator[Argument]:
+    """Yield the fields that a client can send within a type, parents first."""
+    if isinstance(hint, type) and issubclass(hint, msgspec.Struct):
+        yield from _list_fields(hint)
+    elif get_origin(hint) is dict:
+        yield from _within(_ANY_KEY, get_args(hint)[1])
+    else:
+        for part in get_args(hint):
+            yield from list_arguments(part)
+
+
+def _within(key: str, hint: Any) -> Iterator[Argument]:
+    return (each._replace(path=(key, *each.path)) for each in list_arguments(hint))
+
+
+@cache  # Many calls share their nested types.
+def _list_fields(struct: type[msgspec.Struct]) -> list[Argument]:
+    found: list[Argument] = []
+    trusted = marked_fields(struct, OnlyFromCluster)
+    for field in struct_fields(struct):
+        if field.name in trusted:
+            continue
+        has_default = field.default not in (msgspec.NODEFAULT, msgspec.UNSET)
+        default = _as_json(field.default) if has_default else None
+        name, hint = field.encode_name, field.type
+        values = dict(_literal_versions(hint))
+        # A field with literal values is as old as the oldest of them.
+        since = min(values.values(), default=_marked_version(hint))
+        found += [Argument((name,), hint, default, since, values), *_within(name, hint)]
+    return found
+
+
+def _marked_version(hint: Any) -> int:
+    if isinstance(hint, Since):
+        return hint.version
+    return max(map(_marked_version, get_args(hint)), default=0)
+
+
+def _literal_versions(hint: Any, since: int = 0) -> Iterator[tuple[object, int]]:
+    """Yield each literal value of a type, with the version of its mark or else 0."""
+    parts = get_args(hint)
+    if get_origin(hint) is Literal:
+        yield from ((value, since) for value in parts)
+        return
+    if get_origin(hint) is Annotated:
+        since = max(since, *map(_marked_version, parts[1:]))
+    for part in parts:
+        yield from _literal_versions(part, since)
