@@ -11,6 +11,7 @@ from twisted.internet.task import deferLater
 
 from cartnet.postgres import restores
 from cartnet.postgres.connection import DatabaseLost, DatabaseReadOnly
+from cartnet.postgres.leader_election import list_shut_out
 from cartnet.postgres.transaction import BEGIN_WRITE, Transaction
 
 if TYPE_CHECKING:
@@ -20,6 +21,7 @@ if TYPE_CHECKING:
     from cartnet.postgres.connection import DatabaseConnection
     from cartnet.postgres.pool import ConnectionPool
     from cartnet.replication.cluster.topology import Topology
+    from cartnet.replication.objects.store import ClientProcess
 
 INTERVAL_SECONDS: Final = 2.0
 
@@ -58,6 +60,8 @@ class DatabaseHeartbeat:
     A read would not reveal that the server is read-only or is waiting for a standby.
     ``not_ready_reason`` is shown publicly at ``/readyz``, so PostgreSQL's own error
     message goes only to the log.
+
+    :ivar refused: the processes of older releases that the database is seen to refuse.
     """
 
     def __init__(
@@ -72,11 +76,17 @@ class DatabaseHeartbeat:
         self._beat = partial(
             commit_heartbeat, topology, logger, lossless_failover=lossless_failover
         )
+        self.refused: tuple[ClientProcess, ...] = ()
         self._pool = pool
         self._clock = clock
         self._logger = logger
         self._task: Deferred[None] | None = None
         self._deadline: IDelayedCall | None = None
+
+    @property
+    def not_ready_reason(self) -> str | None:
+        """The reason why the database does not accept writes, or None if it does."""
+        return self._pool.not_ready_reason
 
     def start(self) -> Deferred[None]:
         """Start the heartbeat. The result fails if an unexpected error ends it."""
@@ -97,6 +107,7 @@ class DatabaseHeartbeat:
             try:
                 # Bypass the limit on writers: a busy process is still ready.
                 await self._pool.run_unlimited(self._beat)
+                self.refused = await self._pool.run_unlimited(list_shut_out)
             except (errors.LockNotAvailable, errors.DeadlockDetected):
                 pass  # Another process's commit is waiting. The deadline keeps running.
             except (DatabaseLost, Error) as error:

@@ -14,6 +14,7 @@ from cartnet.base.limits import DATABASE_SILENCE_SECONDS_MAX
 from cartnet.postgres.connection import DatabaseLost
 from cartnet.postgres.transaction import BEGIN_WRITE
 from cartnet.replication.cluster.topology import INVENTORY
+from cartnet.replication.objects.store import ClientProcess
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -84,6 +85,15 @@ WHERE locktype = 'advisory' AND (classid::bigint << 32) + objid::bigint = {_LOCK
 Such a leader could not record which mails and webhooks it has sent. After the
 disconnect, it waits longer than the other processes before it tries to lead again.
 """
+
+_SELECT_SHUT_OUT: Final = f"""
+SELECT DISTINCT COALESCE(host(client_addr), 'the database''s host'), objid::bigint
+FROM pg_locks JOIN pg_stat_activity USING (pid)
+WHERE locktype = 'advisory' AND classid = {_VERSION_LOCK_CLASS} AND objsubid = 2
+  AND datname = current_database()
+  AND objid::bigint < (SELECT minimum_version FROM "{INVENTORY}".machine)
+ORDER BY 1, 2
+""".encode()
 
 _IDLE_SESSION_TIMEOUT_SINCE: Final = 14_00_00
 
@@ -160,6 +170,16 @@ class LeaderElection:
                 )
         finally:
             connection.close()
+
+
+async def list_shut_out(connection: DatabaseConnection) -> tuple[ClientProcess, ...]:
+    """Return the candidates whose writes the database rejects.
+
+    This misses those that connect through a pooler or to PostgreSQL 13, because they
+    show their version only for a moment.
+    """
+    (rows,) = await connection.execute([(_SELECT_SHUT_OUT, ())])
+    return tuple(ClientProcess("cartnet", host, version) for host, version in rows)
 
 
 async def _try_lock(connection: DatabaseConnection) -> bool:

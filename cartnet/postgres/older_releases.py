@@ -19,7 +19,6 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
     from cartnet.postgres.transaction import Transaction
-    from cartnet.replication.objects.layout import Table
 
 VERSION_SETTING: Final = "cartnet.format_version"
 
@@ -70,12 +69,14 @@ DECOY_SHARD: Final = "(this shop needs cartnet 0.10.0 or later)"
 REFUSE_OLDER_BACKUPS: Final = f"""
 DO $$ BEGIN
   IF (SELECT minimum_version FROM "{INVENTORY}".machine) >= {versions.V11}
-    AND to_regtype('"{INVENTORY}".decoy') IS NULL
+    AND (SELECT count(*) FROM pg_tables WHERE schemaname = '{DECOY_SHARD}') < 2
   THEN
-    CREATE TYPE "{INVENTORY}".decoy AS (unused int);
+    IF to_regtype('"{INVENTORY}".decoy') IS NULL THEN
+      CREATE TYPE "{INVENTORY}".decoy AS (unused int);
+    END IF;
     CREATE SCHEMA IF NOT EXISTS "{DECOY_SHARD}";
-    CREATE TABLE "{DECOY_SHARD}".remembered_keys OF "{INVENTORY}".decoy;
-    CREATE TABLE "{DECOY_SHARD}".cart_lines OF "{INVENTORY}".decoy;
+    CREATE TABLE IF NOT EXISTS "{DECOY_SHARD}".remembered_keys OF "{INVENTORY}".decoy;
+    CREATE TABLE IF NOT EXISTS "{DECOY_SHARD}".cart_lines OF "{INVENTORY}".decoy;
   END IF;
 END $$
 """.encode()
@@ -87,11 +88,11 @@ tables depend on the inventory's schema, so that they are dropped with the shop.
 """
 
 
-def create_statements(group: str, tables: Iterable[Table]) -> Iterator[str]:
+def create_statements(group: str, tables: Iterable[str]) -> Iterator[str]:
     """Yield the idempotent statements that put the trigger on a group's tables."""
     yield _CREATE_FUNCTION.format(group=group)
     for table in tables:
-        yield _CREATE_TRIGGER.format(group=group, table=table.name)
+        yield _CREATE_TRIGGER.format(group=group, table=table)
 
 
 def require_version(group: str, version: int, transaction: Transaction) -> None:

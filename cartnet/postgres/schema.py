@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
+from psycopg.errors import InsufficientPrivilege
 
 from cartnet.base import versions
 from cartnet.postgres import backlog, older_releases, pictures, server_state
@@ -84,6 +85,22 @@ def create(
                     break  # Another process has done the rest meanwhile.
                 for statement in step:
                     cursor.execute(statement)
+
+
+def refuse_older_backups(connection: Connection[Any]) -> bool:
+    """Create the schema that stops older releases' backups, if it is due and missing.
+
+    A dump of only the shop's own schemas leaves it out.
+
+    :return: False if the database's user may not create a schema.
+    """
+    try:
+        with connection.transaction():
+            connection.execute(_LOCK)
+            connection.execute(older_releases.REFUSE_OLDER_BACKUPS)
+    except InsufficientPrivilege:
+        return False
+    return True
 
 
 def check(topology: groups.Topology, connection: Connection[Any]) -> int:
@@ -176,11 +193,14 @@ def _migration_statements(group: groups.Group, version: int) -> Iterator[str]:
         for index in table.indexes:
             name, _, on = index.replace("COLLATE BINARY", _BYTEWISE).partition(" ON ")
             yield f"CREATE INDEX IF NOT EXISTS {name} ON {schema}.{on}"
+    guarded = [table.name for table in tables]
     if group.kind == "inventory":
+        # A process that cannot write its heartbeat reports that it is not ready.
+        guarded.append("heartbeat")
         yield from server_state.create_statements(group.name, new=not version)
         yield pictures.CREATE_TABLE
         yield from backlog.CREATE_STATEMENTS
-    yield from older_releases.create_statements(group.name, tables)
+    yield from older_releases.create_statements(group.name, guarded)
     # Write the version last, since it marks the schema as complete.
     row = replace(GroupRow(), version=versions.NEWEST)
     # A new shop has no older processes, so it rejects older releases from the start.

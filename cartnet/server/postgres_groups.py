@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from twisted.internet.defer import Deferred
@@ -19,7 +18,12 @@ from cartnet.postgres.leader_election import LeaderElection
 from cartnet.postgres.pictures import DatabasePictureStore
 from cartnet.postgres.pool import ConnectionPool
 from cartnet.postgres.rehearsal import MarkWatcher
-from cartnet.postgres.schema import LostSchema, ShardMismatch, create
+from cartnet.postgres.schema import (
+    LostSchema,
+    ShardMismatch,
+    create,
+    refuse_older_backups,
+)
 from cartnet.postgres.search_index import DatabaseIndex
 from cartnet.postgres.store import DatabaseStore
 from cartnet.replication.storage.folders import make_folder
@@ -33,6 +37,7 @@ from cartnet.shop.settings.file_warning import FileWarning
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from psycopg import Connection
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
@@ -61,6 +66,7 @@ class DatabaseGroups:
     :ivar balancers: the balancers' call handlers.
     :ivar directory: the store of the balancers' group.
     :ivar pictures: the picture store.
+    :ivar heartbeat: the regular check of the database.
     """
 
     def __init__(
@@ -83,8 +89,9 @@ class DatabaseGroups:
         self._clock = clock = environment.clock
         self._in_thread = environment.in_thread
         self._data = configuration.data
-        expect_data = configuration.expect_data
-        self._create_tables = partial(create, topology, expect_data=expect_data)
+        self._expect_data = configuration.expect_data
+        self._refuses_older_backups = True
+        self._logger = logger
         self._on_fatal_error = on_fatal_error
         self._opening: Deferred[None] | None = None
         self._was_reachable = False
@@ -96,7 +103,7 @@ class DatabaseGroups:
         self.pictures = DatabasePictureStore(pool, environment)
         self._notifier = ChangeNotifier(pool, clock, self._on_remote_change, logger)
         lossless = configuration.lossless_failover
-        self._heartbeat = DatabaseHeartbeat(
+        self.heartbeat = DatabaseHeartbeat(
             topology, pool, clock, logger, lossless_failover=lossless
         )
         self._poll_count = 0
@@ -224,6 +231,10 @@ class DatabaseGroups:
         self._opening.addCallback(on_opened)
         return opened
 
+    def _create_tables(self, connection: Connection[Any]) -> None:
+        create(self._topology, connection, expect_data=self._expect_data)
+        self._refuses_older_backups = refuse_older_backups(connection)
+
     async def _open(self) -> None:
         prepare = self._mark.prepare
         while True:
@@ -244,10 +255,16 @@ class DatabaseGroups:
                 self._wait.update(str(error), at_once=True)
                 await deferLater(self._clock, 10 * DATABASE_RETRY_SECONDS)
         self._pool.not_ready_reason = None
+        if not self._refuses_older_backups:
+            self._logger.warn(
+                "a backup by cartnet 0.9.0 or earlier would silently leave out data: to"
+                " prevent such backups, grant the database's user CREATE on the"
+                " database, and restart cartnet"
+            )
         for calls in self._calls.values():
             calls.on_elected()
         self._was_reachable = True
-        self._heartbeat.start().addErrback(self._on_fatal_error)
+        self.heartbeat.start().addErrback(self._on_fatal_error)
         self._catalogue.start()
         self._settings.start(self.clients[self._topology.inventory.name], self._clock)
         self._notifier.start()
@@ -262,7 +279,7 @@ class DatabaseGroups:
         for loop in (self._poll_loop, self._cleanup_loop):
             if loop.running:
                 loop.stop()
-        self._heartbeat.stop()
+        self.heartbeat.stop()
         self._catalogue.stop()
         self._settings.stop()
         self._notifier.stop()

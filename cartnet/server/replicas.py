@@ -126,6 +126,7 @@ class ReplicaFactory:
             configuration.timing.request_timeout,
             partial(self._supervise, name),
             self._logger(name, lambda: 0),
+            self._health.minimum_version if self._health else lambda: 0,
         )
 
     def _logger(self, name: str, term: Callable[[], int]) -> Logger:

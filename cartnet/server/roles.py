@@ -40,6 +40,7 @@ from cartnet.shop.api.admin_commands import RUN_REPLICA
 from cartnet.shop.pictures.replicated_store import ReplicatedStore
 from cartnet.shop.shards.follower import ShardMap
 from cartnet.shop.shards.missing_shards import shards_with_files
+from cartnet.shop.shards.release_gate import ReleaseGate
 from cartnet.supervisor.certificate_expiry import certificate_expiries, expiry_warnings
 from cartnet.supervisor.child import command
 from cartnet.supervisor.child_processes import ChildProcessSupervisor
@@ -53,6 +54,7 @@ from cartnet.supervisor.membership_admin import MembershipAdmin, warn_on_member_
 from cartnet.supervisor.shard_admin import ShardAdmin
 from cartnet.supervisor.shard_launcher import ShardLauncher
 from cartnet.supervisor.shop_section_check import ShopSectionCheck
+from cartnet.supervisor.upgrade_admin import UpgradeAdmin
 
 if TYPE_CHECKING:
     from twisted.application.service import IService
@@ -176,8 +178,25 @@ def make_service(
         logger,
     )
     _run_while_open(check.start, check.stop, groups, reactor)
+    shop_clients = admin_clients if groups is None else groups.clients
+    upgrade = UpgradeAdmin(
+        ReleaseGate(
+            configuration.topology, shop_clients, environment.clock, health.shard_map
+        ),
+        shop_clients[configuration.topology.inventory.name],
+        lambda: groups is None and _runs_every_replica(cluster),
+        environment.clock,
+        logger,
+    )
+    _run_while_open(upgrade.start, upgrade.stop, groups, reactor)
     cluster = health.cluster = _make_cluster_view(
-        plan, environment, supervisor, visible_clients, membership, health.shard_map
+        plan,
+        environment,
+        supervisor,
+        visible_clients,
+        membership,
+        health.shard_map,
+        upgrade,
     )
     if configuration.mail is not None:
         from cartnet.server.alerts import make_disk_watchdog
@@ -243,6 +262,12 @@ def _needed_groups(cluster: Cluster) -> list[Group]:
         return shard.state != "lost" and (shard.in_use or is_local)
 
     return [group for group in cluster.topology.groups if is_needed(group)]
+
+
+def _runs_every_replica(cluster: Cluster) -> bool:
+    """Return whether this process supervises all members of the groups in use."""
+    names = {name for group in _needed_groups(cluster) for name in group.names}
+    return names <= set(cluster.local_names)
 
 
 def _make_outside_access(plan: ProcessPlan, logger: Logger) -> OutsideAccess:
@@ -363,6 +388,7 @@ def _make_database_groups(
     groups = DatabaseGroups(
         name, plan.configuration, reactor, environment, health, logger, on_fatal_error
     )
+    health.database = groups.heartbeat
     reactor.callWhenRunning(groups.open)
     reactor.addSystemEventTrigger("after", "shutdown", groups.stop)
     return groups
@@ -375,6 +401,7 @@ def _make_cluster_view(
     clients: Mapping[str, GroupClient | LocalClient],
     membership: MembershipView,
     shard_map: ShardMap | None,
+    upgrade: UpgradeAdmin,
 ) -> Cluster:
     """Create the ``Cluster`` through which admin commands reach every replica."""
 
@@ -397,6 +424,7 @@ def _make_cluster_view(
         ShardAdmin(
             plan, membership, clients, shard_map, environment.clock, environment.network
         ),
+        upgrade,
         supervisor,
         clients,
         run_command,

@@ -20,5 +20,6 @@ Read in this order::
     cluster.py             controls any replica, whichever process runs it
     membership_admin.py    adds and removes replicas
     shard_admin.py         lists, adds, closes, opens and gives up shards
+    upgrade_admin.py       finishes an upgrade
     shard_launcher.py      starts this host's replicas of added shards
 """

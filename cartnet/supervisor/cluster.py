@@ -45,6 +45,7 @@ if TYPE_CHECKING:
     from cartnet.supervisor.interfaces import Supervisor
     from cartnet.supervisor.membership_admin import MembershipAdmin, MembershipChange
     from cartnet.supervisor.shard_admin import ShardAdmin
+    from cartnet.supervisor.upgrade_admin import UpgradeAdmin
 
 STATUS_SECONDS_MAX: Final = 0.5
 """The timeout of the first request for the status of a replica in another process."""
@@ -78,6 +79,7 @@ class Cluster:
         membership: MembershipView,
         membership_admin: MembershipAdmin,
         shards: ShardAdmin,
+        upgrade: UpgradeAdmin,
         supervisor: Supervisor,
         groups: Mapping[str, GroupCalls],
         run_command: Callable[[str], str],
@@ -96,6 +98,7 @@ class Cluster:
         self._membership = membership
         self._membership_admin = membership_admin
         self.shards = shards
+        self.upgrade = upgrade
         self._clock = clock
         self._network = network
         self._supervisor = supervisor

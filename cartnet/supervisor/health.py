@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.base.logs.loggers import Logs
     from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.objects.store import ClientProcess
     from cartnet.replication.replica.status import (
         BackupStatus,
         DeliveryFailure,
@@ -65,6 +66,15 @@ class OffsiteBackup(Protocol):
     def upload_now(self) -> None: ...
 
 
+class DatabaseCheck(Protocol):
+    """The results of :class:`cartnet.postgres.heartbeat.DatabaseHeartbeat`."""
+
+    refused: tuple[ClientProcess, ...]
+
+    @property
+    def not_ready_reason(self) -> str | None: ...
+
+
 @dataclass
 class ProcessHealth:
     """This process's checks of its shards, backups, certificates, disks and logs.
@@ -74,6 +84,7 @@ class ProcessHealth:
     :ivar schedule: the backup schedule, or None if this process never makes backups.
     :ivar uploads: the off-site backup, or None if this process never uploads it.
     :ivar read_expiries: reads the expiry dates of this process's certificate files.
+    :ivar database: the check of PostgreSQL, or None on replicas.
     :ivar shop_section: compares this process's ``[shop]`` section with the others'.
     :ivar cluster: this process's view of all replicas.
     :ivar deliveries: the webhook and mail deliveries that are failing. Only the process
@@ -89,6 +100,7 @@ class ProcessHealth:
     read_expiries: Callable[[], Sequence[Expiry]]
     disks: DiskMonitor
     logs: Logs | None = None
+    database: DatabaseCheck | None = None
     shop_section: ShopSectionCheck | None = None
     cluster: Cluster | None = None
     deliveries: tuple[DeliveryFailure, ...] = ()
@@ -100,7 +112,13 @@ class ProcessHealth:
 
     def not_ready(self) -> str | None:
         """Return why this process should get no traffic, or None."""
+        if self.database is not None:
+            return self.database.not_ready_reason
         return None if self.shard_map is None else self.shard_map.reason()
+
+    def minimum_version(self) -> int:
+        """Return the format version that every process is known to need, or 0."""
+        return 0 if self.cluster is None else self.cluster.upgrade.minimum_version
 
     def leader_tasks(self) -> list[LeaderTask]:
         """Return the backup tasks to run while this process leads the inventory."""
@@ -153,8 +171,10 @@ class ProcessHealth:
             return status
         stripe, due = self.environment.stripe, self.due_backups
         uploads = None if self.environment.outside.is_rehearsal else self.uploads
+        refused = self.database.refused if self.database else ()
         return replace(
             status,
+            refused=(*(status.refused or ()), *refused) or msgspec.UNSET,
             not_ready=status.not_ready or self.not_ready(),
             backups=self.schedule.status(due.first_scheduled)
             if self.schedule

@@ -9,6 +9,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Final
 
+from msgspec import UNSET
+from msgspec.structs import replace
 from twisted.internet.defer import Deferred, DeferredList, maybeDeferred, succeed
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.python.failure import Failure
@@ -211,7 +213,8 @@ class InProcessSupervisor:
         replica = self._slots[name].replica
         if replica is None:
             return not_alive(self._topology, name, "dead")
-        return self._add_health(replica.status())
+        refused = replica.list_refused_clients() or UNSET
+        return self._add_health(replace(replica.status(), refused=refused))
 
     def kill(self, name: str) -> Deferred[None]:
         return Deferred.fromCoroutine(self._kill(name))

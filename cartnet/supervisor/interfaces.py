@@ -11,6 +11,7 @@ from cartnet.base.errors import ApiError
 
 if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Group
+    from cartnet.replication.objects.store import ClientProcess
     from cartnet.replication.replica.fault_gate import Fault, FaultGate
     from cartnet.replication.replica.status import Status
 
@@ -81,6 +82,9 @@ class HostedReplica(Protocol):
 
         Its ``state`` is ``dead`` only while the start is delayed (see ``waits``).
         """
+
+    def list_refused_clients(self) -> tuple[ClientProcess, ...]:
+        """Return the processes of older releases that it has just refused."""
 
     def transfer(self, target: str) -> None:
         """Begin a leadership transfer, or raise ``ApiError`` if it cannot begin."""

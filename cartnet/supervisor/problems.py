@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.config.notifications import PREFIX
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.topology import describe_group
@@ -56,6 +57,10 @@ KINDS: Final = {
     ),
     "replica": Kind(
         "a replica is not working", "Check the host, and read the replica's log."
+    ),
+    "older_release": Kind(
+        "a process of an older release is shut out",
+        "It cannot serve customers. Start it with the new release, or stop it.",
     ),
     "recovery_warning": Kind(
         "a recovery has discarded writes",
@@ -181,6 +186,7 @@ def find_problems(
     findings = Findings()
     _check_groups(findings, members)
     _check_replicas(findings, members)
+    _check_refused(findings, statuses)
     _check_set_aside(findings, members)
     _check_backups(findings, statuses, now)
     _check_offsite(findings, statuses, now)
@@ -231,6 +237,14 @@ def _check_replicas(findings: Findings, members: Iterable[Status]) -> None:
         elif status.not_ready:
             text = f"{replica} is not ready: {status.not_ready}."
             findings.add("replica", status.name, text)
+
+
+def _check_refused(findings: Findings, statuses: Iterable[Status]) -> None:
+    for status in statuses:
+        for process in status.refused or ():
+            release = versions.RELEASES.get(process.speaks, "0.5.0 or earlier")
+            text = f"The shop refuses a process on {process.host} that runs {release}."
+            findings.add("older_release", process.host, text)
 
 
 def _check_set_aside(findings: Findings, members: Sequence[Status]) -> None:

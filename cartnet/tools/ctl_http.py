@@ -50,6 +50,7 @@ class _ClusterReport(msgspec.Struct):
     cluster: str
     groups: tuple[_ReportedGroup, ...]
     replicas: tuple[Status, ...]
+    upgrade_unfinished: bool = False
 
 
 class HttpInventory:
@@ -116,6 +117,19 @@ class HttpShards:
         raise _admin_port_error()
 
 
+class HttpUpgrade:
+    """Reads from the console's report whether an upgrade is unfinished."""
+
+    def __init__(self, console: ConsoleSession) -> None:
+        self._console = console
+
+    async def fetch_is_unfinished(self) -> bool:
+        return (await _fetch_report(self._console)).upgrade_unfinished
+
+    async def finish(self) -> NoReturn:
+        raise _admin_port_error()
+
+
 class HttpCluster:
     """Implements :class:`cartnet.ops.admin.commands.ClusterControl` over HTTP."""
 
@@ -124,6 +138,7 @@ class HttpCluster:
         self.topology = self.combined_topology = topology
         self.inventory = HttpInventory(console)
         self.shards = HttpShards(console)
+        self.upgrade = HttpUpgrade(console)
         self._console = console
 
     async def statuses(self) -> list[Status]:

@@ -159,6 +159,7 @@ class ClusterReport(msgspec.Struct, frozen=True):
         in the cluster.
     :ivar problems: everything that needs the operator's attention at this moment.
     :ivar mail_backlog_seconds: the age of the oldest waiting mail, or None if unknown.
+    :ivar upgrade_unfinished: true while ``finish-upgrade`` is still to do; else absent.
     """
 
     at: float
@@ -177,6 +178,7 @@ class ClusterReport(msgspec.Struct, frozen=True):
     shop_differences: FileDifferences | None = None
     problems: tuple[ShopProblem, ...] = ()
     mail_backlog_seconds: float | None = None
+    upgrade_unfinished: bool | msgspec.UnsetType = msgspec.UNSET
 
 
 class ShardsReport(msgspec.Struct, frozen=True):

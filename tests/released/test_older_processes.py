@@ -169,8 +169,8 @@ def test_followers_restarts_and_snapshots(tmp_path: Path) -> None:
         cluster.stop("other")
         late = stack.enter_context(closing(OlderClient(follower)))
         operator.call("put_discount", CODE)
-        assert REFUSAL in late.line.receive()["error"]["message"]
         wait_until_refused(cluster, "lb0", "s1r0", "it0", "it1")
+        assert REFUSAL in (late.finish().refusal or "")
 
         for stock in range(100):
             operator.call("change_item", {"item": "A", "stock": stock})

@@ -69,6 +69,9 @@ class FakeReplica:
         self._record("started")
         return self.world.starting.get(self.name, succeed(None))
 
+    def list_refused_clients(self) -> tuple[()]:
+        return ()
+
     def transfer(self, target: str) -> None:
         if self.name not in self.world.leaders:
             raise ApiError("not_leader", f"{self.name} does not lead")
@@ -282,6 +285,18 @@ class FakeEndpoint:
         return refused
 
 
+class FakeUpgrade:
+    """A fake ``UpgradeAdmin`` that finishes whenever it is asked to."""
+
+    is_unfinished = False
+
+    async def fetch_is_unfinished(self) -> bool:
+        return self.is_unfinished
+
+    async def finish(self) -> None:
+        self.is_unfinished = False
+
+
 def cluster_of(
     clock: Clock,
     process: Process,
@@ -302,6 +317,7 @@ def cluster_of(
         membership,
         MembershipAdmin(plan, membership, groups),
         ShardAdmin(plan, membership, groups, None, clock, ports),
+        FakeUpgrade(),
         process.supervisor,
         groups,
         run or (lambda name: f"twistd cartnet --replica {name}"),

@@ -40,13 +40,13 @@ def left_out_notice(version: int) -> Notice:
     """Return the warning that the fields of a format version were left out."""
     if version == FIELD_VERSIONS["variant_position"]:
         return Notice(
-            "The order of the variants was not saved, because the shop still accepts an"
-            " older release. Once every host is upgraded, arrange them on the product's"
-            " page, or import the column variant_position.",
+            "The order of the variants was not saved, because the upgrade is not"
+            " finished. After `cartnet ctl finish-upgrade`, arrange them on the"
+            " product's page, or import the column variant_position.",
             warning=True,
         )
     return Notice(
         f"{_DESCRIPTIONS[version]} were left out, because the shop is still being"
-        " upgraded. Import the file again when that has finished.",
+        " upgraded. Import the file again after `cartnet ctl finish-upgrade`.",
         warning=True,
     )

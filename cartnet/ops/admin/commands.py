@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, Protocol, cast
 
 import msgspec
 
+from cartnet import __version__
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
 from cartnet.base.limits import STOCK_MAX
@@ -79,6 +80,14 @@ class ShardControl(Protocol):
     ) -> None: ...
 
 
+class UpgradeControl(Protocol):
+    """The methods of :class:`~cartnet.supervisor.upgrade_admin.UpgradeAdmin`."""
+
+    async def fetch_is_unfinished(self) -> bool: ...
+
+    async def finish(self) -> None: ...
+
+
 class ClusterControl(Protocol):
     """The cluster operations that admin commands need.
 
@@ -97,6 +106,9 @@ class ClusterControl(Protocol):
 
     @property
     def shards(self) -> ShardControl: ...
+
+    @property
+    def upgrade(self) -> UpgradeControl: ...
 
     async def wait_for_statuses(self, group: str | None = None) -> Sequence[Status]: ...
 
@@ -165,6 +177,8 @@ class AdminCommandRunner:
                 return _changed_shard_reply(
                     await self._cluster.shards.change(verb, name)
                 )
+            case ["finish-upgrade"]:
+                return await self._finish_upgrade()
             case ["status"]:
                 return await self._status(None)
             case ["status", what]:
@@ -211,7 +225,25 @@ class AdminCommandRunner:
                 "not_found", f"no replica or group is called {one_line(name)}"
             )
         lines = [line for status in statuses for line in format_status(status)]
+        if name is None and await self._cluster.upgrade.fetch_is_unfinished():
+            lines.append(
+                "the upgrade is not finished: once every process runs cartnet"
+                f" {__version__}, run finish-upgrade, which ends the way back"
+            )
         return AdminReply(tuple(lines), statuses)
+
+    async def _finish_upgrade(self) -> AdminReply:
+        await self._cluster.upgrade.finish()
+        lines = [
+            f"the upgrade is finished: the shop refuses releases before {__version__}"
+        ]
+        if not self._cluster.topology.inventory.members:
+            lines += [
+                "on PostgreSQL, cartnet cannot check for older processes: upgrade or"
+                " stop any that remain, because their writes now fail",
+                "this ends the way back: an older release now needs its own backup",
+            ]
+        return AdminReply(tuple(lines), "\n".join(lines))
 
     async def _replica_status(self, name: str) -> list[Status]:
         # Query the whole group: only the new leader's term reveals a stale leader.

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.postgres.store import DatabaseStore
+    from cartnet.replication.objects.store import ClientProcess
     from cartnet.replication.raft.messages import PeerMessage
     from cartnet.replication.replica.interfaces import Caller, RequestHandler
     from cartnet.replication.rpc.arguments import Supervise
@@ -54,6 +55,7 @@ class Gateway:
         request_timeout: float,
         supervise: Callable[[Supervise], Deferred[object]],
         logger: Logger,
+        minimum_version: Callable[[], int],
     ) -> None:
         """
         :param store: the store of the balancers' group.
@@ -61,6 +63,8 @@ class Gateway:
             gateway.
         :param open_groups: returns a Deferred that fires once the handlers are usable.
         :param supervise: runs a supervisor command that another process has sent.
+        :param minimum_version: returns the format version that every process must
+            support. A web server that is refused here stops reporting itself as ready.
         """
         self.name = name
         self.failed: Deferred[Any] = Deferred()
@@ -84,7 +88,13 @@ class Gateway:
         self._started_at = environment.clock.seconds()
         self._port: IListeningPort | None = None
         self._listener = Listener(
-            self, CALL_TABLE, environment, logger, request_timeout, self.gate
+            self,
+            CALL_TABLE,
+            environment,
+            logger,
+            request_timeout,
+            self.gate,
+            minimum_version,
         )
 
     # --- lifecycle -------------------------------------------------------------------
@@ -149,6 +159,9 @@ class Gateway:
             speaks=versions.NEWEST,
             not_ready=self._store.not_ready_reason,
         )
+
+    def list_refused_clients(self) -> tuple[ClientProcess, ...]:
+        return self._listener.older_clients.list_refused()
 
     def transfer(self, target: str) -> NoReturn:
         raise ApiError(

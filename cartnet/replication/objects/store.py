@@ -40,11 +40,13 @@ class Versions(msgspec.Struct, frozen=True):
     :ivar minimum: The format version that every client must support; 0 if no such
         requirement is known.
     :ivar older_clients: The connected processes that run an older release.
+    :ivar seconds_without_older: For how long the member has run without any of them.
     """
 
     version: int
     minimum: int = 0
     older_clients: tuple[ClientProcess, ...] = ()
+    seconds_without_older: int = 0
 
 
 class Store(Protocol):

@@ -25,7 +25,7 @@ Read in this order::
     report.py              builds the status, and logs changes of state
     listener.py            the replica's port and its connection limits
     inbound_connection.py  one connection from a peer, a process or a client
-    rejection_log.py       logs rejected connections without flooding the log
+    older_clients.py       tracks and refuses the clients of older releases
     request_dispatcher.py  tracks one connection's requests and watches
     fault_gate.py          fault injection: pauses or isolates a replica
     gated_environment.py   routes clock, disk and network through that gate

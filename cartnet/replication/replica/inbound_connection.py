@@ -550,6 +550,9 @@ class InboundConnection(protocol.Protocol):
         if problem:
             self.reject(problem)
             return
+        client = authenticated and self.client
+        if client and not self._listener.older_clients.admit(self, client):
+            return
         if reply is not None:
             self.write(reply)
         if authenticated is not None:
@@ -594,15 +597,18 @@ class InboundConnection(protocol.Protocol):
             return
         self._listener.responder.on_peer_message(self.peer, message)
 
-    def reject(self, reason: str) -> None:
-        """Log the reason, send it as an error reply, and close the connection."""
+    def reject(self, reason: str, *, source: str = "") -> None:
+        """Log the reason, send it as an error reply, and close the connection.
+
+        :param source: names the remote side in the log, in place of its own name.
+        """
         if self._handshake is None:
             self._listener.log_rejection(self.address, reason)
             error = ApiError("bad_request", reason)
         else:
             remote = self._handshake.peer
-            source = remote.replica if remote is not None else self.address
-            self._listener.log_rejection(source, reason)
+            name = remote.replica if remote is not None else self.address
+            self._listener.log_rejection(source or name, reason)
             error = ApiError("forbidden", reason)
         self.write(encode_error(None, error))
         self.close()

@@ -14,7 +14,6 @@ from twisted.internet.protocol import Factory
 from twisted.python.failure import Failure
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CONNECTIONS_MAX,
@@ -24,11 +23,11 @@ from cartnet.base.limits import (
     UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX,
 )
 from cartnet.replication.cluster.address import is_loopback
-from cartnet.replication.objects.store import ClientProcess
 from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.inbound_connection import InboundConnection
-from cartnet.replication.replica.rejection_log import RejectionLog
+from cartnet.replication.replica.older_clients import OlderClients
 from cartnet.replication.rpc.direct_write import WriteBatcher
+from cartnet.replication.rpc.rejection_log import RejectionLog
 from cartnet.replication.storage.owner import StartError
 
 if TYPE_CHECKING:
@@ -93,12 +92,14 @@ class Listener:
         logger: Logger,
         request_timeout: float,
         gate: FaultGate | None = None,
+        minimum_version: Callable[[], int] = lambda: 0,
     ) -> None:
         """
         :param calls: describes the application's calls.
         :param request_timeout: a request with no result after this many seconds,
             plus a grace period, gets a ``timeout`` error.
         :param gate: the replica's fault gate. By default no faults are injected.
+        :param minimum_version: returns the format version that clients must support.
         """
         self.gate = (
             gate if gate is not None else FaultGate("", environment.clock, logger)
@@ -115,6 +116,7 @@ class Listener:
         self.batcher = WriteBatcher()
         self.in_flight = 0
         self.draining = False
+        self.older_clients = OlderClients(environment.clock, minimum_version)
         # Ordered by arrival, which is also the order in which they are closed.
         self._connections: dict[InboundConnection, str] = {}
         self._peers: dict[str, InboundConnection] = {}
@@ -194,6 +196,7 @@ class Listener:
     def on_connection_lost(self, connection: InboundConnection) -> None:
         """Forget a connection that has ended."""
         host = self._connections.pop(connection)
+        self.older_clients.forget(connection)
         peer = connection.peer
         if peer is not None and self._peers.get(peer) is connection:
             del self._peers[peer]
@@ -234,27 +237,6 @@ class Listener:
             previous.abort()
         self._rejection_log.forget(identity.replica)
         self.responder.on_inbound_peer(identity)
-
-    def older_clients(self) -> tuple[ClientProcess, ...]:
-        """Return the cluster's connected processes that run an older release."""
-        found = {
-            ClientProcess(client.replica, host, client.speaks): None
-            for connection, host in self._connections.items()
-            if connection.trusted
-            and connection.is_active
-            and (client := connection.client) is not None
-            and client.speaks < versions.NEWEST
-        }
-        return tuple(found)
-
-    def reject_clients(self, check: Callable[[Identity], str | None]) -> None:
-        """Disconnect each process for which ``check`` returns a reason.
-
-        This includes processes whose handshake is still under way.
-        """
-        for connection in list(self._connections):
-            if connection.client is not None and (reason := check(connection.client)):
-                connection.reject(reason)
 
     def log_rejection(self, source: str, reason: str) -> None:
         """Log a rejected connection, unless it repeats the last one from ``source``."""
@@ -308,6 +290,7 @@ class Listener:
         now = self.clock.seconds()
         for connection in list(self._connections):
             connection.sweep(now)
+        self.older_clients.disconnect_shut_out()
 
     def _stop_sweeping(self) -> None:
         if self._sweep_timer is not None:

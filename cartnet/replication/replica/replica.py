@@ -11,13 +11,12 @@ from twisted.internet.defer import Deferred, DeferredList, succeed
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.python.failure import Failure
 
-from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import describe_exception
 from cartnet.base.limits import DRAIN_SECONDS_MAX, PROPOSAL_BYTES_MAX, TICK_SECONDS
 from cartnet.replication.objects.commands import Command, TimestampedCommand
-from cartnet.replication.objects.store import Versions
+from cartnet.replication.objects.store import ClientProcess, Versions
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import Heartbeat, HeartbeatReply, Upgrade
 from cartnet.replication.replica.backup_source import BackupSource
@@ -25,6 +24,7 @@ from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.inbound_connection import InboundConnection
 from cartnet.replication.replica.listener import Listener, listen_on
 from cartnet.replication.replica.log_time import LogTime
+from cartnet.replication.replica.older_clients import is_backup
 from cartnet.replication.replica.scrubber import (
     diagnose,
     is_disk_error,
@@ -84,10 +84,6 @@ HandlerFactory: TypeAlias = (
     "Callable[[Store, Callable[[Failure], None]], RequestHandler]"
 )
 """Creates a group's request handler from its store and a fatal-error callback."""
-
-
-def _is_backup(client: Identity) -> bool:
-    return client.replica == "backup"
 
 
 class Replica:
@@ -173,7 +169,13 @@ class Replica:
         )
         self._handler = make_handler(self, self.on_failure)
         self._listener = Listener(
-            self, calls, environment, logger, config.request_timeout, self.gate
+            self,
+            calls,
+            environment,
+            logger,
+            config.request_timeout,
+            self.gate,
+            lambda: storage.minimum_version,
         )
 
     # --- life cycle -----------------------------------------------------------------
@@ -255,7 +257,7 @@ class Replica:
             last=recovered.last_index,
             applied=recovered.applied_index,
         )
-        self._reject_older_clients()
+        self._listener.older_clients.disconnect_shut_out()
         components.driver.resume()
         components.guard.start()
         components.sessions.start()
@@ -383,9 +385,10 @@ class Replica:
         return versions.FIRST if components is None else components.upgrader.version
 
     def versions(self) -> Versions:
-        minimum = self._storage.minimum_version
-        older = [c for c in self._listener.older_clients() if c.speaks >= minimum]
-        return Versions(self.version, minimum, tuple(older))
+        minimum, older = self._storage.minimum_version, self._listener.older_clients
+        return Versions(
+            self.version, minimum, older.list_active(), older.seconds_without()
+        )
 
     def require_version(self, version: int) -> Deferred[None]:
         """See :meth:`cartnet.replication.objects.store.Store.require_version`."""
@@ -447,7 +450,7 @@ class Replica:
 
     def on_version(self, version: int) -> None:
         self._open_components.sessions.on_version(version)
-        self._reject_older_clients()
+        self._listener.older_clients.disconnect_shut_out()
 
     def on_file_admitted(self, admitted: AppliedAdmission) -> None:
         self._open_components.sessions.on_file_admitted(admitted)
@@ -539,25 +542,10 @@ class Replica:
         :raises PeerNotReady: the database is not open yet.
         """
         if identity.purpose != "peer":
-            # `cartnet backup` shows a call's error, but not a handshake's.
-            return None if _is_backup(identity) else self._older_client_reason(identity)
+            return None
         if self._components is None:
             raise PeerNotReady(f"{self.name} is still reading its database file")
         return self._components.sessions.rejection_reason(identity)
-
-    def _older_client_reason(self, identity: Identity) -> str | None:
-        minimum = self._storage.minimum_version
-        if identity.speaks >= minimum:
-            return None
-        return (
-            f"the shop uses features of format version {minimum}, but this client's "
-            f"release supports only version {identity.speaks}: restart the client with "
-            f"cartnet {__version__}"
-        )
-
-    def _reject_older_clients(self) -> None:
-        """Disconnect the clients whose release is now too old for the shop's data."""
-        self._listener.reject_clients(self._older_client_reason)
 
     def on_inbound_peer(self, identity: Identity) -> None:
         self._open_components.sessions.on_inbound_peer(identity)
@@ -579,7 +567,7 @@ class Replica:
         speaks = versions.NEWEST if client is None else client.speaks
         is_too_old = speaks < self._storage.minimum_version
         # Other clients are disconnected instead, since a resent write may have applied.
-        if is_too_old and client and _is_backup(client) and request.call != "heartbeat":
+        if is_too_old and client and is_backup(client) and request.call != "heartbeat":
             raise ApiError("conflict", READER_TOO_OLD)
         match request.call:
             case "status" | "heartbeat":
@@ -662,6 +650,9 @@ class Replica:
             disconnected or does not vote.
         """
         self._require_running().leadership.transfer(target)
+
+    def list_refused_clients(self) -> tuple[ClientProcess, ...]:
+        return self._listener.older_clients.list_refused()
 
     def status(self) -> Status:
         state = self.gate.state

@@ -8,6 +8,7 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.base.log_status import LogStatus
+from cartnet.replication.objects.store import ClientProcess
 from cartnet.replication.storage.set_aside import Recovery, SetAsideLog
 
 if TYPE_CHECKING:
@@ -151,6 +152,7 @@ class Status(msgspec.Struct, frozen=True):
     :ivar backups: the scheduled backups of its process. This field and those after it
         are reported only to the cluster's own processes.
     :ivar offsite: the off-site backup, if this replica's process could upload it.
+    :ivar refused: the older processes that it or its database refuses; absent if none.
     :ivar deliveries: the failing deliveries, if this replica's process sends them.
     :ivar stripe_refusals: messages that describe how Stripe has refused this process's
         API key; None until Stripe has accepted or refused the key.
@@ -195,6 +197,7 @@ class Status(msgspec.Struct, frozen=True):
     certificates: tuple[CertificateStatus, ...] = ()
     offsite: OffsiteStatus | None = None
     disks: tuple[DiskStatus, ...] = ()
+    refused: tuple[ClientProcess, ...] | msgspec.UnsetType = msgspec.UNSET
     deliveries: tuple[DeliveryFailure, ...] = ()
     stripe_refusals: tuple[str, ...] | None = ()
     url_failure: str | None = None

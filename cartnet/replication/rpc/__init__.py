@@ -12,6 +12,7 @@ Read in this order::
     replies.py        encodes and decodes replies and events
     raft_messages.py  encodes and decodes Raft's messages
     handshake.py      the handshake between two processes, without I/O
+    rejection_log.py  logs rejected connections without flooding the log
     dialer.py         connects to a process and runs that handshake
     resolver.py       resolves host names without blocking
     endpoints.py      opens the admin and console ports

@@ -136,6 +136,11 @@ _ALL: Final = (
         "gives up a shard whose data is gone for good",
         "The order event stream skips it, and its undelivered events are lost",
     ),
+    AdminCommand(
+        "finish-upgrade",
+        "shuts out every older release, for good",
+        "See [Finishing the upgrade](upgrading.md#finishing-the-upgrade)",
+    ),
     AdminCommand("stock [ITEM [QUANTITY]]", "shows what is in stock, or sets it"),
     AdminCommand(
         "reset-inventory",

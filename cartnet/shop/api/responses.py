@@ -34,11 +34,13 @@ class KnownGroups(msgspec.Struct, frozen=True):
 
 
 class InventoryVersions(msgspec.Struct):
-    """The inventory group's format versions. Both are 0 if it runs an older release.
+    """The inventory group's format versions. All are 0 if it runs an older release.
 
     :ivar version: The format version at which the shop was created, or 0 if that was
         below 7.
+    :ivar minimum: The format version that every process must support, or 0.
     """
 
     version: int = 0
     current: int = 0
+    minimum: int = 0

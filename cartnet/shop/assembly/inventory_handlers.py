@@ -7,7 +7,12 @@ from typing import TYPE_CHECKING, Final
 from cartnet.base import versions
 from cartnet.base.timeouts import pause
 from cartnet.config.shop import ShopConfig
-from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, first_version, group_id
+from cartnet.replication.objects.group import (
+    NOT_BOOTSTRAPPED,
+    first_version,
+    group_id,
+    read_versions,
+)
 from cartnet.shop.accounts.operator import OperatorAccount
 from cartnet.shop.api.calls import GET_ORIGIN
 from cartnet.shop.api.dispatcher import Dispatcher
@@ -120,7 +125,7 @@ class InventoryHandlers:
             pictures=pictures,
             mail_checker=mail_checker,
         )
-        dispatcher.serve(GET_ORIGIN, self._get_first_version)
+        dispatcher.serve(GET_ORIGIN, self._get_versions)
         for feature in FEATURES:
             if feature.in_inventory is not None:
                 feature.in_inventory(shared)
@@ -203,6 +208,7 @@ class InventoryHandlers:
             deadline, reading, NOT_BOOTSTRAPPED.to_error
         )
 
-    async def _get_first_version(self, context: RequestContext) -> InventoryVersions:
+    async def _get_versions(self, context: RequestContext) -> InventoryVersions:
         first = await self._first_version(context.deadline)
-        return InventoryVersions(first, self._dispatcher.store.version)
+        _, minimum = await self._dispatcher.read(context, read_versions)
+        return InventoryVersions(first, self._dispatcher.store.version, minimum)

@@ -332,12 +332,13 @@ class CatalogueHandlers(Listener):
             if each.variant_position
         ):
             # The balancer would retry `unavailable` until its deadline.
-            message = "Finish the upgrade on every host, and then arrange the variants."
+            message = "Run `cartnet ctl finish-upgrade`, and then arrange the variants."
             raise ApiError("conflict", message, {NEEDS_VERSION: versions.V11})
         if any(each.variant_position for each in changes):
             message = (
                 "New items cannot have a variant_position while the shop accepts"
-                " release 0.9.0. Add them without it, and then arrange them."
+                " release 0.9.0. Run `cartnet ctl finish-upgrade`, or add them without"
+                " it."
             )
             raise ApiError("conflict", message, {"upgrading": True})
         plain = tuple(replace(each, variant_position=None) for each in changes)

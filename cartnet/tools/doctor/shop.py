@@ -154,6 +154,12 @@ def _list_problems(server: WebServer, advice: str) -> Iterator[Finding]:
             " See the operator's page for them.",
         )
         return
+    if "cartnet_upgrade_unfinished" in samples:
+        yield warning(
+            "upgrade",
+            "It is not finished. Once every process runs this release, run cartnet ctl"
+            " finish-upgrade, which ends the way back.",
+        )
     if not problems:
         yield ok("problems", "The shop reports none.")
     expired = {

@@ -128,6 +128,9 @@ class _ReportCollector:
         if (age := self._report.mail_backlog_seconds) is not None:
             text = "The age of the oldest mail that waits to be sent; 0 if none waits."
             yield GaugeMetricFamily("cartnet_mail_backlog_seconds", text, age)
+        if self._report.upgrade_unfinished:
+            text = "1 until the admin command finish-upgrade has run; then absent."
+            yield GaugeMetricFamily("cartnet_upgrade_unfinished", text, 1)
 
     def _problem_gauge(self) -> Metric:
         gauge = GaugeMetricFamily(

@@ -293,6 +293,7 @@ class ClusterObserver:
             problems=find_problems(statuses, shards, now).problems,
             mail_backlog_seconds=mail_backlog_seconds(statuses, now),
             shop_differences=self._health.shop_differences() if self._health else None,
+            upgrade_unfinished=self._cluster.upgrade.is_unfinished or msgspec.UNSET,
         )
 
     def _report_since(self, position: int) -> ClusterReport:

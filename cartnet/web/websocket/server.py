@@ -24,7 +24,7 @@ from cartnet.base.limits import (
     WEBSOCKETS_UNREAD_BYTES_MAX,
 )
 from cartnet.replication.cluster.address import is_loopback
-from cartnet.replication.replica.rejection_log import RejectionLog
+from cartnet.replication.rpc.rejection_log import RejectionLog
 from cartnet.shop.assembly.definitions import CALL_TABLE
 from cartnet.web.http.cookies import is_cross_origin, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of

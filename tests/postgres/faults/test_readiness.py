@@ -13,7 +13,7 @@ from cartnet.postgres import schema
 from tests.postgres.processes import process
 from tests.postgres.server import Server, pair
 from tests.postgres.shop import TOPOLOGY
-from tests.system.clusters import ProcessCluster
+from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 
 
@@ -87,3 +87,25 @@ def test_shard_mismatch_is_not_ready(tmp_path: Path, engine: str) -> None:
         wait_for_readyz(cluster, 503, "has the shards s1, s2")
     finally:
         cluster.kill_all()
+
+
+def test_web_server_that_cannot_write_is_not_ready(
+    tmp_path: Path, server: Server, engine: str
+) -> None:
+    """The balancer is another process, and can write."""
+    database = engine.rpartition("/")[2]
+    with temporary_cluster(
+        tmp_path / "cluster", {"lb": 1}, engine=engine, console=True
+    ) as cluster:
+        cluster.start_each()
+        cluster.wait_for_output("lb0", "serving after")
+        cluster.environment = {"PGOPTIONS": "-c cartnet.test_process=web"}
+        cluster.start("web", "--role", "console", "--admin", "none")
+        cluster.wait_for_output("web", "serving after")
+        wait_for_readyz(cluster, 200)
+        server.sql(
+            "ALTER TABLE it.heartbeat ADD CHECK (current_setting("
+            "'cartnet.test_process', true) IS DISTINCT FROM 'web')",
+            database,
+        )
+        wait_for_readyz(cluster, 503, "the database refuses writes")

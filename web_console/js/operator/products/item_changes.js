@@ -11,8 +11,8 @@ const PART_ITEMS = 150;
 /** Matches the fields that an edit can do without during an upgrade. */
 const OPTIONAL_FIELDS = /expected_price|variant_position/;
 const ORDER_NOT_SAVED =
-  "The order of the variants cannot be saved yet. Arrange them again once every host runs the " +
-  "new release.";
+  "The order of the variants cannot be saved until the upgrade is finished. Run cartnet ctl " +
+  "finish-upgrade on the server, and arrange them again.";
 
 // The two ways of saving do not know each other's keys, so a retry must go the same way.
 const wayOfKey = new Map();

@@ -84,7 +84,7 @@ class SeriesPanel {
     const isFirst = next === null;
     const start = h(
       "button",
-      { type: "button", class: "button small", onclick: () => this.#confirmStart(isFirst) },
+      { type: "button", class: "button small", onclick: () => this.#confirmStart() },
       isFirst ? "Start a series …" : "Start a new series …",
     );
     if (isFirst) {
@@ -109,9 +109,9 @@ class SeriesPanel {
   }
 
   /** The server refuses a prefix that it knows, but a restore may have lost a whole series. */
-  #confirmStart(isFirst) {
+  #confirmStart() {
     if (!this.#wasRestored) {
-      this.#start(isFirst);
+      this.#start();
       return;
     }
     openFormDialog({
@@ -121,11 +121,11 @@ class SeriesPanel {
         "again, two invoices get the same number. Check your mailbox or your accounts first.",
       confirmLabel: "Yes, continue",
       send: () => null,
-      done: () => this.#start(isFirst),
+      done: () => this.#start(),
     });
   }
 
-  #start(isFirst) {
+  #start() {
     const preview = h("p", { role: "status", class: "wrap-anywhere" });
     const showPreview = () => {
       const number = first.value && `${prefix.value ?? ""}${first.value}`;
@@ -149,8 +149,7 @@ class SeriesPanel {
       title: "Start a series of invoice numbers",
       description:
         "To continue your old shop's numbers, enter its prefix and the number after its last " +
-        "one. This cannot be undone." +
-        (isFirst ? " Servers with an older release of cartnet can then no longer join." : ""),
+        "one. This cannot be undone.",
       fields: [prefix, first],
       content: [fieldRow(prefix, first), preview],
       confirmLabel: "Start series",

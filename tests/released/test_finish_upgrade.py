@@ -1,0 +1,262 @@
+"""``finish-upgrade`` shuts out the previous release, which must then look unhealthy."""
+
+from __future__ import annotations
+
+import http.client
+import sys
+from contextlib import closing
+
+import pytest
+
+from cartnet import __version__
+from cartnet.postgres.older_releases import DECOY_SHARD
+from tests.released import BEFORE_V11, LATEST, source
+from tests.released.operator_calls import failure
+from tests.released.rolling_shop import OPERATOR, PASSWORD, as_operator
+from tests.system.clusters import BOOKS_WARNINGS, free_ports, temporary_cluster
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
+from tests.system.shoppers import ShopperGroup
+
+UNFINISHED = "the upgrade is not finished"
+FINISHED = f"the upgrade is finished: the shop refuses releases before {__version__}"
+PROBLEM = 'cartnet_problem{kind="older_release",subject="127.0.0.1"} 1.0'
+
+IMPATIENT = """
+import runpy, sys
+from cartnet.supervisor import upgrade_admin
+upgrade_admin.UPGRADE_QUIET_SECONDS, upgrade_admin.UPGRADE_CHECK_SECONDS = 5, 0.2
+_, _, *sys.argv = sys.argv
+runpy.run_path(sys.argv[0], run_name="__main__")
+"""
+"""A wrapper whose process finishes an upgrade after five seconds without older ones."""
+
+
+def start(cluster, name, *options, release=None, wrapper=()):
+    """Start a process of a release or of today's code, and wait until it serves."""
+    out = cluster.folder / f"{name}.out"
+    earlier = cluster.out(name).count("serving after") if out.exists() else 0
+    cluster.environment = {"PYTHONPATH": str(source(release))} if release else {}
+    cluster.start(name, *options, wrapper=wrapper)
+    cluster.environment = {}
+    return lambda: eventually(
+        lambda: cluster.out(name).count("serving after") > earlier, f"{name} serves"
+    )
+
+
+def start_host(cluster, host, release=None):
+    """Start one replica of each group. Only the first host has an admin port."""
+    options = [f"--replica={cluster.members(group)[host]}" for group in cluster.groups]
+    admin = ("--admin", "none") if host else ()
+    return start(cluster, f"host{host}", *options, *admin, release=release)
+
+
+def replace_host(cluster, host, release=None):
+    cluster.stop(f"host{host}")
+    start_host(cluster, host, release)()
+
+
+def start_web_server(cluster, release=None):
+    """Start a process that runs only a web server, and return its port.
+
+    Today's code takes the configured port, and is ready when this returns.
+    """
+    name, port = ("web", *free_ports(1)) if release else ("new", cluster.console_port)
+    console = f"tcp:{port}:interface=127.0.0.1"
+    options = ("--role", "console", "--console", console, "--admin", "none")
+    start(cluster, name, *options, release=release)
+    cluster.wait_for_output(name, f":{port}/")
+    if not release:
+        wait_for_readiness(port, 200)
+    return port
+
+
+def get(port, path):
+    connection = http.client.HTTPConnection("127.0.0.1", port, CONDITION_SECONDS_MAX)
+    with closing(connection):
+        connection.request("GET", path)
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+
+
+def wait_for_readiness(port, status):
+    eventually(lambda: get(port, "/readyz")[0] == status, f"/readyz is {status}", 0.1)
+
+
+def metrics(cluster):
+    return get(cluster.console_port, "/metrics")[1]
+
+
+def assert_still_to_do(cluster):
+    assert UNFINISHED in cluster.admin_command("status")
+    eventually(lambda: "cartnet_upgrade_unfinished 1" in metrics(cluster), "the metric")
+    eventually(lambda: "cartnet_problem{" not in metrics(cluster), "no problem")
+    doctor = cluster.tool("doctor")
+    assert "finish-upgrade" in doctor.stdout
+    assert doctor.returncode == 0, doctor.stdout
+
+
+def assert_nothing_to_do(cluster):
+    assert "upgrade" not in cluster.admin_command("status")
+    eventually(lambda: "upgrade" not in metrics(cluster), "no metric")
+    assert "upgrade" not in cluster.tool("doctor").stdout
+
+
+def assert_is_shut_out(cluster, port):
+    """Check that an older web server is unready, and a problem until it stops."""
+    wait_for_readiness(port, 503)
+    eventually(lambda: PROBLEM in metrics(cluster), "the problem is listed", 0.1)
+    wait_for_readiness(cluster.console_port, 200)
+    cluster.stop("web")
+    eventually(lambda: PROBLEM not in metrics(cluster), "the problem ends", 0.5)
+
+
+def open_crowd(cluster):
+    crowd = ShopperGroup(cluster.balancers, PASSWORD)
+    crowd.open(2)
+    return closing(crowd)
+
+
+def test_one_server_finishes_by_itself(tmp_path):
+    """It waits for an older web server, and then stores a new order of sizes."""
+    groups = {"lb": 1, "s1": 1, "it": 1}
+    with temporary_cluster(
+        tmp_path / "cluster", groups, console=True, extra=OPERATOR
+    ) as cluster:
+        start(cluster, "all", release=BEFORE_V11)()
+        with open_crowd(cluster) as crowd:
+            cluster.stop("all")
+            start(cluster, "all", release=LATEST)()
+            crowd.wait_for_progress()
+            port = start_web_server(cluster, LATEST)
+            wait_for_readiness(port, 200)
+            cluster.stop("all")
+            start(cluster, "all", wrapper=[sys.executable, "-c", IMPATIENT])()
+            crowd.wait_for_progress()
+            cluster.wait_until_upgraded()
+            wait_for_readiness(port, 200)  # It has connected again.
+            assert "still runs on 127.0.0.1" in cluster.admin_command("finish-upgrade")
+            assert_still_to_do(cluster)
+            size = {"ids": ["M"], "name": "M", "price": 1, "stock": 1}
+            edit = {"items": [size | {"variant_position": 1}], "add": ["M"]}
+            session = as_operator(cluster)
+            refusal = failure(cluster.balancers[0], "change_items", edit, session)
+            assert "finish-upgrade" in refusal.message
+
+            cluster.stop("web")
+            finished = f"the upgrade to {__version__} is finished"
+            eventually(lambda: finished in cluster.logs(), finished, 0.1)
+            assert_nothing_to_do(cluster)
+            as_operator(cluster, change_items=edit)
+            crowd.wait_for_progress()
+            crowd.verify()
+        cluster.stop()
+
+
+@pytest.mark.parametrize("options", [(), ("--processes",)])
+def test_a_new_shop_has_nothing_to_finish(tmp_path, options):
+    groups = {"lb": 1, "s1": 1, "it": 1}
+    with temporary_cluster(tmp_path / "cluster", groups, console=True) as cluster:
+        start(cluster, "all", *options)()
+        assert_nothing_to_do(cluster)
+        assert FINISHED in cluster.admin_command("finish-upgrade")
+        cluster.stop()
+
+
+def test_three_hosts_with_a_forgotten_web_server(tmp_path):
+    groups = {"lb": 3, "s1": 3, "it": 3}
+    with temporary_cluster(
+        tmp_path / "cluster", groups, console=True, extra=OPERATOR
+    ) as cluster:
+        for serves in [start_host(cluster, host, LATEST) for host in range(3)]:
+            serves()
+        wait_for_readiness(start_web_server(cluster, LATEST), 200)
+        with open_crowd(cluster) as crowd:
+            replace_host(cluster, 0)
+            assert "has not finished" in cluster.admin_command("finish-upgrade")
+            for host in (1, 2):
+                crowd.wait_for_progress()
+                replace_host(cluster, host)
+            cluster.wait_until_upgraded()
+            refusal = cluster.admin_command("finish-upgrade")
+            assert "an older release still runs on 127.0.0.1 (" in refusal
+            assert "console" in refusal
+            start_web_server(cluster)
+            assert_still_to_do(cluster)
+
+            cluster.stop("web")
+            assert FINISHED in cluster.admin_command("finish-upgrade")
+            assert_nothing_to_do(cluster)
+            assert_is_shut_out(cluster, start_web_server(cluster, LATEST))
+            crowd.wait_for_progress()
+            crowd.verify()
+        cluster.stop()
+
+
+@pytest.mark.parametrize("release", [BEFORE_V11, LATEST])
+def test_postgresql_goes_back_until_it_is_finished(tmp_path, server, release):
+    engine = server.database(f"finished_{release.replace('.', '_')}")
+    with temporary_cluster(
+        tmp_path / "cluster", {"lb": 2}, engine=engine, console=True, extra=OPERATOR
+    ) as cluster:
+        for host in range(2):
+            start_host(cluster, host, release)()
+        port = start_web_server(cluster, release)
+        with open_crowd(cluster) as crowd:
+            for next_release in (None, release, None):
+                for host in range(2):
+                    replace_host(cluster, host, next_release)
+                    crowd.wait_for_progress()
+            start_web_server(cluster)
+            assert_still_to_do(cluster)
+            wait_for_readiness(port, 200)
+
+            reply = cluster.admin_command("finish-upgrade")
+            assert FINISHED in reply
+            assert "cannot check" in reply
+            assert "ends the way back" in reply
+            assert_nothing_to_do(cluster)
+            assert_is_shut_out(cluster, port)
+            crowd.wait_for_progress()
+            crowd.verify()
+        cluster.stop()
+
+
+def test_postgresql_hosts_that_do_not_know_each_other(tmp_path, server):
+    """Each host has its own balancer on loopback, as the manual's example has."""
+    options = {"engine": server.database("strangers"), "extra": OPERATOR}
+    with (
+        temporary_cluster(tmp_path / "a", {"lb": 1}, console=True, **options) as older,
+        temporary_cluster(tmp_path / "b", {"lb": 1}, console=True, **options) as newer,
+    ):
+        start(older, "all", release=LATEST)()
+        start(newer, "all")()
+        wait_for_readiness(older.console_port, 200)
+
+        assert FINISHED in newer.admin_command("finish-upgrade")
+
+        wait_for_readiness(older.console_port, 503)
+        eventually(lambda: PROBLEM in metrics(newer), "the problem is listed", 0.1)
+        older.stop()
+        eventually(lambda: PROBLEM not in metrics(newer), "the problem ends", 0.1)
+        newer.stop()
+
+
+def test_a_dump_of_the_shops_schemas_still_stops_older_backups(tmp_path, server):
+    origin, target = server.database("dumped"), server.database("loaded")
+    with temporary_cluster(tmp_path / "before", {"lb": 1}, engine=origin) as cluster:
+        start(cluster, "all")()
+        cluster.stop()
+    dump = server.run(
+        "pg_dump", *server.target, "-n", "lb|s1|it", "-e", "pg_trgm", "dumped"
+    )
+    assert DECOY_SHARD not in dump
+    server.sql(dump, "loaded")
+
+    with temporary_cluster(tmp_path / "after", {"lb": 1}, engine=target) as cluster:
+        cluster.warnings += BOOKS_WARNINGS
+        start(cluster, "all")()
+        cluster.environment = {"PYTHONPATH": str(source(BEFORE_V11))}
+        refused = cluster.tool("backup", "old")
+        assert refused.returncode == 1
+        assert "needs cartnet 0.10.0" in refused.stderr
+        cluster.stop()
