@@ -471,12 +471,16 @@ class SimulatedCluster:
         if self.old_release is not None and self.has_old_clients:
             chance = self.random(f"{host} release").random()
             if chance < OLD_CLIENT_FRACTION:
-                return self.old_release.adapter.clients(
-                    self._configuration_text, environment, host
-                )
+                return self.old_clients(host)
         view = self._membership_view(host, self._plan) or MembershipView(self.topology)
         self._customer_views.append(view)
         return group_clients(self.configuration, environment, host, membership=view)
+
+    def old_clients(self, host: str) -> Mapping[str, GroupClient]:
+        """Create a client of the old release for each group, on the given host."""
+        assert self.old_release is not None
+        adapter = self.old_release.adapter
+        return adapter.clients(self._configuration_text, self.environment(host), host)
 
     def add_stripe(self, tally: Tally) -> SimulatedStripe:
         """Give the shop a Stripe account, whose webhooks arrive on the host ``web``."""

@@ -91,7 +91,7 @@ STARVATION_PROBABILITY: Final = 0.3
 """The probability that processes are starved of CPU time."""
 
 STARVED_STRIPE_REQUEST_SECONDS: Final = 3.0
-"""The request timeout of a starved shop with Stripe, which is the product's default.
+"""The request timeout of a starved shop with Stripe. It equals the product's default.
 A cancellation there makes seven calls in a row, and each can wait for a stall. With a
 shorter timeout, the response to every retry can come too late.
 """
@@ -103,6 +103,9 @@ accepted writes and finished the pending orders.
 
 UPGRADE_PROBABILITY: Final = 1 / 3
 """The probability that a simulation starts on an older release, if one is available."""
+
+FINISH_PROBABILITY: Final = 0.5
+"""The probability that the operator of a simulated upgrade runs ``finish-upgrade``."""
 
 SETTINGS_PROBABILITY: Final = 0.7
 """The probability that a simulated owner changes the shop's settings. It applies only
@@ -179,6 +182,7 @@ class SimulationOptions:
     :ivar user_timeout: whether the connecting side closes a connection whose writes
         stay unacknowledged, as on Linux.
     :ivar former: the directory of the release to upgrade from, or None for no upgrade.
+    :ivar finishes_upgrade: whether an upgrade ends with ``finish-upgrade``.
     :ivar large_files: whether replicas start without verifying their files first, as
         they do with large files. Ignored if the "flipped byte" fault is enabled.
     :ivar changes: whether members are added and removed. Ignored during an upgrade.
@@ -213,6 +217,7 @@ class SimulationOptions:
     faults_while_forming: bool = False
     user_timeout: bool = True
     former: Path | None = None
+    finishes_upgrade: bool = False
     large_files: bool = False
     changes: bool = False
     shard_changes: bool = False
@@ -336,6 +341,7 @@ def draw(seed: int, former: Path | None = None) -> SimulationOptions:
         former=former
         if Random(f"{seed} upgrade").random() < UPGRADE_PROBABILITY
         else None,
+        finishes_upgrade=Random(f"{seed} finish").random() < FINISH_PROBABILITY,
         large_files=Random(f"{seed} large files").random() < 0.3,
         many_digests=Random(f"{seed} digests").random() < 0.3,
         changes=Random(f"{seed} changes").random() < MEMBER_CHANGE_PROBABILITY,

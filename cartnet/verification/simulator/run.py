@@ -17,6 +17,7 @@ from cartnet.base.limits import (
     LOGIN_DELAY_SECONDS_MAX,
     UNACKNOWLEDGED_SECONDS_MAX,
 )
+from cartnet.replication.replica.inbound_connection import ACTIVE_SECONDS
 from cartnet.shop.api.leader_tasks import CLOCK_SKEW_CHECK_SECONDS
 from cartnet.shop.payments.stripe.job import STRIPE_RETRY_SECONDS_MAX
 from cartnet.shop.shards.probe import SILENT_SECONDS
@@ -31,6 +32,7 @@ from cartnet.verification.simulator.faults.starvation import (
     SLOWDOWN_MAX,
     starve_at_random,
 )
+from cartnet.verification.simulator.faults.upgrade_finisher import UpgradeFinisher
 from cartnet.verification.simulator.offsite.backup import SimulatedBackup
 from cartnet.verification.simulator.rare_paths import count_rare_paths
 from cartnet.verification.simulator.release import current_module, load
@@ -75,6 +77,11 @@ OPENING_SECONDS_MAX: Final = 15.0
 RESPONSE_SECONDS_MAX: Final = LOGIN_DELAY_SECONDS_MAX + SERVING_SECONDS_MAX
 """Time allowed for all customers to learn the outcome of their requests. It includes
 the delay imposed on a customer after too many failed logins.
+"""
+
+FINISH_SECONDS_MAX: Final = ACTIVE_SECONDS + 10
+"""Time allowed for ``finish-upgrade``. An older process whose host has vanished counts
+as connected until it has been silent for ``ACTIVE_SECONDS``.
 """
 
 UPGRADE_SECONDS_MAX: Final = 3.0
@@ -146,7 +153,7 @@ class Simulation:
         # The shop refuses these features while a process of an older release is
         # connected. The customers' clients count as processes, because they know the
         # cluster's secret. So runs with these features have no old clients.
-        self.cluster.has_old_clients = not any(
+        self.cluster.has_old_clients = not options.finishes_upgrade and not any(
             (options.settings, options.books, options.catalogue, options.shard_changes)
         )
         world = self.cluster.world
@@ -181,6 +188,9 @@ class Simulation:
         self.rollout = None
         if old_release is not None:
             self.rollout = Rollout(self.cluster, self.tally, self._record)
+        self.finisher = None
+        if old_release is not None and options.finishes_upgrade:
+            self.finisher = UpgradeFinisher(self.cluster, self.tally, self._record)
         self.backup = None
         if options.offsite is not None:
             logs = self.checks.committed_logs
@@ -285,6 +295,8 @@ class Simulation:
             "the groups bootstrap", BOOTSTRAP_SECONDS_MAX, self._leaderless_groups
         )
         self.workload.start()
+        if self.finisher is not None:
+            self.finisher.start()
         if self.withdrawals is not None:
             self.withdrawals.start()
         if self.backup is not None:
@@ -394,6 +406,10 @@ class Simulation:
         if self.rollout is not None:
             upgraded = "S4 all groups reach the newest format version"
             self._wait_until(upgraded, UPGRADE_SECONDS_MAX, self._outdated_replicas)
+        if self.finisher is not None:
+            finished = "S4 every replica learns that the upgrade is finished"
+            self._wait_until(finished, FINISH_SECONDS_MAX, self.finisher.unfinished)
+            self.finisher.check_refusal()
         equal = "S4 S8 O4 replicas converge and no order is pending"
         # The last checkouts' holds are in the tables only after convergence.
         self._wait_until(

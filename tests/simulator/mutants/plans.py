@@ -119,6 +119,7 @@ PROFILES: dict[str, Profile] = {
     "lost shard disk": random_faults("lost group", seconds=15, sizes=SINGLE, users=1),
     "old copies": random_faults("old copy"),
     "upgrade": random_faults(upgrade=True),
+    "finished upgrade": random_faults(upgrade=True, finishes_upgrade=True),
     # Scripts.
     "re-election": scripted(scripts.reelect_with_uncommitted_entry),
     "conflicting entry": scripted(scripts.return_with_conflicting_entry),
@@ -285,6 +286,8 @@ PLANS = {
     "M85": Plan("old followers", "msgspec.ValidationError:"),
     "M86": Plan("old release returns", "S4"),
     "M87": Plan("old followers", "S4"),
+    "M468": Plan("finished upgrade", "S4"),
+    "M469": Plan("finished upgrade", "S4"),
     "M88": Plan("empty disk", "L1"),
     "M89": Plan("leader crashes", "S4 S1"),
     "M90": Plan("crashes", "S4 R5"),

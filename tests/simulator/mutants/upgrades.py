@@ -7,11 +7,13 @@ from typing import Any
 from cartnet.base import versions
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.replica import snapshots
+from cartnet.replication.replica.older_clients import OlderClients
 from cartnet.replication.replica.version_upgrade import VersionUpgrader
 from cartnet.replication.storage import apply, digest, schema
 from cartnet.replication.storage.storage import Storage
 from cartnet.shop.checkout import handlers
 from cartnet.shop.checkout.commands import BeginCheckout
+from cartnet.shop.shards.release_gate import ReleaseGate
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
@@ -60,3 +62,14 @@ def _(replace: Replace) -> None:
         return original(*args, **{**kwargs, "version": versions.FIRST})
 
     original = replace(snapshots, "InstallSnapshot", part)
+
+
+@mutant("M468", "finishing an upgrade leaves out the shards")
+def _(replace: Replace) -> None:
+    groups = property(lambda self: [self._balancers, self._inventory])
+    replace(ReleaseGate, "_groups", groups)
+
+
+@mutant("M469", "a replica admits a process that is shut out")
+def _(replace: Replace) -> None:
+    replace(OlderClients, "admit", lambda self, connection, client: True)
