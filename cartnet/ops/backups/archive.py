@@ -277,6 +277,13 @@ class BackupReader:
         if digest.to_hex(total) != group.digest:
             raise self._damaged(group.name)
 
+    def table_rows(self, group: GroupPart, table: str) -> Iterator[list[Any]]:
+        """Yield one table's rows. For speed, they are not compared with the digest."""
+        for name in group.files:
+            for found, rows in self._read(name, Rows):
+                if found == table:
+                    yield from rows
+
     def load(self, group: GroupPart, tables: Tables) -> None:
         """Replace all rows in ``tables`` with a group's rows from the backup.
 

@@ -111,6 +111,11 @@ def with_status(row: RefundRow, status: str, change: int) -> RefundRow:
     return replace(row, status=status, history=encoded, waiting_reason=None)
 
 
+def statuses_of(row: RefundRow) -> dict[int, str]:
+    """Return a refund's statuses, by the position in the history that set each one."""
+    return dict(_decode_history(row.history))
+
+
 def after_changes(
     tables: Tables, order: OrderRow, changes: Sequence[Change]
 ) -> tuple[list[Refund], list[Change]]:

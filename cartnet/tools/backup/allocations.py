@@ -32,9 +32,12 @@ if TYPE_CHECKING:
 
     from cartnet.shop.checkout.tables import RestockedLineRow
     from cartnet.shop.orders.tables import OrderRow
+    from cartnet.shop.refunds.results import RefundedLine
     from cartnet.tools.backup.working_copy import GroupCopy
 
-    Lines = Iterable[AllocationLineRow | RequestedLine | RestockedLineRow]
+    Lines = Iterable[
+        AllocationLineRow | RequestedLine | RestockedLineRow | RefundedLine
+    ]
 
 _OF_ORDER: Final = "group_id = ? AND order_index = ?"
 

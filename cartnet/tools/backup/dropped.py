@@ -1,122 +1,228 @@
-"""Lists the orders, payments and shipments that a restore from a bucket leaves out."""
+"""Finds the changes of money and goods that a restore from a bucket leaves out.
+
+Every change to an order is an event in its history. So this module compares the
+histories, and also lists the kinds of event for which it has no name.
+"""
 
 from __future__ import annotations
 
-from datetime import UTC, datetime
+from operator import attrgetter
 from typing import TYPE_CHECKING, Final, TypeVar
 
 import msgspec
 
-from cartnet.base.currencies import Currency
-from cartnet.base.escapes import one_line
+from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.ops.backups.archive import open_backup
-from cartnet.ops.output import count
 from cartnet.replication.objects.layout import LAYOUTS
+from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.checkout.tables import RestockRow
+from cartnet.shop.orders.events import FIRST_EVENT_KINDS
 from cartnet.shop.orders.responses import decode_entry
+from cartnet.shop.orders.results import NOTED
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.payments.tables import UnmatchedPaymentRow
+from cartnet.shop.refunds import history
+from cartnet.shop.refunds.tables import RefundRow
+from cartnet.shop.withdrawals.tables import WithdrawalRow
+from cartnet.tools.backup.allocations import describe_lines
+from cartnet.tools.backup.dropped_report import Loss
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
     from pathlib import Path
 
     from cartnet.ops.backups.archive import BackupReader
 
 S = TypeVar("S", bound=msgspec.Struct)
+R = TypeVar("R", OrderEventRow, RefundRow)
 
-_KINDS: Final = {"paid": "payment", "settled": "payment", "shipped": "shipment"}
-"""The kind of loss that each order event stands for."""
-
-Loss = tuple[int, str, str]
-"""The time, the kind and the description of something that is dropped."""
+_KINDS: Final = {
+    "paid": "payment",
+    "settled": "payment",
+    "shipped": "shipment",
+    "tracked": "parcel",
+    "returned": "return",
+    "cancelled": "cancellation",
+    "refund_due": "due refund",
+    "refund_pending": "pending refund",
+    "refund_done": "paid refund",
+    "refunded": "paid refund",
+    "refund_not_owed": "closed refund",
+    history.MOVED: "moved payment",
+    "dispute_open": "dispute",
+    "dispute_won": "won dispute",
+    "dispute_lost": "lost dispute",
+    "corrected": "address correction",
+    "held": "hold",
+}
+"""The kind of loss that an order event stands for. Any other is an ``other change``."""
 
 
 def find_losses(kept: Path, latest: Path) -> set[Loss]:
-    """Return the orders, payments and shipments that only ``latest`` holds.
+    """Return the changes of money and goods that only ``latest`` holds.
 
     :param kept: the backup that is restored.
     :param latest: a later backup of the same shop, or of a restored copy of it.
     """
-    losses: set[Loss] = set()
     with open_backup(kept) as old, open_backup(latest) as new:
-        for group in new.contents.groups:
+        return set(_Comparison(old, new).find_losses())
+
+
+class _Comparison:
+    """Compares an old backup with a new one."""
+
+    def __init__(self, old: BackupReader, new: BackupReader) -> None:
+        self._old, self._new = old, new
+        self._numbers: dict[str, int | None] = {}
+        self._decimals: dict[str | None, int] = {}
+        for order in _rows(new, OrderRow):
+            self._numbers[order.order_id] = order.number
+            if order.decimals is not None:
+                self._decimals[order.currency] = order.decimals
+        self._restocked = {
+            f"{row.group_id}-{row.order_index}" for row in _rows(new, RestockRow)
+        }
+
+    def find_losses(self) -> Iterator[Loss]:
+        for group in self._new.contents.groups:
             if group.kind == "shard":
-                losses.update(_in_shard(old, new, group.name))
-            elif group.kind == "inventory":
-                losses.update(_in_inventory(old, new, group.name))
-    return losses
+                yield from self._in_orders(group.name)
+        yield from self._in_unmatched_payments()
+        yield from self._in_stock()
+        for row in self._added(WithdrawalRow, "withdrawal"):
+            source = self._name(row.order_id) if row.order_id else f'"{row.contract}"'
+            yield Loss("withdrawal", f"from {source}", row.received_at, row.number)
+
+    def _added(self, kind: type[S], *key: str, group: str | None = None) -> Iterator[S]:
+        """Yield the new rows whose columns ``key`` match those of no old row."""
+        identify = attrgetter(*key)
+        known = set(map(identify, _rows(self._old, kind, group)))
+        return (r for r in _rows(self._new, kind, group) if identify(r) not in known)
+
+    def _name(self, order_id: str) -> str:
+        return f"order {self._numbers.get(order_id) or '-'} ({order_id})"
+
+    def _in_orders(self, shard: str) -> Iterator[Loss]:
+        # A pending checkout counts as dropped: the restore may refuse or renumber it.
+        placed = {r.log_index for r in _rows(self._old, OrderRow, shard) if r.placed_at}
+        # A recovered shard may use an event's number again.
+        key = "number", "order_index", "at", "what"
+        added = self._added(OrderEventRow, *key, group=shard)
+        events = _by_order(row for row in added if row.what not in FIRST_EVENT_KINDS)
+        refunds = _by_order(_rows(self._new, RefundRow, shard))
+        for order in _rows(self._new, OrderRow, shard):
+            index = order.log_index
+            if order.placed_at and index not in placed:
+                for kind, text in self._describe_new_order(order):
+                    yield Loss(kind, text, order.placed_at, order.number)
+            dropped = sorted(events.get(index, ()), key=attrgetter("number"))
+            # The dropped events are the last ones in the order's history.
+            for change, event in enumerate(dropped, order.changes - len(dropped) + 1):
+                if event.what != NOTED:
+                    kind = _KINDS.get(event.what, "other change")
+                    details = [
+                        f"of {self._name(order.order_id)}",
+                        *self._describe_event(order, event),
+                        *_describe_refunds(order, refunds.get(index, ()), change),
+                    ]
+                    text = ", ".join(details)
+                    yield Loss(kind, text, event.at, order.number, event.number)
+
+    def _describe_new_order(self, order: OrderRow) -> Iterator[tuple[str, str]]:
+        """Yield the kind and the text of each loss that came with an order."""
+        name, total = self._name(order.order_id), _money(order, order.total)
+        yield "order", f"{name.removeprefix('order ')}, {total}"
+        if order.staff_entry is None:
+            return
+        entry = decode_entry(order.staff_entry)
+        original = entry.copied_from or ""
+        if entry.paid_by:
+            text = f"of {name}, {total}, {entry.paid_by}"
+            if entry.replaces:  # The original may hold this same payment again.
+                text += f"; enter it by copying order {original}"
+                text += f" (number {self._numbers.get(original) or '-'})"
+            yield "payment", text
+        if entry.handed_over:
+            yield "shipment", f"of {name}, handed over"
+        if entry.returned:
+            units = describe_lines(entry.returned)
+            yield "exchange", f"of {units} from {self._name(original)}, by {name}"
+
+    def _describe_event(self, order: OrderRow, event: OrderEventRow) -> Iterator[str]:
+        kind = _KINDS.get(event.what)
+        if kind is None:
+            yield event.what.replace("_", " ")
+        # The refund of a whole payment has no row, and so no amount of its own.
+        is_whole = kind in ("paid refund", "moved payment") and not order.refunds
+        if kind == "payment" or is_whole:
+            yield _money(order, order.total)
+        if kind in ("shipment", "parcel") and event.tracking:
+            yield f"tracking number {event.tracking}"
+        if kind == "cancellation" and order.order_id in self._restocked:
+            yield "restocked"
+        if kind == "payment":
+            yield f"reference {event.note or '-'}"
+        elif kind == "moved payment":
+            yield f"to order {event.note}"
+        elif event.note:
+            yield f'note "{event.note}"'
+
+    def _in_unmatched_payments(self) -> Iterator[Loss]:
+        key = "order_id", "reference"
+        new = set(self._added(UnmatchedPaymentRow, *key))
+        for row in self._added(UnmatchedPaymentRow, *key, "status"):
+            decimals = self._decimals.get(row.currency, iso_decimals(row.currency))
+            amount = Currency(row.currency, decimals).format(row.amount)
+            text = f"that matched no order, reference {row.reference}, {amount}"
+            text += f", for {self._name(row.order_id)}"
+            number = self._numbers.get(row.order_id)
+            if row in new:
+                yield Loss("payment", text, row.received_at, number)
+            if row not in new or row.status != "due":
+                yield Loss(f"{row.status} payment", text, None, number)
+
+    def _in_stock(self) -> Iterator[Loss]:
+        before = _count_supplied_units(self._old)
+        for item, units in _count_supplied_units(self._new).items():
+            if added := units - before.get(item, units):
+                yield Loss("stock change", f"of item {item}, {added:+}")
 
 
-def describe_losses(losses: set[Loss]) -> list[str]:
-    """Return a summary, and then a line for each loss."""
-    if not losses:
-        return ["This restore drops no orders, payments or shipments."]
-    kinds = [kind for _, kind, _ in losses]
-    orders, payments, shipments = (
-        count(kinds.count(kind), kind) for kind in ("order", "payment", "shipment")
+def _describe_refunds(
+    order: OrderRow, refunds: Iterable[RefundRow], change: int
+) -> Iterator[str]:
+    """Describe the refunds that one change of an order created or gave a new status."""
+    for row in refunds:
+        statuses = history.statuses_of(row)
+        if change in statuses:
+            yield f"{_money(order, row.amount)} {statuses[change]}"
+        if change == min(statuses) and (lines := history.credit_of(row).lines):
+            yield f"for {describe_lines(lines)}{' (restocked)' if row.restock else ''}"
+
+
+def _count_supplied_units(backup: BackupReader) -> dict[str, int]:
+    """Return the units that staff have added to each item, minus those removed."""
+    items = (
+        row for row in _rows(backup, ItemRow) if row.track_stock and not row.removed
     )
-    return [
-        f"This restore drops {orders}, {payments} and {shipments}. Keep this list:",
-        *(
-            f"  {datetime.fromtimestamp(at, UTC):%Y-%m-%d %H:%M:%S} UTC  {kind} {text}"
-            for at, kind, text in sorted(losses)
-        ),
-    ]
+    return {row.item: row.initial_stock + row.operator_changes for row in items}
 
 
-def _in_shard(old: BackupReader, new: BackupReader, shard: str) -> Iterator[Loss]:
-    # A pending checkout counts as dropped: the restore may refuse or renumber it.
-    placed = {row.log_index for row in _rows(old, shard, OrderRow) if row.placed_at}
-    known = set(map(_identify, _events(old, shard)))
-    events: dict[int, list[OrderEventRow]] = {}
-    for event in _events(new, shard):
-        if _identify(event) not in known:
-            events.setdefault(event.order_index, []).append(event)
-    for order in _rows(new, shard, OrderRow):
-        name = f"{order.number or '-'} ({order.order_id})"
-        if order.placed_at and order.log_index not in placed:
-            yield order.placed_at, "order", f"{name}, {_total(order)}"
-            entry = decode_entry(order.staff_entry) if order.staff_entry else None
-            if entry is not None and entry.paid_by:
-                text = f"of order {name}, {_total(order)}, {entry.paid_by}"
-                if entry.replaces:  # The original may hold this same payment again.
-                    text += f"; enter it by copying order {entry.copied_from}"
-                yield order.placed_at, "payment", text
-        for event in events.get(order.log_index, ()):
-            kind, text = _KINDS[event.what], f"of order {name}"
-            if kind == "payment":
-                text += f", {_total(order)}, reference {one_line(event.note or '-')}"
-            elif event.tracking:
-                text += f", tracking number {one_line(event.tracking)}"
-            yield event.at, kind, text
+def _by_order(rows: Iterable[R]) -> dict[int, list[R]]:
+    found: dict[int, list[R]] = {}
+    for row in rows:
+        found.setdefault(row.order_index, []).append(row)
+    return found
 
 
-def _in_inventory(old: BackupReader, new: BackupReader, name: str) -> Iterator[Loss]:
-    known = {(p.order_id, p.reference) for p in _rows(old, name, UnmatchedPaymentRow)}
-    for each in _rows(new, name, UnmatchedPaymentRow):
-        if (each.order_id, each.reference) not in known:
-            text = f"that matched no order, reference {one_line(each.reference)}"
-            yield each.received_at, "payment", text
-
-
-def _events(backup: BackupReader, shard: str) -> Iterator[OrderEventRow]:
-    return (row for row in _rows(backup, shard, OrderEventRow) if row.what in _KINDS)
-
-
-def _identify(event: OrderEventRow) -> tuple[int, int, int]:
-    """Return a key for an event. A recovered shard may use its number again."""
-    return event.number, event.order_index, event.at
-
-
-def _total(order: OrderRow) -> str:
+def _money(order: OrderRow, amount: int | None) -> str:
     decimals = 2 if order.decimals is None else order.decimals
-    return Currency(order.currency, decimals).format(order.total or 0)
+    return Currency(order.currency, decimals).format(amount or 0)
 
 
-def _rows(backup: BackupReader, group: str, kind: type[S]) -> Iterator[S]:
-    """Yield a table's rows, without child rows. A missing group has none."""
+def _rows(backup: BackupReader, kind: type[S], group: str | None = None) -> Iterator[S]:
+    """Yield a table's rows in one group or in all, without child rows."""
     for part in backup.contents.groups:
-        if part.name == group:
-            for table, rows in backup.rows(part):
-                if table == LAYOUTS[kind].table.name:
-                    yield from (kind(*row) for row in rows)
+        if group in (None, part.name):
+            for row in backup.table_rows(part, LAYOUTS[kind].table.name):
+                yield kind(*row)

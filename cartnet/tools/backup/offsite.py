@@ -21,7 +21,8 @@ from cartnet.ops.backups.offsite.replay import Replay
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
 from cartnet.server.command_reactor import run_reactor
-from cartnet.tools.backup.dropped import Loss, describe_losses, find_losses
+from cartnet.tools.backup.dropped import find_losses
+from cartnet.tools.backup.dropped_report import Loss, describe_losses
 from cartnet.tools.backup.file_writer import writing_to
 from cartnet.tools.backup.order_numbers import find_highest_in_backup
 from cartnet.tools.backup.own_shop import find_own_shop

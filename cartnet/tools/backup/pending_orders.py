@@ -160,7 +160,8 @@ def _finish_restocks(
             result = inventory.apply(Restock(*key, lines))
             if refund.restock == "done" and not isinstance(result, CommandRejected):
                 units = allocations.describe_lines(lines)
-                yield f"order {order} has a refund of {units}: it is restocked again"
+                note = f"has a refund of {units}: it is restocked again"
+                yield _note_on_order(shard, order, note)
         if refund.restock == "pending":
             shard.apply(FinishRestock(order, refund.refund))
 
@@ -188,7 +189,15 @@ def _cancel_restocked_orders(
         order = f"{shard_id}-{index}"
         shard.apply(CancelOrder(None, None, order, by=OPERATOR))
         shard.apply(FinishRestock(order))
-        yield f"order {order} is cancelled again: check whether it was already refunded"
+        note = "is cancelled again: check whether it was already refunded"
+        yield _note_on_order(shard, order, note)
+
+
+def _note_on_order(shard: GroupCopy, order_id: str, note: str) -> str:
+    """Return a note with the order's id, and with the number that the owner sees."""
+    order = orders.by_id(shard.objects, order_id)
+    number = f" (order number {order.number})" if order and order.number else ""
+    return f"order {order_id} {note}{number}"
 
 
 def _resolve_matched_payments(shard: GroupCopy, inventory: GroupCopy) -> None:

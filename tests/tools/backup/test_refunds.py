@@ -236,7 +236,8 @@ def test_lost_allocation_keeps_its_code_and_refunds() -> None:
         assert restored(shop).splitlines() == [
             f"order {order} (number 1: 3 x A) is kept: its items are taken from stock"
             " again",
-            f"order {order} has a refund of 1 x A: it is restocked again",
+            f"order {order} has a refund of 1 x A: it is restocked again"
+            " (order number 1)",
             "the discount code TEN is lost: create it again if it is still needed",
         ]
         assert stock(shop)["A"] == STOCK - 2

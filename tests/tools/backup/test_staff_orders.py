@@ -9,7 +9,8 @@ from cartnet.config.configuration import Configuration
 from cartnet.shop.accounts import directory
 from cartnet.shop.orders import rules as orders
 from cartnet.tools.backup import backup
-from cartnet.tools.backup.dropped import describe_losses, find_losses
+from cartnet.tools.backup.dropped import find_losses
+from cartnet.tools.backup.dropped_report import describe_losses
 from cartnet.tools.backup.reconcile import after_restore
 from tests.shop.log_fixture import START
 from tests.shop.staff_orders.entries import begin_cash_sale
