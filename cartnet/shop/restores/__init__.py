@@ -1,9 +1,9 @@
 """The review that follows a restore, during which unpaid orders do not expire.
 
-A restored shop lacks its last payments and shipments, so an order that looks overdue
-may have been paid and shipped. Whatever restores a group begins the review in that
-group's tables, before any process can act on them. The inventory holds the shop's
-review, and a job keeps each shard's copy in step with it.
+A restored shop lacks its last changes, so an order that looks overdue may have been
+paid and shipped, and a refund that looks due may have been sent. Whatever restores a
+group begins the review in that group's tables, before any process can act on them. The
+inventory holds the shop's review, and a job keeps each shard's copy in step with it.
 
 Read in this order::
 

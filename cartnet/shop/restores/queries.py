@@ -1,11 +1,13 @@
-"""Lists a shard's orders whose payment or shipment a restore may have lost."""
+"""Lists a shard's orders whose payment, shipment or refund a restore may have lost."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
 from cartnet.shop.orders.responses import stored_currency
+from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE
 from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.refunds import history
 from cartnet.shop.restores import rules
 from cartnet.shop.restores.results import OrdersToReview, OrderToReview, ShardOrders
 
@@ -13,9 +15,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 REVIEW_ORDERS_LISTED_MAX: Final = 500
-"""The most unpaid orders, and the most unshipped ones, that the review of a restore
-lists. The newest come first.
-"""
+"""The most orders in each list of the review of a restore. The newest come first."""
 
 _UNPAID: Final = "log_index IN (SELECT log_index FROM holds WHERE ends_at > 0)"
 _UNSHIPPED: Final = (
@@ -27,10 +27,12 @@ _UNSHIPPED: Final = (
 def list_orders(tables: Tables, _: object = None) -> ShardOrders:
     review = rules.latest(tables)
     last = review.last_order if review else 0
-    return ShardOrders(_list(tables, _UNPAID, last), _list(tables, _UNSHIPPED, last))
+    conditions = _UNPAID, _UNSHIPPED, HAS_REFUND_DUE
+    return ShardOrders(*[_list(tables, each, last) for each in conditions])
 
 
 def _list(tables: Tables, condition: str, last_order: int) -> OrdersToReview:
+    shows_refunds = condition == HAS_REFUND_DUE
     condition += " AND log_index <= ?"
     newest = f"{condition} ORDER BY log_index DESC LIMIT ?"
     rows = tables.select(OrderRow, newest, last_order, REVIEW_ORDERS_LISTED_MAX)
@@ -39,11 +41,20 @@ def _list(tables: Tables, condition: str, last_order: int) -> OrdersToReview:
         query = f"SELECT COUNT(*) FROM orders WHERE {condition}"  # noqa: S608 (no user input)
         tables.cursor.execute(query, (last_order,))
         (count,) = tables.cursor.fetchone()
-    return OrdersToReview(tuple([_summarise(tables, row) for row in rows]), count)
+    orders = [_summarise(tables, row, shows_refunds=shows_refunds) for row in rows]
+    return OrdersToReview(tuple(orders), count)
 
 
-def _summarise(tables: Tables, row: OrderRow) -> OrderToReview:
+def _summarise(tables: Tables, row: OrderRow, *, shows_refunds: bool) -> OrderToReview:
     currency = stored_currency(tables, row)
+    due = _amount_due(tables, row) if shows_refunds else None
     return OrderToReview(
-        row.order_id, row.number, row.placed_at or 0, row.total or 0, *currency
+        row.order_id, row.number, row.placed_at or 0, row.total or 0, *currency, due
     )
+
+
+def _amount_due(tables: Tables, order: OrderRow) -> int | None:
+    """Return the sum of the due refunds of an order that has some."""
+    if refunds := history.rows_of(tables, order):
+        return sum([each.amount for each in refunds if each.status == "due"])
+    return order.total  # The refund of a cancelled order's whole payment has no row.

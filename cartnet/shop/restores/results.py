@@ -10,7 +10,10 @@ from cartnet.shop.restores.tables import ReviewRow
 
 
 class OrderToReview(msgspec.Struct, frozen=True, omit_defaults=True):
-    """An order whose payment or shipment a restore may have lost."""
+    """An order whose payment, shipment or refund a restore may have lost.
+
+    :ivar refund_due: In the list ``refunds_due``, the sum of its due refunds.
+    """
 
     id: str
     number: int | None
@@ -18,6 +21,7 @@ class OrderToReview(msgspec.Struct, frozen=True, omit_defaults=True):
     total: int
     currency: str | None = None
     decimals: int | None = None
+    refund_due: int | None = None
 
 
 class OrdersToReview(msgspec.Struct, frozen=True):
@@ -50,6 +54,8 @@ class RestoreReview(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar missing_shards: The shards that did not answer, whose orders are not listed.
     :ivar access: For the operator only, everything that has access to the shop. The
         restore has undone any removals since ``lost_since``.
+    :ivar refunds_due: The orders from before the restore that have a due refund, which
+        staff may already have paid. It is null if an older release leads a shard.
     """
 
     began_at: int
@@ -61,6 +67,7 @@ class RestoreReview(msgspec.Struct, frozen=True, omit_defaults=True):
     unshipped: OrdersToReview
     missing_shards: tuple[str, ...]
     access: tuple[Access, ...] | None = None
+    refunds_due: OrdersToReview | None = None
 
 
 class OpenRestoreReview(msgspec.Struct, frozen=True):
@@ -77,9 +84,10 @@ class StoredReview(msgspec.Struct, frozen=True, omit_defaults=True):
     access: tuple[Access, ...] | None = None
 
 
-class ShardOrders(msgspec.Struct, frozen=True):
+class ShardOrders(msgspec.Struct, frozen=True, omit_defaults=True):
     unpaid: OrdersToReview
     unshipped: OrdersToReview
+    refunds_due: OrdersToReview | None = None
 
 
 class Rehearsal(msgspec.Struct, frozen=True):

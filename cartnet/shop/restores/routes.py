@@ -48,6 +48,7 @@ class ReviewRoutes:
             shards += await routes.forwarder.shards.all(deadline)
         lists = await gather(_list_orders(each, deadline) for each in shards)
         answers = zip(shards, lists, strict=True)
+        refunds = [each.refunds_due for each in lists if each]
         return OpenRestoreReview(
             RestoreReview(
                 row.began_at,
@@ -59,6 +60,7 @@ class ReviewRoutes:
                 _merge([each.unshipped for each in lists if each]),
                 tuple(shard.group.name for shard, found in answers if found is None),
                 stored.access if staff.user == OPERATOR else None,
+                None if None in refunds else _merge([*filter(None, refunds)]),
             )
         )
 

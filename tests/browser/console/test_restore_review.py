@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, expect
 
-from cartnet.tools.backup.dropped import describe_losses, find_losses
+from cartnet.tools.backup.dropped import find_losses
+from cartnet.tools.backup.dropped_report import describe_losses
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers, violations
 from tests.browser.operator_page import dialog, open_page
 from tests.system.clusters import temporary_cluster
@@ -26,7 +27,7 @@ def pay(shop: ShopHelper, order: dict) -> None:
 
 @pytest.fixture(scope="module")
 def restored(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Restored]:
-    """Restore a shop, which loses a payment, a shipment and its third order."""
+    """Restore a shop, which loses a payment, a shipment, a refund and an order."""
     folder = tmp_path_factory.mktemp("restored") / "c"
     extra = "[shop]\ncurrency = EUR\npayment = outside\n"
     with temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster:
@@ -41,6 +42,8 @@ def restored(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Restored]:
 
                 orders = [buy(), buy()]
                 pay(shop, orders[1])
+                refund = {"order": orders[1]["id"], "amount": 30}
+                (due,) = operator.call("refund_order", refund, key="r")["refunds"]
                 operator.call("create_token", {"name": "erp", "rights": ["orders"]})
                 backup = cluster.tool("backup", "--with-credentials", "kept")
                 assert not backup.returncode
@@ -49,6 +52,9 @@ def restored(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Restored]:
             pay(shop, orders[0])
             parcel = {"delivery": "shipped", "tracking": "T1"}
             operator.call("mark_order", {"order": orders[1]["id"], **parcel})
+            operator.call(
+                "confirm_refund", {"order": orders[1]["id"], "refund": due["id"]}
+            )
         assert not cluster.tool("backup", "latest").returncode
         cluster.stop("all")
         (folder / "db").rename(folder / "old")
@@ -66,12 +72,19 @@ def test_the_dropped_changes_are_listed(restored: Restored) -> None:
     summary, *lines = describe_losses(find_losses(folder / "kept", folder / "latest"))
 
     assert "drops 1 order, 1 payment and 1 shipment" in summary
-    assert [line.partition(" UTC  ")[2] for line in lines] == [
+    assert [line.partition(" UTC  ")[2] for line in lines[:4]] == [
         f"{third}, EUR 1.00",
         f"payment of {first}, EUR 1.00, reference bank 7",
         f"shipment of {second}, tracking number T1",
+        f"paid refund of {second}, EUR 0.30 done",
     ]
-    (nothing,) = describe_losses(find_losses(folder / "latest", folder / "latest"))
+    assert lines[4:] == [
+        "The same changes by order number:",
+        f"  {orders[0]['number']}: payment",
+        f"  {orders[1]['number']}: shipment, paid refund",
+        f"  {orders[2]['number']}: order",
+    ]
+    nothing, _ = describe_losses(find_losses(folder / "latest", folder / "latest"))
     assert "drops no orders" in nothing
 
 
@@ -84,8 +97,11 @@ def test_the_notice_leads_to_the_review(chromium: Browser, restored: Restored) -
         page = open_page(tabs, shop, "sales")
         page.get_by_role("link", name="Open the review").click()
         for verb, order in (("paid", unpaid), ("shipped", unshipped)):
-            table = page.get_by_role("table", name=f"may have been {verb}")
+            table = page.get_by_role("table", name=f"Orders that may have been {verb}")
             expect(table.get_by_role("link")).to_contain_text([str(order["number"])])
+        refund = page.get_by_role("table", name="Refunds that may have been paid")
+        expect(refund.get_by_role("link")).to_contain_text([str(unshipped["number"])])
+        expect(refund).to_contain_text("€0.30")
         expect(page.get_by_role("table", name="Unmatched")).to_contain_text("bank 7")
         jump = re.compile(rf"jump from {unshipped['number']} to \d{{4,}}")
         expect(page.get_by_text(jump)).to_contain_text("does not mean")

@@ -14,6 +14,7 @@ from cartnet.shop.checkout.commands import AllocateStock
 from cartnet.shop.orders.tables import HoldRow
 from cartnet.shop.restores import queries, rules
 from cartnet.shop.restores.commands import FollowRestoreReview
+from cartnet.shop.restores.results import ShardOrders
 from tests.fake_stripe.account import DAY
 from tests.fake_stripe.server import FakeStripe
 from tests.shop.restores.recovered_shop import RecoveredShop
@@ -113,6 +114,39 @@ def test_paying_cancelling_and_shipping_go_on(shop):
     assert (shop.listed("unpaid"), shop.listed("unshipped")) == ([], [paid])
     shop.staff("mark_order", order=paid, delivery="shipped")
     assert (shop.listed("unshipped"), shop.stock()) == ([], 999)
+
+
+def test_due_refunds_are_listed_until_they_are_paid(shop):
+    cancelled, refunded, untouched = orders = [shop.buy() for _ in range(3)]
+    for order in orders:
+        shop.staff("confirm_payment", order=order, amount=1000, reference=order)
+    shop.staff("cancel_order", order=cancelled)
+    for amount in (100, 200, 400):
+        shop.refund(refunded, amount)
+    shop.staff(
+        "confirm_refund", order=refunded, refund=shop.get(refunded)["refunds"][0]["id"]
+    )
+    shop.recover()
+    later = shop.buy()
+    shop.staff("confirm_payment", order=later, amount=1000, reference="later")
+    shop.staff("cancel_order", order=later)
+
+    due = {o["id"]: o["refund_due"] for o in shop.review()["refunds_due"]["orders"]}
+    assert due == {cancelled: 1000, refunded: 600}
+    assert untouched in shop.listed("unshipped")
+    shop.staff("confirm_refund", order=cancelled)
+    assert shop.listed("refunds_due") == [refunded]
+
+
+def test_an_older_shard_is_not_taken_to_have_no_due_refunds(shop, monkeypatch):
+    def without_refunds(unpaid, unshipped, _):
+        return ShardOrders(unpaid, unshipped)
+
+    order = shop.buy()
+    shop.recover()
+    monkeypatch.setattr(queries, "ShardOrders", without_refunds)
+    assert shop.listed("unpaid") == [order]
+    assert "refunds_due" not in shop.review()
 
 
 def test_finishing_does_not_cancel_an_order_that_is_being_paid(shop):

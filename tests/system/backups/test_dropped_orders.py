@@ -1,4 +1,4 @@
-"""``restore --until`` lists the orders that it drops, whichever copy took them."""
+"""``restore --until`` lists the changes that it drops, whichever copy made them."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from tests.system.backups.offsite_shop import (
     operator,
     restore,
     wait_for_chains,
+    wait_until_uploaded,
 )
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
@@ -70,6 +71,42 @@ def test_order_numbers_continue_above_the_dropped_ones(tmp_path):
     with temporary_cluster(tmp_path / "again", ONE_SERVER, extra=extra) as again:
         restore(again, f"{address}/{first_shop.name}")
         assert sell_as_number(again, None, "bob") >= 500_000
+
+
+def test_dropped_refunds_and_cancellations_are_listed(tmp_path):
+    address, extra = folder_settings(tmp_path)
+    extra += "[shop]\ncurrency = EUR\npayment = outside\n"
+    folder = tmp_path / "old"
+    with temporary_cluster(folder, ONE_SERVER, console=True, extra=extra) as old:
+        old.start_all()
+        with RetryingClient("ada", old.balancers) as ada, operator(old) as staff:
+            ada.sign_up()
+            first, second = buy(ada), buy(ada)
+            for order in (first, second):
+                payment = {"order": order, "amount": 100, "reference": order}
+                staff.call("confirm_payment", payment)
+            refunded = staff.call("refund_order", {"order": second, "amount": 30})
+            wait_until_uploaded(old)
+            moment = math.ceil(time.time())
+            eventually(lambda: time.time() > moment, "the next second")
+            refund = refunded["refunds"][0]["id"]
+            staff.call("confirm_refund", {"order": second, "refund": refund})
+            staff.call("cancel_order", {"order": first})
+            staff.call("confirm_refund", {"order": first})
+        old.stop()
+    until = f"--until={datetime.fromtimestamp(moment, UTC).isoformat()}"
+
+    with temporary_cluster(tmp_path / "new", ONE_SERVER, extra=extra) as new:
+        report = restore(new, until, address)
+        with operator(new) as staff:
+            review = staff.call("get_restore_review")["review"]
+
+    number = refunded["number"]
+    assert "It also drops 2 paid refunds and 1 cancellation." in report, report
+    assert f"paid refund of order {number} ({second}), EUR 0.30" in report
+    assert f"  {number - 1}: cancellation, paid refund\n  {number}: paid" in report
+    (due,) = review["refunds_due"]["orders"]
+    assert (due["number"], due["refund_due"]) == (number, 30)
 
 
 def raise_next_number(cluster, number):

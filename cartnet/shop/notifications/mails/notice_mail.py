@@ -108,7 +108,8 @@ def _describe_restore(shop: SettingsCache, details: _Details) -> Iterator[str]:
             " cannot tell which it was, so its"
         )
     yield (
-        f"{cause} latest orders, payments and shipments may be missing. Orders that it"
+        f"{cause} latest orders, payments, shipments, cancellations and refunds may be"
+        " missing. Refunds that it shows as due may have been sent. Orders that it"
         " shows as unpaid may have been paid."
         " They do not expire until you finish the review, or until"
         f" {format_time(shop, int(details['ends_at']))}."

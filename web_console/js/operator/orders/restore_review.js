@@ -30,7 +30,8 @@ export function watchRestoreReview(anchor) {
     { id: "restore-notice", role: "status", hidden: true },
     warningNotice(
       "This shop may have lost its last changes",
-      "Some orders may have been paid or shipped already. Check before you ship or cancel them.",
+      "Some orders may have been paid, shipped, cancelled or refunded already. Check before you " +
+        "ship, cancel or refund them.",
       h("a", { class: "button small", href: "#restore-review" }, "Open the review"),
     ),
   );
@@ -99,12 +100,24 @@ export class RestoreReview {
       this.#orders(
         "unshipped",
         "Orders that may have been shipped",
-        "Compare them with your carrier's records, so that no parcel is sent twice.",
+        "Compare them with your carrier's records, so that no parcel is sent twice. Check your " +
+          "emails and bank statement too, in case one was cancelled or refunded.",
         review.unshipped,
       ),
+      this.#refunds(review),
       unmatched.element,
       this.#access(review),
     );
+  }
+
+  #refunds({ refunds_due: due }) {
+    const title = "Refunds that may have been paid";
+    const advice =
+      "Look for each refund in your bank statement before you send it, so that nobody gets the " +
+      "money twice. If you have sent it, open its order and mark it as refunded.";
+    if (due) return this.#orders("refunds", title, advice, due, ["Refund due", "refund_due"]);
+    const elsewhere = "Until the shop's upgrade is complete, see Refund due in the Orders tab.";
+    return section("refunds", title, `${elsewhere} ${advice}`, null);
   }
 
   #access({ access, lost_since: since }) {
@@ -134,7 +147,8 @@ export class RestoreReview {
         time("lost_since"),
         " and ",
         time("began_at"),
-        " may be lost.",
+        " may be lost. Check your bank statement before you send back any money, even for an ",
+        "unmatched payment.",
       ),
       next !== null &&
         h(
@@ -167,7 +181,7 @@ export class RestoreReview {
     );
   }
 
-  #orders(name, title, advice, { orders, count }) {
+  #orders(name, title, advice, { orders, count }, [heading, field] = ["Total", "total"]) {
     if (count === 0) return section(name, title, "There are none.", null);
     const rows = orders.map((order) => {
       const label = `Order ${orderName(order)}`;
@@ -175,12 +189,12 @@ export class RestoreReview {
       return [
         this.account.hasPermission("orders") ? h("a", { href }, label) : label,
         this.shop.formatDateTime(order.placed_at),
-        formatMoney(order.total, order),
+        formatMoney(order[field], order),
       ];
     });
     const rest = count - orders.length;
     const more = rest > 0 ? ` The Orders tab has ${plural(rest, "older order")} too.` : "";
-    return section(name, title, advice + more, table(title, ["Order", "Placed", "Total"], rows));
+    return section(name, title, advice + more, table(title, ["Order", "Placed", heading], rows));
   }
 
   #finish() {
