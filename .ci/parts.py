@@ -5,31 +5,22 @@ Paths are matched with ``fnmatch``, in which ``*`` also matches a slash.
 
 from __future__ import annotations
 
-import runpy
 from collections.abc import Iterable
 from dataclasses import dataclass
 from fnmatch import fnmatch
-from pathlib import Path
 from typing import Final
 
 TEST_MODULES: Final = ("tests/test_*.py", "tests/*/test_*.py")
 PROSE: Final = ("*.md", "docs/*")
 BROWSER_CODE: Final = ("web_console/js/*", "web_console/css/*", "tests/browser/*")
 
-TOP: Final = Path(__file__).resolve().parent.parent
-VERSION: Final = runpy.run_path(str(TOP / "cartnet" / "__init__.py"))["__version__"]
-
-OWN_ARCHIVE: Final = (f"tests/released/{VERSION}.tar.xz",)
-"""This release's archive. No test upgrades from it until the version is raised."""
-
-RESULT_PAGES: Final = ("docs/performance.md", "docs/proof.md")
-
-RECORDS: Final = OWN_ARCHIVE + RESULT_PAGES
-"""The files that record a release once its code is final. Few parts read them."""
-
 
 def matches(path: str, patterns: Iterable[str]) -> bool:
     return any(fnmatch(path, pattern) for pattern in patterns)
+
+
+def is_prose(path: str) -> bool:
+    return matches(path, PROSE)
 
 
 @dataclass(frozen=True)
@@ -38,17 +29,18 @@ class Part:
 
     :ivar tests: patterns for the test modules that belong to the part.
     :ivar other_tests: patterns for exceptions to ``tests``.
-    :ivar unread: patterns for files that cannot affect the result. Test modules never
-        import each other, so a part usually reads only its own.
-    :ivar records: the files among ``RECORDS`` that can affect the result.
+    :ivar prose: patterns for the files among ``PROSE`` that the part reads. A test
+        fails if it opens any other (``tests/prose_check.py``).
+    :ivar unread: patterns for other files that cannot affect the result. Test modules
+        never import each other, so a part usually reads only its own.
     :ivar valid_days: how long a pass counts, if it also depends on the outside world.
     """
 
     tests: tuple[str, ...] = ()
     other_tests: tuple[str, ...] = ()
     command: tuple[str, ...] = ()
+    prose: tuple[str, ...] = ()
     unread: tuple[str, ...] = TEST_MODULES
-    records: tuple[str, ...] = ()
     valid_days: float = float("inf")
 
     def contains(self, path: str) -> bool:
@@ -60,14 +52,20 @@ class Part:
         )
 
     def reads(self, path: str) -> bool:
-        if path in RECORDS:
-            return path in self.records
+        """Return whether a file can affect the part's result."""
+        if is_prose(path):
+            return matches(path, self.prose)
         return self.contains(path) or not matches(path, self.unread)
 
 
 def under(top: str, folders: str) -> tuple[str, ...]:
     """Return patterns for the named subfolders of ``top``."""
     return tuple(f"{top}/{folder}/*" for folder in folders.split())
+
+
+def pages(names: str) -> tuple[str, ...]:
+    """Return the paths of the named pages of the manual."""
+    return tuple(f"docs/{name}.md" for name in names.split())
 
 
 FORMATS: Final = ("tests/released/test_frozen_formats.py",)
@@ -86,37 +84,58 @@ WHEEL_TESTS: Final = (
 )
 """The tests that depend on how cartnet is installed."""
 
-NOT_SIMULATED: Final = (*TEST_MODULES, *PROSE, *BROWSER_CODE)
+NOT_SIMULATED: Final = (*TEST_MODULES, *BROWSER_CODE)
+
+README: Final = ("README.md",)
+"""pip puts the README into the package, so a part that installs cartnet reads it."""
 
 PARTS: Final = {
     # ruff also formats the Python examples in Markdown files.
-    "lint": Part(command=(".ci/lint",), unread=(), records=RESULT_PAGES),
-    "manual": Part(command=(".ci/manual",), unread=(), records=RESULT_PAGES),
-    "repository": Part(("tests/test_*",), unread=(), records=RESULT_PAGES),
-    "formats": Part(FORMATS, unread=TEST_MODULES + PROSE, records=OWN_ARCHIVE),
+    "lint": Part(command=(".ci/lint",), prose=("*.md", "docs/*.py"), unread=()),
+    "manual": Part(command=(".ci/manual",), prose=PROSE, unread=()),
+    "repository": Part(("tests/test_*",), prose=PROSE, unread=()),
+    "formats": Part(FORMATS),
     "unit": Part(
         under("tests", "base benchmark config importer ops replication server shop")
-        + under("tests", "supervisor tools verification web")
+        + under("tests", "supervisor tools verification web"),
+        prose=pages("api certificates limits monitoring repair settings"),
     ),
-    "coverage": Part(command=(".ci/coverage",), unread=()),
-    "simulator": Part(("tests/simulator/*",), MUTANTS, unread=TEST_MODULES + PROSE),
+    "coverage": Part(command=(".ci/coverage",), prose=pages("settings"), unread=()),
+    "simulator": Part(("tests/simulator/*",), MUTANTS),
     "mutants": Part(MUTANTS, unread=NOT_SIMULATED),
     "seeds": Part(command=(".ci/seeds",), unread=NOT_SIMULATED),
-    "postgres": Part(("tests/postgres/*",), unread=TEST_MODULES + PROSE),
-    "upgrades": Part(
-        ("tests/released/*",), FORMATS + PROGRAMS, unread=TEST_MODULES + PROSE
-    ),
-    "programs": Part(PROGRAMS, unread=TEST_MODULES + PROSE),
+    "postgres": Part(("tests/postgres/*",)),
+    "upgrades": Part(("tests/released/*",), FORMATS + PROGRAMS),
+    "programs": Part(PROGRAMS),
     "processes": Part(
-        ("tests/system/test_*", *under("tests/system", "shards")), OPENAPI
+        ("tests/system/test_*", *under("tests/system", "shards")),
+        OPENAPI,
+        prose=README + pages("extending guide-developer guide-operator members"),
     ),
-    "faults": Part(under("tests/system", "faults backups")),
+    "faults": Part(
+        under("tests/system", "faults backups"),
+        prose=README + pages("guide-operator repair"),
+    ),
     "selling": Part(under("tests/system", "shop clients")),
-    "hosts": Part(under("tests/system", "hosts")),
-    "openapi": Part(OPENAPI, unread=TEST_MODULES + PROSE),
-    "storefront": Part(STOREFRONT),
+    "hosts": Part(
+        under("tests/system", "hosts"),
+        prose=README + pages("certificates deployment guide-operator"),
+    ),
+    "openapi": Part(OPENAPI),
+    "storefront": Part(STOREFRONT, prose=pages("storefront")),
     "console": Part(CONSOLE),
     "operator": Part(("tests/browser/*",), STOREFRONT + CONSOLE),
-    "wheel": Part(command=(".ci/wheel", "-n2", "--no-skips", *WHEEL_TESTS), unread=()),
-    "newest": Part(command=(".ci/newest",), unread=(), valid_days=7),
+    "wheel": Part(
+        command=(".ci/wheel", "-n2", "--no-skips", *WHEEL_TESTS),
+        prose=README,
+        unread=(),
+    ),
+    "newest": Part(
+        command=(".ci/newest",),
+        prose=README
+        + pages("api certificates commands deployment extending guide-developer")
+        + pages("limits monitoring protocol settings"),
+        unread=(),
+        valid_days=7,
+    ),
 }

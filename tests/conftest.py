@@ -17,7 +17,12 @@ from cartnet.web.pages import templates
 from tests.postgres.server import BIN, Server, running
 from tests.system import forks
 
-pytest_plugins = ["tests.passed_tests", "tests.strict_warnings", "tests.tiers"]
+pytest_plugins = [
+    "tests.passed_tests",
+    "tests.prose_check",
+    "tests.strict_warnings",
+    "tests.tiers",
+]
 
 GC_THRESHOLD_OBJECTS = 20_000
 """As in a real process. With the default, collections take a twentieth of the time."""

@@ -1,5 +1,6 @@
 """The parts of the full tier, and what ``.ci/full`` remembers of their runs."""
 
+import json
 import os
 import re
 import runpy
@@ -10,27 +11,18 @@ import sys
 import pytest
 
 from cartnet import __version__
-from tests.released import LATEST, RELEASES
+from tests.released import RELEASES
 from tests.repository import TOP
 
 PARTS = runpy.run_path(str(TOP / ".ci/parts.py"))["PARTS"]
 
 SMALL_PARTS = """
 PARTS = {
-    "first": Part(("tests/first/*",), unread=TEST_MODULES + PROSE),
-    "second": Part(("tests/second/*",)),
+    "first": Part(("tests/first/*",)),
+    "second": Part(("tests/second/*",), prose=README),
     "script": Part(command=("true",), valid_days=1),
 }
 """
-
-INSTANT_PARTS = """
-from dataclasses import replace
-PARTS = {
-    name: replace(part, command=("sh", "-c", f"echo {name}, >>runs.log"))
-    for name, part in PARTS.items()
-}
-"""
-"""The real parts with their real inputs, each of which only logs its name."""
 
 LOGGED_TEST = """
 def test_{name}():
@@ -69,47 +61,67 @@ def test_the_tests_do_not_upgrade_from_this_release():
     assert f"simulate {__version__} " not in (TOP / ".ci/seeds").read_text()
 
 
-@pytest.mark.standard
-def test_only_known_modules_name_the_records_of_a_release():
-    """If this fails, check whether the new module's part needs ``records``."""
-    reading = re.compile(
-        r'(performance|proof|\*)\.md"|["/]\{\w+\}\.tar\.xz'
-        r"|(source|extract)\((cartnet\.)?__version__"
-    )
-    found = {
-        str(path.relative_to(TOP))
-        for path in (TOP / "tests").rglob("*.py")
-        if reading.search(path.read_text("utf-8"))
-    }
-    readers = {"tests/test_readme.py", "tests/released/test_frozen_formats.py"}
+def test_every_declared_page_exists():
+    patterns = {pattern for part in PARTS.values() for pattern in part.prose}
 
-    assert found == {*readers, "tests/released/__init__.py", "tests/test_parts.py"}
-    for reader in readers:
-        assert f"--ignore={reader}" in (TOP / ".ci/newest").read_text()
-        assert reader not in PARTS["wheel"].command
-        assert all(part.records for part in PARTS.values() if part.contains(reader))
+    assert [pattern for pattern in patterns if not any(TOP.glob(pattern))] == []
+
+
+@pytest.mark.parametrize(
+    ("path", "other_readers"),
+    [
+        ("CHANGELOG.md", set()),
+        ("docs/performance.md", set()),
+        ("docs/proof.md", set()),
+        ("docs/storefront.md", {"storefront"}),
+    ],
+)
+def test_prose_voids_only_the_parts_that_read_it(path, other_readers):
+    readers = {name for name, part in PARTS.items() if part.reads(path)}
+
+    assert readers == {"lint", "manual", "repository", *other_readers}
+
+
+def test_every_part_reads_the_product():
+    assert all(part.reads("cartnet/tap.py") for part in PARTS.values())
 
 
 class Repository:
     """A small repository with the real ``.ci/full``, and the tests a, b and c."""
 
-    def __init__(self, folder, parts=SMALL_PARTS):
+    def __init__(self, folder):
         self.folder = folder
-        self.write(".ci/parts.py", (TOP / ".ci/parts.py").read_text() + parts)
-        self.write("cartnet/__init__.py", f"__version__ = {__version__!r}\n")
+        self.write(".ci/parts.py", (TOP / ".ci/parts.py").read_text() + SMALL_PARTS)
         shutil.copy(TOP / ".ci/full", folder / ".ci")
         self.write(".ci/install", "#!/bin/sh\n").chmod(0o755)
         python = f'#!/bin/sh\nPYTHONPATH="{TOP}" exec "{sys.executable}" "$@" -n0\n'
         self.write(".venv/bin/python", python).chmod(0o755)
-        plugins = "-p tests.passed_tests -p tests.strict_warnings -p tests.tiers"
-        options = f"--disable-plugin-autoload -p xdist {plugins}"
+        plugins = ("passed_tests", "prose_check", "strict_warnings", "tiers")
+        options = "--disable-plugin-autoload -p xdist"
+        options += "".join(f" -p tests.{plugin}" for plugin in plugins)
         self.write("pytest.ini", f"[pytest]\naddopts = {options}\n")
         self.write(".gitignore", "cache\n__pycache__\n*.log\n*.fails\n")
         for path in ("first/test_a", "first/test_b", "second/test_c"):
             self.write(
                 f"tests/{path}.py", "import os" + LOGGED_TEST.format(name=path[-1])
             )
-        subprocess.run(["git", "init", "-q"], cwd=folder, check=True)
+        self.git("init", "-q")
+        self.first_commit = self.commit()
+
+    def git(self, *arguments):
+        user = ("-c", "user.name=Ann", "-c", "user.email=ann@example.org")
+        return subprocess.check_output(
+            ["git", *user, *arguments],
+            cwd=self.folder,
+            env=os.environ | {"GIT_CONFIG_GLOBAL": os.devnull},
+            text=True,
+        )
+
+    def commit(self):
+        """Commit all files, and return the commit's short name."""
+        self.git("add", ".")
+        self.git("commit", "-m", "Change files")
+        return self.git("rev-parse", "--short", "HEAD").strip()
 
     def write(self, name, text):
         """Append to a file, which is created if necessary."""
@@ -134,6 +146,11 @@ class Repository:
         self.output = done.stdout + done.stderr
         return done.returncode, "".join(log.read_text().split())
 
+    def status(self, *parts):
+        """Return the report of ``--status`` in one line, without the durations."""
+        assert self.full("--status", *parts)[1] == ""
+        return re.sub(r" in [\d.]+ min", "", " ".join(self.output.split()))
+
     def fail_once(self):
         """Run the first part while its test b fails."""
         failure = self.write("b.fails", "")
@@ -154,15 +171,94 @@ def test_a_part_runs_again_only_if_a_file_that_it_reads_has_changed(repository):
 
     repository.write("README.md", "prose")
     assert repository.full("--status") == (1, "")
-    assert (
-        "second      missing: it passed before README.md changed" in repository.output
-    )
     assert repository.full() == (0, "c")
 
     repository.write("tests/first/test_a.py", "# A comment.")
     assert repository.full() == (0, "ab")
     repository.write("product.py", "")
     assert repository.full() == (0, "abc")
+
+
+@pytest.mark.full
+def test_status_names_the_commit_of_each_pass_and_the_changes_since(repository):
+    candidate = repository.first_commit
+    assert repository.status("first") == "first no pass is recorded"
+    assert repository.full("first", "second") == (0, "abc")
+    repository.write("README.md", "prose")
+    (repository.folder / "tests/first/test_b.py").unlink()
+    fix = repository.commit()
+
+    assert repository.status("first", "second") == (
+        f"first passed at {candidate}; changed since: tests/first/test_b.py"
+        f" second passed at {candidate}; changed since: README.md"
+    )
+
+    assert repository.full("first") == (0, "a")
+    repository.write("README.md", "uncommitted")
+    assert repository.full("second") == (0, "c")
+    assert repository.status("first", "second") == (
+        f"first passed at {fix}; nothing has changed since"
+        f" second passed at {fix} (dirty); nothing has changed since"
+    )
+
+
+@pytest.mark.full
+def test_status_lists_all_changes_only_for_a_named_part(repository):
+    assert repository.full("script") == (0, "")
+    for name in "abcdefg":
+        repository.write(name, "")
+
+    assert repository.status().endswith(
+        "since: a b c d e and 2 more: see .ci/full --status script"
+    )
+    assert repository.status("script").endswith("since: a b c d e f g")
+
+
+@pytest.mark.full
+def test_status_shows_a_failure_after_a_pass(repository):
+    assert repository.full("first") == (0, "ab")
+    repository.write("product.py", "")
+    fix = repository.commit()
+    repository.fail_once()
+    passed = f"passed at {repository.first_commit}"
+
+    assert repository.status("first") == (
+        f"first the run at {fix} failed {passed}; changed since: product.py"
+    )
+
+    (repository.folder / "product.py").unlink()
+    assert repository.status("first") == f"first {passed}; nothing has changed since"
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("page", ["examples/README.md", "docs/images/shop.webp"])
+@pytest.mark.parametrize("context", ["", "def test_page(): "], ids=["import", "test"])
+def test_reading_undeclared_prose_fails(repository, page, context):
+    repository.write(page, "")
+    repository.write("tests/first/test_page.py", f"{context}open({page!r}).close()")
+
+    assert repository.full("first")[0] == 1
+    assert f"reads {page}, which the part first does not declare" in repository.output
+
+
+@pytest.mark.full
+def test_prose_is_checked_for_the_running_part_or_else_for_the_modules_own(repository):
+    repository.write("README.md", "")
+    for part in ("first", "second"):
+        reader = f"def test_{part}_page(): open('README.md').close()"
+        repository.write(f"tests/{part}/test_{part}_page.py", reader)
+    command = (".venv/bin/python", "-m", "pytest", "-k", "page")
+    repository.write(".ci/parts.py", f"PARTS['all'] = Part(command={command})")
+
+    done = subprocess.run(
+        command, cwd=repository.folder, capture_output=True, text=True, check=False
+    )
+    assert "FAILED tests/first/test_first_page.py" in done.stdout
+    assert "1 failed, 1 passed" in done.stdout
+
+    assert repository.full("all") == (1, "")
+    assert "2 failed" in repository.output
+    assert "which the part all does not declare" in repository.output
 
 
 @pytest.mark.full
@@ -191,13 +287,12 @@ def test_resuming_repeats_a_changed_test_module(repository):
 
 
 @pytest.mark.full
-def test_resuming_on_other_code_is_no_pass(repository):
+def test_resuming_on_other_code_repeats_every_test(repository):
     repository.fail_once()
     repository.write("product.py", "")
 
-    assert repository.full("--resume", "first") == (1, "b")
-    assert "missing: product.py changed midway" in repository.output
     assert repository.full("--resume", "first") == (0, "ab")
+    assert "after resuming" not in repository.output
 
 
 @pytest.mark.full
@@ -205,6 +300,10 @@ def test_a_run_during_which_a_file_changed_is_no_pass(repository):
     repository.write("tests/second/test_c.py", "open('product.py', 'w').close()")
 
     assert repository.full("second") == (1, "c")
+    assert "does not count: product.py changed midway" in repository.output
+
+    (repository.folder / "product.py").unlink()
+    assert repository.full("--resume", "second") == (1, "c")
 
 
 @pytest.mark.full
@@ -234,43 +333,8 @@ def test_tests_are_repeated_if_their_shared_fixture_failed(
 @pytest.mark.full
 def test_a_pass_expires(repository):
     assert repository.full("script") == (0, "")
-    (record,) = repository.folder.glob("cache/**/pass-*")
-    os.utime(record, (0, 0))
+    (record,) = repository.folder.glob("cache/**/*.json")
+    record.write_text(json.dumps(json.loads(record.read_text()) | {"started_at": 0}))
 
     assert repository.full("--status", "script") == (1, "")
-
-
-@pytest.fixture
-def release(tmp_path):
-    """A repository in which all the real parts have passed."""
-    repository = Repository(tmp_path, INSTANT_PARTS)
-    assert repository.full()[0] == 0
-    return repository
-
-
-@pytest.mark.full
-@pytest.mark.parametrize(
-    ("path", "repeated"),
-    [
-        (f"tests/released/{__version__}.tar.xz", ["formats"]),
-        (f"tests/released/{LATEST}.tar.xz", PARTS),
-        ("docs/performance.md", ["lint", "manual", "repository"]),
-        ("docs/proof.md", ["lint", "manual", "repository"]),
-    ],
-)
-def test_a_record_of_a_release_voids_only_its_readers(release, path, repeated):
-    release.write(path, "new")
-
-    assert release.full("--status") == (1, "")
-    assert release.full() == (0, ",".join(repeated) + ",")
-    subprocess.run(["git", "add", path], cwd=release.folder, check=True)
-    assert release.full("--status") == (0, "")
-
-
-@pytest.mark.full
-def test_every_part_reads_an_archive_once_the_version_is_raised(release):
-    release.write("cartnet/__init__.py", "__version__ = '99.0.0'")
-    everything = release.full()
-    release.write(f"tests/released/{__version__}.tar.xz", "new")
-
-    assert release.full() == everything == (0, ",".join(PARTS) + ",")
+    assert "the pass expired" in repository.output
