@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
@@ -107,7 +108,6 @@ class DatabaseHeartbeat:
             try:
                 # Bypass the limit on writers: a busy process is still ready.
                 await self._pool.run_unlimited(self._beat)
-                self.refused = await self._pool.run_unlimited(list_shut_out)
             except (errors.LockNotAvailable, errors.DeadlockDetected):
                 pass  # Another process's commit is waiting. The deadline keeps running.
             except (DatabaseLost, Error) as error:
@@ -116,6 +116,8 @@ class DatabaseHeartbeat:
             else:
                 self._clear_deadline()
                 self._report(None)
+                with suppress(DatabaseLost, Error):  # The role may not read the locks.
+                    self.refused = await self._pool.run_unlimited(list_shut_out)
             await deferLater(self._clock, INTERVAL_SECONDS)
 
     def _clear_deadline(self) -> None:

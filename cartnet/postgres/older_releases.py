@@ -66,11 +66,14 @@ END $$
 
 DECOY_SHARD: Final = "(this shop needs cartnet 0.10.0 or later)"
 
+IS_DECOY_MISSING: Final = f"""
+  (SELECT minimum_version FROM "{INVENTORY}".machine) >= {versions.V11}
+  AND (SELECT count(*) FROM pg_tables WHERE schemaname = '{DECOY_SHARD}') < 2
+"""
+
 REFUSE_OLDER_BACKUPS: Final = f"""
 DO $$ BEGIN
-  IF (SELECT minimum_version FROM "{INVENTORY}".machine) >= {versions.V11}
-    AND (SELECT count(*) FROM pg_tables WHERE schemaname = '{DECOY_SHARD}') < 2
-  THEN
+  IF {IS_DECOY_MISSING} THEN
     IF to_regtype('"{INVENTORY}".decoy') IS NULL THEN
       CREATE TYPE "{INVENTORY}".decoy AS (unused int);
     END IF;
@@ -78,13 +81,15 @@ DO $$ BEGIN
     CREATE TABLE IF NOT EXISTS "{DECOY_SHARD}".remembered_keys OF "{INVENTORY}".decoy;
     CREATE TABLE IF NOT EXISTS "{DECOY_SHARD}".cart_lines OF "{INVENTORY}".decoy;
   END IF;
+EXCEPTION WHEN insufficient_privilege THEN NULL;
 END $$
 """.encode()
 """The SQL that stops the backups of releases before 0.10.0, once they are shut out.
 
 They ignore the minimum version, and would silently leave out newer columns. But they
 refuse a database with a shard that they do not know, and print its name. The decoy's
-tables depend on the inventory's schema, so that they are dropped with the shop.
+tables depend on the inventory's schema, so that they are dropped with the shop. If the
+role may not create a schema, the shop goes on without it, and warns at each start.
 """
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
-from psycopg.errors import InsufficientPrivilege
 
 from cartnet.base import versions
 from cartnet.postgres import backlog, older_releases, pictures, server_state
@@ -94,13 +93,13 @@ def refuse_older_backups(connection: Connection[Any]) -> bool:
 
     :return: False if the database's user may not create a schema.
     """
-    try:
-        with connection.transaction():
-            connection.execute(_LOCK)
-            connection.execute(older_releases.REFUSE_OLDER_BACKUPS)
-    except InsufficientPrivilege:
-        return False
-    return True
+    with connection.transaction():
+        connection.execute(_LOCK)
+        connection.execute(older_releases.REFUSE_OLDER_BACKUPS)
+        result = connection.execute(
+            f"SELECT {older_releases.IS_DECOY_MISSING}".encode()
+        )
+        return result.fetchone() == (False,)
 
 
 def check(topology: groups.Topology, connection: Connection[Any]) -> int:

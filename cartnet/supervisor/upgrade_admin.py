@@ -15,7 +15,8 @@ from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
-from cartnet.base.timeouts import pause
+from cartnet.base.timeouts import pause, with_timeout
+from cartnet.shop.api.errors import timed_out
 from cartnet.shop.settings.shop_currency import fetch_versions
 
 if TYPE_CHECKING:
@@ -29,7 +30,7 @@ if TYPE_CHECKING:
     from cartnet.shop.shards.release_gate import ReleaseGate
 
 UPGRADE_CHECK_SECONDS: Final = 3.0
-"""The pause between two checks, for as long as the shop accepts an older release."""
+"""The pause between two checks, for as long as an upgrade may be unfinished."""
 
 UPGRADE_QUIET_SECONDS: Final = 300
 """A process that runs every replica finishes the upgrade by itself, once no process of
@@ -72,9 +73,13 @@ class UpgradeAdmin:
             return False
         return max(self._first_version, self.minimum_version) < versions.NEWEST
 
+    @property
+    def _may_be_unfinished(self) -> bool:
+        return self._first_version is None or self.is_unfinished
+
     async def fetch_is_unfinished(self) -> bool:
         """Return :attr:`is_unfinished`, after bringing it up to date."""
-        if self._first_version is None or self.is_unfinished:
+        if self._may_be_unfinished:
             await self._look_up(_LOOKUP_SECONDS_MAX)
         return self.is_unfinished
 
@@ -99,7 +104,7 @@ class UpgradeAdmin:
             self._logger.failure("the check for an unfinished upgrade failed", failure)
 
     async def _run(self) -> None:
-        while self.minimum_version < versions.NEWEST:
+        while self._may_be_unfinished:
             await self._look_up(UPGRADE_CHECK_SECONDS)
             if self.is_unfinished and self._runs_every_replica():
                 with suppress(ApiError):  # The next round tries again.
@@ -109,7 +114,9 @@ class UpgradeAdmin:
     async def _look_up(self, seconds: float) -> None:
         with suppress(ApiError):
             deadline = self._clock.seconds() + seconds
-            found = await fetch_versions(self._inventory, deadline)
+            # PostgreSQL's client ignores the deadline.
+            fetching = Deferred.fromCoroutine(fetch_versions(self._inventory, deadline))
+            found = await with_timeout(self._clock, seconds, fetching, timed_out)
             self._first_version = found.version
             # The answer may come from a follower that lags behind.
             self.minimum_version = max(self.minimum_version, found.minimum)

@@ -46,7 +46,7 @@ def unmarked(call, released):
             for value, since in each.values.items():
                 if values and value not in values and since <= FROZEN:
                     yield f"{name} = {value}"
-        elif each.since > FROZEN:
+        elif each.since > FROZEN and each.struct.__struct_config__.omit_defaults:
             added.append(each.path)
         else:
             yield name
@@ -60,8 +60,8 @@ def test_new_calls_and_arguments_are_marked():
     assert found == [], "See Changing stored data or messages, in docs/development.md."
 
 
-def define(*line_fields, more=(), **options):
-    line = msgspec.defstruct("Line", line_fields, bases=(Arguments,), frozen=True)
+def define(*line_fields, more=(), omits=True, **options):
+    line = msgspec.defstruct("Line", line_fields, omit_defaults=omits)
     fields = [("lines", tuple[line, ...]), *more]
     arguments = msgspec.defstruct("Args", fields, bases=(Arguments,), frozen=True)
     common = {"group": "inventory", "right": "orders", "audit": "staff"}
@@ -90,6 +90,12 @@ NEXT = Since(FROZEN + 1)
 )
 def test_an_unmarked_argument_is_found(call, expected):
     assert list(unmarked(call, define(WAY))) == expected
+
+
+def test_an_argument_whose_default_would_reach_older_processes_is_found():
+    call = define(WAY, ("gift", Annotated[str, NEXT], ""), omits=False)
+
+    assert list(unmarked(call, define(WAY))) == ["send.lines.gift"]
 
 
 def test_an_unmarked_write_is_found():

@@ -75,6 +75,7 @@ def test_a_new_shop_has_nothing_to_finish(runs_every_replica):
     shop.wait(2 * UPGRADE_QUIET_SECONDS)
 
     assert (shop.minimum, shop.admin.is_unfinished) == (0, False)
+    assert not shop.clock.getDelayedCalls()
 
 
 def test_waits_for_the_operator_if_other_processes_run_replicas():

@@ -60,6 +60,7 @@ if TYPE_CHECKING:
     from cartnet.base.environment import ServerTls
     from cartnet.replication.replica.fault_gate import FaultGate
     from cartnet.replication.replica.interfaces import Responder
+    from cartnet.replication.replica.older_clients import OlderClients
     from cartnet.replication.rpc.handshake import Identity
 
 SEND_BUFFER_TRUSTED_BYTES_MAX: Final = 64 * 1024 * 1024
@@ -102,6 +103,7 @@ class ConnectionOwner(RequestService, Protocol):
     responder: Responder
     gate: FaultGate
     batcher: WriteBatcher
+    older_clients: OlderClients
     server_tls: ServerTls | None
     token_bytes: Callable[[int], bytes]
 

@@ -47,13 +47,14 @@ class Argument(NamedTuple):
 
     :ivar path: The JSON keys that lead to the field. Lists add no step, and ``*``
         stands for any key of a mapping.
+    :ivar struct: The struct that has the field.
     :ivar default: The default as a JSON value, or None if there is none.
     :ivar since: The version in the field's mark ``Since``, or 0.
     :ivar values: The version of each literal value that the field takes, or 0.
     """
 
     path: tuple[str, ...]
-    hint: Any
+    struct: type[msgspec.Struct]
     default: object
     since: int
     values: dict[object, int]
@@ -154,7 +155,10 @@ def _list_fields(struct: type[msgspec.Struct]) -> list[Argument]:
         values = dict(_literal_versions(hint))
         # A field with literal values is as old as the oldest of them.
         since = min(values.values(), default=_marked_version(hint))
-        found += [Argument((name,), hint, default, since, values), *_within(name, hint)]
+        found += [
+            Argument((name,), struct, default, since, values),
+            *_within(name, hint),
+        ]
     return found
 
 

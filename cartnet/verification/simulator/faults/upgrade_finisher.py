@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from twisted.internet.defer import Deferred, DeferredList
+from twisted.internet.defer import Deferred, DeferredList, ensureDeferred
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
@@ -74,7 +74,9 @@ class UpgradeFinisher:
         """Check that no group answers a forgotten process of the old release."""
         cluster = self._cluster
         clients = cluster.old_clients("forgotten")
-        calls = [client.call("ping", resend=True) for client in clients.values()]
+        calls = [
+            ensureDeferred(each.call("ping", resend=True)) for each in clients.values()
+        ]
         outcomes = cluster.run_until_complete(DeferredList(calls, consumeErrors=True))
         for name, (is_answered, _) in zip(clients, outcomes, strict=True):
             self._tally.require(
