@@ -179,6 +179,9 @@ class Environment:
     :ivar server_tls: the TLS settings of this process's ports, or None without TLS.
     :ivar stripe: the Stripe account that takes card payments, or None.
     :ivar outside: whether services outside the cluster may be contacted.
+    :ivar setup_problems: the text of each problem that this process has noticed in its
+        set-up, by kind (:mod:`cartnet.supervisor.problems`). Such a problem is listed
+        until the process ends, because its remedy needs a restart.
     """
 
     clock: IReactorTime
@@ -193,3 +196,4 @@ class Environment:
     server_tls: ServerTls | None = None
     stripe: StripeApi | None = None
     outside: OutsideAccess = field(default_factory=OutsideAccess)
+    setup_problems: dict[str, str] = field(default_factory=dict)

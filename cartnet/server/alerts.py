@@ -67,5 +67,5 @@ def _make_mailer(
     mail = configuration.mail
     if mail is None or not (to := configuration.alerts.mail or mail.owner):
         return None
-    mailer = Mailer(replace(mail, owner=to), reactor, environment.clock)
+    mailer = Mailer(replace(mail, owner=to), reactor, environment)
     return AlertMailer(mailer, to, settings)

@@ -91,7 +91,7 @@ def make_reset_mailer(
     from cartnet.shop.notifications.sending.mail import Mailer
 
     logos = LogoCache(pictures, environment, logger)
-    mailer = Mailer(configuration.mail, reactor, environment.clock, logos)
+    mailer = Mailer(configuration.mail, reactor, environment, logos)
     return ResetMailer(settings, mailer, environment, logger)
 
 

@@ -191,6 +191,7 @@ class ProcessHealth:
             url_failure=self.url_failure,
             mail_waiting_since=self.mail_waiting_since,
             stripe_refusals=() if stripe is None else stripe.list_key_refusals(),
+            setup_problems=dict(self.environment.setup_problems) or msgspec.UNSET,
         )
 
     def own_status(self) -> Status:

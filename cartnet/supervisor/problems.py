@@ -83,6 +83,9 @@ KINDS: Final = {
         "The log marks each gap. This problem ends when you restart cartnet.",
         is_notice=True,
     ),
+    "encoding_warning": Kind(
+        "the database cannot store every name", "", is_notice=True
+    ),
     "stripe": Kind("Stripe refuses the key", ""),
     "stripe_warning": Kind("Stripe's key lacks a permission", "", is_notice=True),
     "mail": Kind(
@@ -92,6 +95,12 @@ KINDS: Final = {
     "mail_backlog": Kind(
         "mail is delayed",
         "Nothing is lost. If this lasts, ask your mail provider about its limits.",
+        is_notice=True,
+    ),
+    "template_warning": Kind(
+        "mail is sent as plain text only",
+        "Correct the template, or replace it with this release's. Then install and "
+        "restart cartnet.",
         is_notice=True,
     ),
     "webhook": Kind(
@@ -196,6 +205,9 @@ def find_problems(
         check_disks(findings, status.disks, status.address, status.name)
         _check_certificates(findings, status, now)
         _check_deliveries(findings, status)
+        for kind, text in (status.setup_problems or {}).items():
+            if kind in KINDS:  # A newer release may report other kinds.
+                findings.add(kind, "", text, status.name)
     _check_logs(findings, statuses)
     _check_stripe(findings, statuses)
     if (age := mail_backlog_seconds(statuses, now) or 0) >= MAIL_BACKLOG_SECONDS:

@@ -73,9 +73,14 @@ def releases_from(oldest: str) -> tuple[str, ...]:
     return RELEASES[RELEASES.index(oldest) :]
 
 
+def open_archive(name: str) -> tarfile.TarFile:
+    """Open the archive ``NAME.tar.xz`` of this package."""
+    return tarfile.open(Path(__file__).with_name(f"{name}.tar.xz"))
+
+
 def extract(name: str, folder: Path) -> None:
     """Unpack the archive ``NAME.tar.xz`` of this package into a folder."""
-    with tarfile.open(Path(__file__).with_name(f"{name}.tar.xz")) as archive:
+    with open_archive(name) as archive:
         # Extraction filters need Python 3.11.4, and Debian 12 has 3.11.2.
         archive.extraction_filter = getattr(tarfile, "data_filter", None)
         archive.extractall(folder)

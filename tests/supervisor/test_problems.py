@@ -68,6 +68,10 @@ EXAMPLES = {
         "The logs in /log on 10.0.0.1 have gaps. Lost audit events: at least 30. Other"
         " lost entries: at least 2.",
     ),
+    "encoding_warning": (
+        {"setup_problems": {"encoding_warning": "It is LATIN1.", "of_0.99": "New."}},
+        "It is LATIN1.",
+    ),
     "stripe": ({"stripe_refusals": ("It has expired.",)}, "It has expired."),
     "stripe_warning": ({"stripe_refusals": (NO_DISPUTES,)}, NO_DISPUTES),
     "mail": (
@@ -77,6 +81,10 @@ EXAMPLES = {
     "mail_backlog": (
         {"mail_waiting_since": NOW - 300},
         "The oldest unsent mail has been waiting for 5 minutes.",
+    ),
+    "template_warning": (
+        {"setup_problems": {"template_warning": "It has failed."}},
+        "It has failed.",
     ),
     "webhook": (
         {"deliveries": (DeliveryFailure("webhook:ERP", "refused"),)},

@@ -160,6 +160,8 @@ class Status(msgspec.Struct, frozen=True):
     :ivar mail_waiting_since: the Unix time since which the oldest mail has waited, or 0
         if none waits; None unless this replica's process sends the mail.
     :ivar logs: what its process could not write to the logs; absent if all is well.
+    :ivar setup_problems: its process's ``Environment.setup_problems``; absent if there
+        are none.
     """
 
     name: str
@@ -203,6 +205,7 @@ class Status(msgspec.Struct, frozen=True):
     url_failure: str | None = None
     mail_waiting_since: int | None = None
     logs: LogStatus | msgspec.UnsetType = msgspec.UNSET
+    setup_problems: dict[str, str] | msgspec.UnsetType = msgspec.UNSET
 
 
 class Heartbeat(msgspec.Struct, frozen=True):

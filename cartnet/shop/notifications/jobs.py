@@ -47,11 +47,12 @@ def make_notice_job(context: JobContext) -> NoticeJob:
 
     The recipient is not a setting, so that staff cannot change it.
     """
-    mail, clock, owner = context.configuration.mail, context.clock, None
+    mail, owner = context.configuration.mail, None
     if mail is not None and (to := mail.owner or context.configuration.alerts.mail):
         from cartnet.shop.notifications.sending.mail import Mailer
 
-        owner = Owner(to, Mailer(replace(mail, owner=to), context.reactor, clock).send)
+        mailer = Mailer(replace(mail, owner=to), context.reactor, context.environment)
+        owner = Owner(to, mailer.send)
     return NoticeJob(context, owner)
 
 
@@ -64,7 +65,7 @@ def make_mail_sender(context: JobContext) -> SendMail | None:
         return None
     from cartnet.shop.notifications.sending.mail import Mailer
 
-    mailer = Mailer(mail, context.reactor, context.clock, _logos(context))
+    mailer = Mailer(mail, context.reactor, context.environment, _logos(context))
 
     async def send(message: MailMessage, message_id: str) -> None:
         if context.environment.outside.is_open:

@@ -31,7 +31,7 @@ def _make_subscribers(
     ]
     mail = configuration.mail
     if mail is not None:
-        mailer = Mailer(mail, context.reactor, context.clock, logos)
+        mailer = Mailer(mail, context.reactor, context.environment, logos)
         compose = partial(customer_mail, settings)
         subscribers.append(
             MailSubscriber(

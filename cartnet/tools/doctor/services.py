@@ -12,6 +12,7 @@ from cartnet.server.clients import STRIPE_TEST_MODE, open_stripe
 from cartnet.server.system_environment import system_environment
 from cartnet.shop.notifications.sending.mail_check import MailChecker
 from cartnet.shop.settings.cache import SettingsCache
+from cartnet.supervisor.problems import KINDS
 from cartnet.tools.doctor.findings import (
     Finding,
     failed,
@@ -58,6 +59,8 @@ def check_mail(
             )
         else:
             yield failed("mail", f"{result.advice} Details: {result.why}")
+        for kind, text in environment.setup_problems.items():
+            yield warning("mail", f"{text} {KINDS[kind].advice}")
     if mail.owner is None:
         yield warning("mail", "Nobody is told of new orders. Set [mail] owner.")
     if not mail.is_limit_chosen:

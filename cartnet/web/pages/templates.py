@@ -91,7 +91,7 @@ class Templates:
 
     def __init__(self, files: StaticFiles, is_demo: bool = False) -> None:
         sources = {
-            path.name: path.read_text("utf-8")
+            path.name: _update_from_0_6(path.read_text("utf-8"))
             for path in files.templates.glob("*.html")
         }
         environment = _Environment(
@@ -175,6 +175,18 @@ class Templates:
             msgspec.json.decode(item, type=DisplayItem), money, lazy, level
         )
         return markup
+
+
+def _update_from_0_6(source: str) -> str:
+    """Adapt a ``components.html`` or ``item.html`` that dates from release 0.6.0.
+
+    Its cards had no level, and its ``item.title`` is now ``item.heading``.
+    """
+    card = "macro card(item, money, lazy"
+    if f"{card})" not in source and "heading = item.title if options" not in source:
+        return source
+    source = source.replace(f"{card})", f"{card}, level)")
+    return source.replace("item.title", "item.heading")
 
 
 def _address_form(country: str | None) -> object:

@@ -24,6 +24,7 @@ from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mails.mail_layout import Letterhead, MailMessage
 from cartnet.shop.notifications.sending import smtp
 from cartnet.shop.notifications.sending.mail import Mailer
+from tests.shop.memory import counting_bytes, memory_seams
 from tests.shop.notifications.smtp_server import SmtpServer
 
 reactor: Any = global_reactor
@@ -44,6 +45,7 @@ class SmtpTestCase(TestCase):
 
     def setUp(self) -> None:
         self.clock = Clock()
+        self.environment = memory_seams(self.clock, counting_bytes())
         self.serve()
 
     def serve(self, **options: Any) -> None:
@@ -66,7 +68,7 @@ class SmtpTestCase(TestCase):
         message = MailMessage(
             to, "Hi\r\nBcc: all@example.org", ["Grüezi\n.\n.."], 17, Letterhead("Ännie")
         )
-        mailer = Mailer(replace(self.settings, **settings), reactor, self.clock)
+        mailer = Mailer(replace(self.settings, **settings), reactor, self.environment)
         await mailer.send(message, "feed-7.customers")
 
     async def rejection(self, to: str = ANN) -> MailRejected:

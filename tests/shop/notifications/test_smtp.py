@@ -294,7 +294,7 @@ class ResetLinkTests(SmtpTestCase):
         logger = Logger(observer=observer)
         mail_link = ResetMailer(
             SettingsCache(ShopConfig()),
-            Mailer(self.settings, reactor, self.clock),
+            Mailer(self.settings, reactor, self.environment),
             environment,
             logger,
         )
@@ -323,7 +323,7 @@ class ResetLinkTests(SmtpTestCase):
         """Registering accounts with a stranger's address does not multiply mails."""
         mail_link = ResetMailer(
             SettingsCache(ShopConfig()),
-            Mailer(self.settings, reactor, self.clock),
+            Mailer(self.settings, reactor, self.environment),
             memory_seams(self.clock, counting_bytes()),
             quiet(),
         )

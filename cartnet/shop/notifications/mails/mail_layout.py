@@ -4,21 +4,19 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from dataclasses import dataclass, field
-from functools import cache
+from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from textwrap import indent
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-import jinja2
-
-from cartnet.base.resources import resource
+from cartnet.shop.notifications.mails import mail_template
 from cartnet.shop.settings.accent import DEFAULT_ACCENT, palettes
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Iterator, Mapping, Sequence
 
     from cartnet.shop.notifications.mails.mail_logo import Logo
+    from cartnet.shop.notifications.mails.mail_template import MailTemplate
 
 
 _ISOLATED: Final = "\u2068{}\u2069"
@@ -133,8 +131,10 @@ class MailMessage:
 
     def html(self, logo: Logo | None = None, logo_url: str | None = None) -> str:
         light, dark = palettes(self.shop.accent or DEFAULT_ACCENT)
-        return _template().render(
-            mail=self,
+        template = mail_template.load_template()
+        blocks = [new for old in self.blocks for new in _adapt(old, template)]
+        return template.render(
+            mail=replace(self, blocks=blocks),
             shop=self.shop,
             logo=logo,
             logo_url=logo_url,
@@ -167,16 +167,21 @@ def _as_text(block: Block) -> str:
     return "\n\n".join(filter(None, [block.caption, rows]))
 
 
-@cache
-def _template() -> jinja2.Template:
-    environment = jinja2.Environment(
-        loader=jinja2.FileSystemLoader(resource("web_console") / "templates" / "mail"),
-        autoescape=True,
-        undefined=jinja2.StrictUndefined,
-        trim_blocks=True,
-        lstrip_blocks=True,
-    )
-    return environment.get_template("message.html")
+def _adapt(block: Block, template: MailTemplate) -> Iterator[Block]:
+    """Yield a block, or simpler ones if the template predates a part of it.
+
+    An owner may have kept the template of an earlier release. Those before 0.10.0 know
+    neither panels nor the notes of rows.
+    """
+    if isinstance(block, Panel) and not template.reads("paragraphs"):
+        yield from (block.heading, *block.paragraphs)
+    elif isinstance(block, Table) and not template.reads("notes"):
+        rows = []
+        for row in block.rows:
+            rows += [row, *(Row(note, "") for note in row.notes)]
+        yield block._replace(rows=rows)
+    else:
+        yield block
 
 
 def isolate_bidi(text: str) -> str:

@@ -13,13 +13,13 @@ from typing import TYPE_CHECKING, Any, Literal
 from cartnet.shop.addresses.mail_addresses import encode_address
 from cartnet.shop.notifications.errors import MailRejected
 from cartnet.shop.notifications.mails.mail_layout import Panel, content_id
+from cartnet.shop.notifications.mails.mail_template import describe_failure
 from cartnet.shop.notifications.sending.smtp import submit
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from twisted.internet.interfaces import IReactorTime
-
+    from cartnet.base.environment import Environment
     from cartnet.config.notifications import Mail
     from cartnet.shop.notifications.mails.mail_layout import MailMessage
     from cartnet.shop.notifications.mails.mail_logo import Logo, LogoCache
@@ -33,16 +33,18 @@ class Mailer:
         self,
         settings: Mail,
         reactor: Any,
-        clock: IReactorTime,
+        environment: Environment,
         logos: LogoCache | None = None,
     ) -> None:
         self._settings = settings
         self._reactor = reactor
-        self._clock = clock
+        self._environment = environment
         self._logos = logos
 
     async def send(self, message: MailMessage, message_id: str) -> None:
         """Make one attempt to send a message.
+
+        If its HTML fails, only its text is sent, and a problem is listed.
 
         :param message_id: the same for every attempt, so that mail clients recognise a
             duplicate.
@@ -53,13 +55,21 @@ class Mailer:
         logo = None
         if self._logos is not None and message.shop.logo is not None:
             logo = await self._logos.get(message.shop.logo)
+        try:
+            content = _encode(message, logo, sender, recipient, message_id)
+        except Exception as error:  # An edited template can raise anything.
+            content = _encode(
+                message, None, sender, recipient, message_id, with_html=False
+            )
+            problems = self._environment.setup_problems
+            problems.setdefault("template_warning", describe_failure(error))
         await submit(
             self._settings,
             self._reactor,
-            self._clock,
+            self._environment.clock,
             sender=_mailbox(sender),
             recipient=recipient,
-            content=_encode(message, logo, sender, recipient, message_id),
+            content=content,
         )
 
     def _recipient(self, address: str) -> str:
@@ -102,24 +112,15 @@ def _encode(
     sender: str,
     recipient: str,
     message_id: str,
+    *,
+    with_html: bool = True,
 ) -> bytes:
     mail = EmailMessage(SMTP.clone(cte_type="7bit"))
     mail["Date"] = format_datetime(datetime.fromtimestamp(message.at, UTC))
     mail["Auto-Submitted"] = "auto-generated"
     mail.set_content(message.text)
-    logo_url = f"cid:{content_id(logo.png)}" if logo else None
-    mail.add_alternative(message.html(logo, logo_url), subtype="html")
-    html: Any = mail.get_body(("html",))
-    pictures = [("logo.png", logo.png)] if logo else []
-    for block in message.blocks:
-        if isinstance(block, Panel) and block.code:
-            pictures.append(("qr-code.png", block.code.png))
-    for name, png in pictures:
-        cid = f"<{content_id(png)}>"
-        html.add_related(
-            png, "image", "png", cid=cid, disposition="inline", filename=name
-        )
-        html.set_param("type", "text/html")  # RFC 2387 requires this parameter.
+    if with_html:
+        _add_html(mail, message, logo)
     for name, media_type, content in message.attachments:
         mail.add_attachment(content, *media_type.split("/"), filename=name)
     domain = _mailbox(sender).rpartition("@")[2]
@@ -135,6 +136,23 @@ def _encode(
         f"Message-ID: <{message_id}@{domain}>\r\n"
     )
     return head.encode() + mail.as_bytes()
+
+
+def _add_html(mail: EmailMessage, message: MailMessage, logo: Logo | None) -> None:
+    """Add the HTML part, with the pictures that it shows."""
+    markup = message.html(logo, f"cid:{content_id(logo.png)}" if logo else None)
+    mail.add_alternative(markup, subtype="html")
+    html: Any = mail.get_body(("html",))
+    pictures = [("logo.png", logo.png)] if logo else []
+    for block in message.blocks:
+        if isinstance(block, Panel) and block.code:
+            pictures.append(("qr-code.png", block.code.png))
+    for name, png in pictures:
+        if (cid := content_id(png)) in markup:
+            html.add_related(
+                png, "image", "png", cid=f"<{cid}>", disposition="inline", filename=name
+            )
+            html.set_param("type", "text/html")  # RFC 2387 requires this parameter.
 
 
 def _encode_header(header: Literal["From", "Subject"], text: str) -> str:

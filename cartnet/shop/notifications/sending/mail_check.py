@@ -44,7 +44,7 @@ class MailChecker:
         self._settings = settings
         self._shop = shop
         self._environment = environment
-        self._mailer = Mailer(settings, reactor, environment.clock)
+        self._mailer = Mailer(settings, reactor, environment)
 
     async def check(self, to: str, by: str) -> MailCheck:
         """Send the standard test mail to ``to``. It names ``by`` as the requester."""
