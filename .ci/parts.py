@@ -104,7 +104,7 @@ PARTS: Final = {
     "simulator": Part(("tests/simulator/*",), MUTANTS),
     "mutants": Part(MUTANTS, unread=NOT_SIMULATED),
     "seeds": Part(command=(".ci/seeds",), unread=NOT_SIMULATED),
-    "postgres": Part(("tests/postgres/*",)),
+    "postgres": Part(("tests/postgres/*",), prose=pages("postgresql")),
     "upgrades": Part(("tests/released/*",), FORMATS + PROGRAMS),
     "programs": Part(PROGRAMS),
     "processes": Part(

@@ -3,6 +3,7 @@
 Read in this order::
 
     connection.py       a non-blocking connection, driven by the reactor
+    encoding.py         checks that the database can store every name
     pool.py             the connection pool and the database's clock
     transaction.py      runs synchronous code as a pipelined transaction
     backlog_queries.py  SQL for revisions and feed offsets that includes the backlog

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 import psycopg
 
 from cartnet.postgres import schema
+from cartnet.postgres.encoding import read_encoding
 from cartnet.postgres.pool import connect
 
 if TYPE_CHECKING:
@@ -43,6 +44,7 @@ class DatabaseState(NamedTuple):
     version: str
     has_shop: bool
     unsafe_settings: list[str]
+    encoding: str
 
 
 def inspect_database(url: str, topology: Topology) -> DatabaseState:
@@ -85,4 +87,5 @@ def _inspect(connection: psycopg.Connection[Any], topology: Topology) -> Databas
         (connection.info.parameter_status("server_version") or "?").split()[0],
         version > 0,
         [name for (name,) in connection.execute(_UNSAFE_SETTINGS).fetchall()],
+        read_encoding(connection),
     )

@@ -19,6 +19,7 @@ from cartnet.postgres.connection import (
     DatabaseLost,
     DatabaseReadOnly,
 )
+from cartnet.postgres.encoding import read_encoding
 from cartnet.postgres.transaction import configure
 
 DATABASE_WRITERS_MAX: Final = 16
@@ -41,6 +42,7 @@ class ConnectionPool:
     :ivar reachable: whether the most recent query reached the database.
     :ivar not_ready_reason: why the database does not accept writes, or None if it does.
         The heartbeat keeps it up to date.
+    :ivar encoding: the database's encoding, once :meth:`prepare` has run.
     :ivar stopped: whether the pool has been closed for good.
     :ivar on_connect: a job that runs on each new connection before any other.
     """
@@ -66,6 +68,7 @@ class ConnectionPool:
         self._idle: list[DatabaseConnection] = []
         self._lent: set[DatabaseConnection] = set()
         self.on_connect: Job[None] | None = None
+        self.encoding = ""
         self.reachable = False
         self.not_ready_reason: str | None = None
 
@@ -78,6 +81,7 @@ class ConnectionPool:
                 if pid == (connection.info.backend_pid,):  # There is no pooler.
                     connection.execute(configure(local=False))
                 job(connection)
+                self.encoding = read_encoding(connection)
                 (row,) = connection.execute(_CLOCK).fetchall()
                 return float(row[0])
 

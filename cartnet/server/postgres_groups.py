@@ -12,6 +12,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import DATABASE_RETRY_SECONDS
 from cartnet.base.logs.wait_notice import WaitNotice
 from cartnet.postgres.change_notifier import ChangeNotifier
+from cartnet.postgres.encoding import describe_problem
 from cartnet.postgres.gateway.local_client import LocalClient
 from cartnet.postgres.heartbeat import DatabaseHeartbeat
 from cartnet.postgres.leader_election import LeaderElection
@@ -92,6 +93,7 @@ class DatabaseGroups:
         self._expect_data = configuration.expect_data
         self._refuses_older_backups = True
         self._logger = logger
+        self._setup_problems = environment.setup_problems
         self._on_fatal_error = on_fatal_error
         self._opening: Deferred[None] | None = None
         self._was_reachable = False
@@ -261,6 +263,8 @@ class DatabaseGroups:
                 " prevent such backups, grant the database's user CREATE on the"
                 " database, and restart cartnet"
             )
+        if problem := describe_problem(self._pool.encoding):
+            self._setup_problems["encoding_warning"] = problem
         for calls in self._calls.values():
             calls.on_elected()
         self._was_reachable = True

@@ -68,6 +68,7 @@ def check_database(configuration: Configuration) -> Iterator[Finding]:
     if configuration.engine is None:
         return
     try:
+        from cartnet.postgres import encoding
         from cartnet.postgres.inspection import DatabaseUnusable, inspect_database
         from cartnet.postgres.schema import UNEXPECTEDLY_EMPTY
     except ImportError as error:
@@ -82,11 +83,20 @@ def check_database(configuration: Configuration) -> Iterator[Finding]:
     except DatabaseUnusable as error:
         yield failed("database", sentence(error))
         return
+    if problem := encoding.describe_problem(state.encoding):
+        yield failed("database", problem)
+    elif state.encoding == encoding.UNCHECKED:
+        yield warning(
+            "database",
+            f"The database has the encoding {state.encoding}, so search misses misspelt"
+            f" words in alphabets other than Latin. {encoding.REMEDY}",
+        )
     if configuration.expect_data and not state.has_shop:
         yield failed("database", sentence(UNEXPECTEDLY_EMPTY))
         return
     contents = "has the shop's tables" if state.has_shop else "is ready for a new shop"
-    yield ok("database", f"PostgreSQL {state.version} is writable, and {contents}.")
+    if not problem:
+        yield ok("database", f"PostgreSQL {state.version} is writable, and {contents}.")
     for setting in state.unsafe_settings:
         yield warning(
             "database",
