@@ -13,6 +13,7 @@ from twisted.internet.defer import Deferred, execute
 from twisted.internet.task import Clock
 
 from cartnet.base.log_status import LogStatus
+from cartnet.replication.objects.store import ClientProcess
 from cartnet.replication.replica.status import (
     BackupStatus,
     CertificateStatus,
@@ -49,6 +50,10 @@ EXAMPLES = {
     "group": ({"stopped": "no data"}, "The inventory has stopped: no data."),
     "address": ({"url_failure": "It is down."}, "It is down."),
     "replica": ({"state": "dead"}, "The replica it1 at 10.0.0.1:5000 is dead."),
+    "older_release": (
+        {"refused": (ClientProcess("console", "10.0.0.9", 11),)},
+        "The shop refuses a process on 10.0.0.9 that runs 0.10.0.",
+    ),
     "recovery_warning": (
         {
             "recovery": Recovery(7, 100, 2),

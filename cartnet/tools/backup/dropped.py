@@ -13,6 +13,7 @@ import msgspec
 
 from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.ops.backups.archive import open_backup
+from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout.tables import RestockRow
@@ -58,21 +59,23 @@ _KINDS: Final = {
 """The kind of loss that an order event stands for. Any other is an ``other change``."""
 
 
-def find_losses(kept: Path, latest: Path) -> set[Loss]:
+def find_losses(kept: Path, latest: Path, *, is_copy: bool = False) -> set[Loss]:
     """Return the changes of money and goods that only ``latest`` holds.
 
     :param kept: the backup that is restored.
     :param latest: a later backup of the same shop, or of a restored copy of it.
+    :param is_copy: whether it is of a copy, which may lack changes that ``kept`` has.
     """
     with open_backup(kept) as old, open_backup(latest) as new:
-        return set(_Comparison(old, new).find_losses())
+        return set(_Comparison(old, new, is_copy).find_losses())
 
 
 class _Comparison:
     """Compares an old backup with a new one."""
 
-    def __init__(self, old: BackupReader, new: BackupReader) -> None:
+    def __init__(self, old: BackupReader, new: BackupReader, is_copy: bool) -> None:
         self._old, self._new = old, new
+        self._is_copy = is_copy
         self._numbers: dict[str, int | None] = {}
         self._decimals: dict[str | None, int] = {}
         for order in _rows(new, OrderRow):
@@ -80,7 +83,8 @@ class _Comparison:
             if order.decimals is not None:
                 self._decimals[order.currency] = order.decimals
         self._restocked = {
-            f"{row.group_id}-{row.order_index}" for row in _rows(new, RestockRow)
+            f"{row.group_id}-{row.order_index}"
+            for row in _rows(new, RestockRow, INVENTORY)
         }
 
     def find_losses(self) -> Iterator[Loss]:
@@ -169,8 +173,8 @@ class _Comparison:
 
     def _in_unmatched_payments(self) -> Iterator[Loss]:
         key = "order_id", "reference"
-        new = set(self._added(UnmatchedPaymentRow, *key))
-        for row in self._added(UnmatchedPaymentRow, *key, "status"):
+        new = set(self._added(UnmatchedPaymentRow, *key, group=INVENTORY))
+        for row in self._added(UnmatchedPaymentRow, *key, "status", group=INVENTORY):
             decimals = self._decimals.get(row.currency, iso_decimals(row.currency))
             amount = Currency(row.currency, decimals).format(row.amount)
             text = f"that matched no order, reference {row.reference}, {amount}"
@@ -178,14 +182,21 @@ class _Comparison:
             number = self._numbers.get(row.order_id)
             if row in new:
                 yield Loss("payment", text, row.received_at, number)
-            if row not in new or row.status != "due":
+            # A copy may only have missed that the payment was resolved.
+            if row.status != "due" or not (row in new or self._is_copy):
                 yield Loss(f"{row.status} payment", text, None, number)
 
     def _in_stock(self) -> Iterator[Loss]:
+        kind, place = "stock change", ""
+        if self._is_copy:
+            kind, place = "stock difference", " in a restored copy"
         before = _count_supplied_units(self._old)
         for item, units in _count_supplied_units(self._new).items():
-            if added := units - before.get(item, units):
-                yield Loss("stock change", f"of item {item}, {added:+}")
+            earlier = before.get(item, units)
+            if units is None or units == earlier:
+                continue
+            change = "now tracked" if earlier is None else f"{units - earlier:+}"
+            yield Loss(kind, f"of item {item}, {change}{place}")
 
 
 def _describe_refunds(
@@ -200,12 +211,13 @@ def _describe_refunds(
             yield f"for {describe_lines(lines)}{' (restocked)' if row.restock else ''}"
 
 
-def _count_supplied_units(backup: BackupReader) -> dict[str, int]:
-    """Return the units that staff have added to each item, minus those removed."""
-    items = (
-        row for row in _rows(backup, ItemRow) if row.track_stock and not row.removed
-    )
-    return {row.item: row.initial_stock + row.operator_changes for row in items}
+def _count_supplied_units(backup: BackupReader) -> dict[str, int | None]:
+    """Return the net units that staff have added to each item; None if untracked."""
+    return {
+        row.item: row.initial_stock + row.operator_changes if row.track_stock else None
+        for row in _rows(backup, ItemRow, INVENTORY)
+        if not row.removed
+    }
 
 
 def _by_order(rows: Iterable[R]) -> dict[int, list[R]]:

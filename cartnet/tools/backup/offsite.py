@@ -233,7 +233,7 @@ class _ChainDownloader:
                 if is_readable and latest.last_time < (until or saved_at):
                     continue
                 outcome = self.save(latest, None, file, pictures=False)
-                losses |= find_losses(kept, file)
+                losses |= find_losses(kept, file, is_copy=shop != chain.shop)
                 highest = max(highest, find_highest_in_backup(file))
                 warnings += [
                     f"Warning: The orders of shard {name} after {format_time(since)}"

@@ -143,6 +143,25 @@ def test_changes_outside_an_orders_history(shop, tmp_path):
     ]
 
 
+def test_an_item_that_has_begun_to_track_its_stock(shop, tmp_path):
+    shop.staff("change_item", item="mug", track_stock=False)
+    kept = back_up(shop, tmp_path / "kept")
+
+    shop.staff("change_item", item="mug", track_stock=True, stock=50)
+
+    assert dropped_since(shop, kept) == ["stock change of item mug, now tracked"]
+
+
+def test_what_a_restored_copy_lacks_is_not_called_a_change(shop, tmp_path):
+    copy = back_up(shop, tmp_path / "copy")
+    shop.staff("change_item", item="mug", stock=shop.stock("mug") + 50)
+    kept = back_up(shop, tmp_path / "kept")
+
+    (loss,) = find_losses(kept, copy, is_copy=True)
+
+    assert loss[:2] == ("stock difference", "of item mug, -50 in a restored copy")
+
+
 def test_stripes_refunds_and_disputes(tmp_path):
     with FakeStripe() as stripe:
         shop = CardShop(stripe)
