@@ -11,4 +11,5 @@ here fails, make the change depend on ``group.version(tables)``. The modules are
     version_8.py    the commands that release 0.7.0 added
     version_9.py    the commands that release 0.8.0 added
     version_10.py   the commands that release 0.9.0 added
+    version_11.py   the commands that release 0.10.0 added
 """

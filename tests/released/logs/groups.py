@@ -28,6 +28,7 @@ _COMMAND_MODULES: Final = (
     "accounts/apps/machine.py",
     "order_numbers/machine.py",
     "staff_orders/machine.py",
+    "token_expiry/machine.py",
 )
 
 

@@ -20,6 +20,7 @@ from tests.released import (
     BEFORE_V9,
     BEFORE_V10,
     BEFORE_V11,
+    BEFORE_V12,
     releases_from,
     source,
 )
@@ -30,12 +31,14 @@ from tests.released.logs.staff import Staff
 from tests.released.logs.version_8 import Version8Customers, Version8Staff
 from tests.released.logs.version_9 import Version9Customers, Version9Staff
 from tests.released.logs.version_10 import Version10Customers, Version10Staff
+from tests.released.logs.version_11 import Version11Customers, Version11Staff
 
 ACTORS: Final = {
     BEFORE_V8: (Staff, Customers),
     BEFORE_V9: (Version8Staff, Version8Customers),
     BEFORE_V10: (Version9Staff, Version9Customers),
     BEFORE_V11: (Version10Staff, Version10Customers),
+    BEFORE_V12: (Version11Staff, Version11Customers),
 }
 
 each_release = pytest.mark.parametrize("release", releases_from(BEFORE_V8))
@@ -45,6 +48,7 @@ ACTIONS: Final = 1_000
 
 LIMITS: Final = {
     "CART_LINES_MAX": 5,
+    "CART_TEXT_BYTES_MAX": 200,
     "CATALOGUE_ITEMS_MAX": 14,
     "DISCOUNTS_MAX": 5,
     "DISCOUNT_RULES_BYTES_MAX": 150,
