@@ -28,10 +28,12 @@ from tests.released import (
     releases_from,
     source,
 )
+from tests.released.stored.features import ONE_TEA
 from tests.released.stored.record import Record, install
 from tests.released.stored.shop import STORED_RELEASES, Shop, shop_in
 from tests.released.stored.version_9 import APP, MUG_PRICE, STAGED_BATCH, WEBHOOK_SECRET
 from tests.released.stored.version_10 import PHONE_ORDER, RAISED_NUMBER, WELCOME_CODE
+from tests.released.stored.version_11 import EXPIRING_TOKEN, PREORDER_DATE, TEXT_IN_CART
 from tests.system.clusters import free_ports
 from tests.system.conditions import eventually
 from tests.system.webhooks import ScriptedWebhook
@@ -257,6 +259,9 @@ def finish_orders(shop: Shop, record: Record) -> None:
         continue_with_apps(shop, record)
     if FORMATS[shop.release] >= versions.V10:
         continue_staff_orders(shop, record)
+    if FORMATS[shop.release] >= versions.V11:
+        continue_preorders(shop, record)
+        continue_follow_ups(shop, record)
 
 
 def finish_refunds(shop: Shop, record: Record) -> None:
@@ -369,6 +374,37 @@ def continue_staff_orders(shop: Shop, record: Record) -> None:
     refused = send("create_order", **PHONE_ORDER, discount_code=WELCOME_CODE)
     assert refused["error"]["details"]["reason"] == "code_already_used"
     assert send("create_order", **PHONE_ORDER)["ok"]["number"] > RAISED_NUMBER
+
+
+def continue_preorders(shop: Shop, record: Record) -> None:
+    """Release a pre-order, find a cart's text in its order, and get a token warning."""
+    call = partial(record.call, shop, "operator")
+    arrival = {"ids": ["bowl"], "expected_preorder_date": PREORDER_DATE}
+    call("change_items", items=[{**arrival, "preorder_date": ""}])
+    assert call("release_preorders", item="bowl")["released"] == 1
+    call("mark_order", order=record.orders["pre-ordered"], delivery="packed")
+
+    assert TEXT_IN_CART in str(record.call(shop, "ann", "list_orders"))
+    mail = shop.mail
+    assert mail is not None
+    eventually(
+        lambda: any(EXPIRING_TOKEN in str(each) for each in mail.received),
+        "the token's warning",
+    )
+
+
+def continue_follow_ups(shop: Shop, record: Record) -> None:
+    """Check that a stored successor and a stored exchange still limit new ones."""
+    call = partial(record.call, shop, "operator")
+    copy = call("get_order_copy", order=record.orders["replaced"])
+    assert copy["cannot_replace"]["reason"] == "already_replaced"
+
+    units = {"returned": ONE_TEA, "lines": ONE_TEA}
+    quote = call("quote_exchange", order=record.orders["half exchanged"], **units)
+    request = {"as": "operator", "call": "create_order", "args": quote["arguments"]}
+    assert record.send(shop, {**request, "key": "second tea"})["ok"]["total"] == 0
+    refused = record.send(shop, {**request, "key": "third tea"})
+    assert refused["error"]["details"]["reason"] == "too_many_returned"
 
 
 def resume_webhook(shop: Shop, record: Record) -> None:
