@@ -26,7 +26,7 @@ VARY: Final = frozenset(
         *("started_at", "ordered_at", "written_at", "paid_at", "supplied_at", "date"),
         *("acknowledged_at", "resolved_at", "due_by", "free_bytes", "folder"),
         *("starts_at", "recorded_since", "began_at", "lost_since", "modified_at"),
-        *("expires_at", "qr_code", "last_order_at"),
+        *("expires_at", "qr_code", "last_order_at", "used_at", "free_inodes"),
     }
 )
 """Fields that differ from run to run. Only their types are compared."""
