@@ -84,8 +84,6 @@ def downgrade_arguments(version: int, call: str, args: Any) -> Any:
 
     That is the omittable and the unused arguments, and the caller's kind.
     """
-    if version >= versions.NEWEST:
-        return args
     is_old = not versions.CALLER_KINDS.is_available(version)
     if is_old and isinstance(args, dict) and args.get("by"):
         args = {**args, "by": CallerId.parse(args["by"]).name}

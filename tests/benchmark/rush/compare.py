@@ -6,7 +6,7 @@ meanwhile, so all of the server's processor time belongs to the measured guests.
 
 The first page is the home page. A short visit adds an item's page and a purchase. A
 long one has ten pages, and buys three items. Chromium measures the layout shift.
-The targets for ratios apply to a comparison with 0.9.0.
+The targets for ratios apply to a comparison with 0.9.0 (``--against 0.9.0``).
 """
 
 from __future__ import annotations
