@@ -40,6 +40,14 @@ an older release has been connected for this long.
 _LOOKUP_SECONDS_MAX: Final = 0.5
 
 
+def advise_on_upgrade(*, on_postgresql: bool) -> str:
+    """Return the words that tell the operator how to finish an upgrade."""
+    step = f"once every process runs {__version__}, run `cartnet ctl finish-upgrade`"
+    if on_postgresql:
+        return f"{step}, which ends the way back"
+    return f"{step}; a shop under one twistd does that by itself after five minutes"
+
+
 class UpgradeAdmin:
     """Runs ``finish-upgrade``, at the operator's command or by itself.
 
@@ -91,6 +99,7 @@ class UpgradeAdmin:
         """
         await self._gate.require_newest(self._deadline())
         self.minimum_version = max(self.minimum_version, versions.NEWEST)
+        self._logger.info("the upgrade to {release} is finished", release=__version__)
 
     def start(self) -> None:
         self._loop = Deferred.fromCoroutine(self._run()).addErrback(self._on_failure)
@@ -125,9 +134,6 @@ class UpgradeAdmin:
         quiet_seconds = await self._gate.seconds_without_older(self._deadline())
         if quiet_seconds >= UPGRADE_QUIET_SECONDS:
             await self.finish()
-            self._logger.info(
-                "the upgrade to {release} is finished", release=__version__
-            )
 
     def _deadline(self) -> float:
         return self._clock.seconds() + SLOW_HOST_SECONDS_MAX

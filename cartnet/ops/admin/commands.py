@@ -31,6 +31,7 @@ from cartnet.shop.catalogue.calls import (
 )
 from cartnet.shop.catalogue.results import Item
 from cartnet.shop.sessions.users import OPERATOR
+from cartnet.supervisor.upgrade_admin import advise_on_upgrade
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Sequence
@@ -134,6 +135,10 @@ class AdminCommandRunner:
     def __init__(self, cluster: ClusterControl) -> None:
         self._cluster = cluster
 
+    @property
+    def _is_on_postgresql(self) -> bool:
+        return not self._cluster.topology.inventory.members
+
     async def run(self, words: list[str]) -> AdminReply:
         """Run one command and return its reply.
 
@@ -226,10 +231,8 @@ class AdminCommandRunner:
             )
         lines = [line for status in statuses for line in format_status(status)]
         if name is None and await self._cluster.upgrade.fetch_is_unfinished():
-            lines.append(
-                "the upgrade is not finished: once every process runs cartnet"
-                f" {__version__}, run finish-upgrade, which ends the way back"
-            )
+            advice = advise_on_upgrade(on_postgresql=self._is_on_postgresql)
+            lines.append(f"the upgrade is not finished: {advice}")
         return AdminReply(tuple(lines), statuses)
 
     async def _finish_upgrade(self) -> AdminReply:
@@ -237,7 +240,7 @@ class AdminCommandRunner:
         lines = [
             f"the upgrade is finished: the shop refuses releases before {__version__}"
         ]
-        if not self._cluster.topology.inventory.members:
+        if self._is_on_postgresql:
             lines += [
                 "on PostgreSQL, cartnet cannot check for older processes: upgrade or"
                 " stop any that remain, because their writes now fail",

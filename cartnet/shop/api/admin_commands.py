@@ -138,7 +138,7 @@ _ALL: Final = (
     ),
     AdminCommand(
         "finish-upgrade",
-        "shuts out every older release, for good",
+        "shuts out the processes of every older release",
         "See [Finishing the upgrade](upgrading.md#finishing-the-upgrade)",
     ),
     AdminCommand("stock [ITEM [QUANTITY]]", "shows what is in stock, or sets it"),

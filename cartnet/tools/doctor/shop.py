@@ -18,6 +18,7 @@ from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.topology import describe_group
 from cartnet.shop.api.responses import ShopId
 from cartnet.supervisor.problems import KINDS
+from cartnet.supervisor.upgrade_admin import advise_on_upgrade
 from cartnet.tools.doctor.findings import (
     Finding,
     failed,
@@ -119,7 +120,9 @@ def check_shop(configuration: Configuration, reactor: Any = None) -> Iterator[Fi
                 "If the shop's data went missing, a new shop with the demo products"
                 " would open in its place. Set [cluster] expect_data = yes.",
             )
-        yield from _list_problems(server, "The operator's page says what to do.")
+        yield from _list_problems(
+            configuration, server, "The operator's page says what to do."
+        )
     elif refusal := response.decode(ErrorResponse):
         yield failed(
             "shop",
@@ -132,7 +135,7 @@ def check_shop(configuration: Configuration, reactor: Any = None) -> Iterator[Fi
                 group = describe_group(name, "the group ").capitalize()
                 yield failed("shop", f"{group} has stopped: {reason}.")
         # Staff may be unable to log in to the operator's page.
-        yield from _list_problems(server, "See docs/monitoring.md.")
+        yield from _list_problems(configuration, server, "See docs/monitoring.md.")
     else:
         yield failed(
             "shop",
@@ -141,7 +144,9 @@ def check_shop(configuration: Configuration, reactor: Any = None) -> Iterator[Fi
         )
 
 
-def _list_problems(server: WebServer, advice: str) -> Iterator[Finding]:
+def _list_problems(
+    configuration: Configuration, server: WebServer, advice: str
+) -> Iterator[Finding]:
     """Repeat the running shop's own list of problems, which covers all its hosts."""
     response = server.get("/metrics")
     is_open = response.status == HTTPStatus.OK
@@ -155,11 +160,8 @@ def _list_problems(server: WebServer, advice: str) -> Iterator[Finding]:
         )
         return
     if "cartnet_upgrade_unfinished" in samples:
-        yield warning(
-            "upgrade",
-            "It is not finished. Once every process runs this release, run cartnet ctl"
-            " finish-upgrade, which ends the way back.",
-        )
+        step = advise_on_upgrade(on_postgresql=configuration.engine is not None)
+        yield warning("upgrade", f"It is not finished. {sentence(step)}")
     if not problems:
         yield ok("problems", "The shop reports none.")
     expired = {

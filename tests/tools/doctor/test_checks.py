@@ -150,7 +150,8 @@ cartnet_certificate_expiry_timestamp_seconds{{kind="replica",name="s1r1"}} {2**4
 """
     response = SimpleNamespace(status=200, body=metrics.encode())
 
-    assert list(_list_problems(SimpleNamespace(get=lambda _: response), "Act.")) == [
+    server = SimpleNamespace(get=lambda _: response)
+    assert list(_list_problems(SimpleNamespace(engine=None), server, "Act.")) == [
         failed("problems", "A certificate has expired (replica s1r0). Act."),
         warning("problems", "A certificate expires (replica s1r1). Act."),
     ]
