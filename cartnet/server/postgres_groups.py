@@ -38,7 +38,6 @@ from cartnet.shop.settings.file_warning import FileWarning
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from psycopg import Connection
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
@@ -233,7 +232,7 @@ class DatabaseGroups:
         self._opening.addCallback(on_opened)
         return opened
 
-    def _create_tables(self, connection: Connection[Any]) -> None:
+    def _create_tables(self, connection: Any) -> None:
         create(self._topology, connection, expect_data=self._expect_data)
         self._refuses_older_backups = refuse_older_backups(connection)
 
