@@ -65,6 +65,7 @@ class NewSession(msgspec.Struct, frozen=True):
         again.
     :ivar has_dashboard_methods: Whether to offer the payment methods that are turned on
         in Stripe's dashboard, and not only cards.
+    :ivar is_preorder: Whether the order waits for goods that have not arrived.
     """
 
     label: OrderLabel
@@ -77,6 +78,7 @@ class NewSession(msgspec.Struct, frozen=True):
     cancel_url: str
     expires_at: int
     has_dashboard_methods: bool = False
+    is_preorder: bool = False
 
 
 class Session(msgspec.Struct, frozen=True):

@@ -30,6 +30,7 @@ DELAYED_METHODS = {
 DASHBOARD_METHODS = (
     "card",
     "paypal",
+    "afterpay_clearpay",
     "klarna",
     "ideal",
     "customer_balance",

@@ -57,8 +57,9 @@ class TwoProcessTestCase(TestCase):
     def _database(self, engine: str) -> None:
         self.engine = engine
 
-    async def open(self) -> None:
-        self.processes = [DatabaseShop(self.engine, Terms()) for _ in range(2)]
+    async def open(self, payment_seconds: int = 0) -> None:
+        terms = Terms(payment_seconds=payment_seconds)
+        self.processes = [DatabaseShop(self.engine, terms) for _ in range(2)]
         for process in self.processes:
             self.addCleanup(process.pool.stop)
             await process.open()

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, Literal
 
 from cartnet.base import versions
-from cartnet.shop.orders.tables import PAYMENT_METHOD
+from cartnet.shop.orders.tables import PAYMENT_METHOD, PREORDER_HOLDER
 
 if TYPE_CHECKING:
     from cartnet.shop.orders.results import Order
@@ -45,6 +45,10 @@ WHEN total > 0
     is_refunding = 1 OR {IS_TEST_PAYMENT}))
 THEN 'on-hold' ELSE 'processing' END"""  # noqa: S608 (made of constants)
 
+_HELD_SQL: Final = f"""WHEN held_by IS NOT NULL AND (status IS NULL
+  OR REPLACE('\n' || held_by, '\n{PREORDER_HOLDER}', '') LIKE '%\n%') THEN 'on-hold'"""
+"""The case of a hold. An unpaid order needs a holder that is not a pre-ordered item."""
+
 _UNPAID: Final = "SELECT log_index FROM holds"
 _UNSHIPPED: Final = (
     "SELECT log_index FROM orders WHERE delivery IS NULL AND status IS NULL",
@@ -65,8 +69,7 @@ Each query reads a table or a partial index that holds no finished orders.
 def status_sql(version: int) -> str:
     """Return the SQL expression for an order's status, in a format version's tables."""
     can_be_held = versions.APP_HOLDS.is_available(version)
-    held = "WHEN held_by IS NOT NULL THEN 'on-hold'" if can_be_held else ""
-    return _STATUS_SQL.replace("{held}", held)
+    return _STATUS_SQL.replace("{held}", _HELD_SQL if can_be_held else "")
 
 
 def status_of(order: Order) -> Status:
@@ -75,7 +78,9 @@ def status_of(order: Order) -> Status:
     if order.status == "cancelled" or order.delivery == "returned":
         paid = [r for r in order.refunds if r.status == "done" and not r.not_owed]
         return "refunded" if 0 < total <= sum(r.amount for r in paid) else "cancelled"
-    if order.held_by:
+    # Apps book an order that is on hold as a sale, which an unpaid pre-order is not.
+    is_held_by_caller = any(not h.startswith(PREORDER_HOLDER) for h in order.held_by)
+    if is_held_by_caller or (order.held_by and order.status != "unpaid"):
         return "on-hold"
     if order.status == "unpaid":
         is_transfer = method is not None and method.id == "bank_transfer"

@@ -8,6 +8,7 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.base.limits import ITEM_IDS_MAX
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.call import Call
@@ -58,6 +59,7 @@ class PageProductsArgs(Arguments, frozen=True):
     descending: Flag = False
     offset: Total = 0
     limit: Total = 1
+    only_preorders: Annotated[Flag, Since(versions.V12)] = False
 
 
 class ProductIds(msgspec.Struct, frozen=True):

@@ -14,7 +14,7 @@ from cartnet.replication.objects.group import version
 from cartnet.replication.objects.tables import Tables, padded
 from cartnet.shop.catalogue import sale_prices, view
 from cartnet.shop.catalogue.rules import to_response, with_description
-from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.catalogue.tables import HAS_SELLING_FIELDS, ItemRow
 from cartnet.shop.product_ids.calls import (
     PageProductsArgs,
     Product,
@@ -34,6 +34,14 @@ _TYPES: Final = {
     "variation": "kind = 'item' AND parent_id > 0",
     "category": "kind = 'category'",
 }
+
+_IS_PREORDER: Final = f"""CASE WHEN kind = 'item' THEN name ELSE (
+  SELECT name FROM product_ids AS v
+  WHERE v.parent_id > 0 AND v.parent_id = product_ids.id
+  ORDER BY availability, price, id LIMIT 1) END
+IN (SELECT item FROM items WHERE {HAS_SELLING_FIELDS} AND removed = 0
+  AND preorder_date IS NOT NULL)"""  # noqa: S608 (made of constants)
+"""The condition that an item, or the variant that represents a group, is awaited."""
 
 
 def find_ids(tables: Tables, skus: Sequence[str]) -> dict[str, ProductIds]:
@@ -102,6 +110,8 @@ def _conditions(args: PageProductsArgs) -> Iterator[tuple[str, Sequence[object]]
     ):
         if value is not None:
             yield sql, [int(value)]
+    if args.only_preorders:
+        yield _IS_PREORDER, ()
     if patterns := [f"% {each} %" for each in args.categories]:
         yield " OR ".join(["category_ids LIKE ?"] * len(patterns)), patterns
     if args.text:

@@ -55,7 +55,7 @@ async def _release(request: AppRequest, order: Order, status: str) -> Order:
     if (name := request.app.name) in order.held_by:
         own = str(CallerId(name, "token"))
         order = await request.send(calls.RELEASE_ORDER(order=order.id, holder=own))
-    else:
+    elif status_of(order) != status:
         order = await _note_blocked_attempt(request, order, "release")
     if (actual := status_of(order)) != status:
         request.ignore(f"The status {status} was ignored: the order remains {actual}.")

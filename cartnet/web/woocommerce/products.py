@@ -51,7 +51,12 @@ _SORTS: Final[dict[str, ProductSort]] = {
     "count": "product_count",
 }
 _HIDDEN: Final = {"any": None, "publish": False, "private": True, "draft": True}
-_SOLD_OUT: Final = {"any": None, "instock": False, "outofstock": True}
+_SOLD_OUT: Final = {
+    "any": None,
+    "instock": False,
+    "onbackorder": False,
+    "outofstock": True,
+}
 _STOCK_FIELDS: Final = {"stock", "track_stock"}
 _UNSUPPORTED: Final = (
     *("slug", "featured", "tag", "brand", "shipping_class", "tax_class", "product"),
@@ -73,6 +78,7 @@ async def _list(types: tuple[ProductType, ...], request: AppRequest) -> Page:
     if is_valid(whole := query.text("sku") or "", ItemId):
         skus += (whole,)  # A SKU may contain a comma.
     wanted = query.values("type") or types
+    stock_status = query.choice("stock_status", _SOLD_OUT, "any")
     args = PageProductsArgs(
         types=tuple(each for each in types if each in wanted),
         ids=query.integers("include"),
@@ -82,7 +88,8 @@ async def _list(types: tuple[ProductType, ...], request: AppRequest) -> Page:
         skus=skus,
         text=query.text("search"),
         hidden=_HIDDEN[query.choice("status", _HIDDEN, "any")],
-        sold_out=_SOLD_OUT[query.choice("stock_status", _SOLD_OUT, "any")],
+        sold_out=_SOLD_OUT[stock_status],
+        only_preorders=stock_status == "onbackorder",
         since=query.time("after"),
         until=min(ends, default=None),
         modified_since=query.start_with_overlap("modified_after"),

@@ -76,6 +76,12 @@ class IndexTests(TestCase):
         ]:
             assert list(await listed(store, **filters)) == expected
 
+    async def test_preorders(self):
+        _, store = await open_shop(self)
+        details = {"group": "Oils", "preorder_date": "2099-01-01"}
+        await store.propose(PutItem(None, None, "OIL", "Oil", 5, 1, **details))
+        assert set(await listed(store, only_preorders=True)) == {"Oils", "OIL"}
+
     async def test_a_purchase_modifies_its_item(self):
         shop, store = await open_shop(self)
         ada = await shop.new_customer()

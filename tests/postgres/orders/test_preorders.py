@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from twisted.internet.defer import gatherResults
 
+from cartnet.base import versions
 from cartnet.shop.carts.commands import AddToCart, SetCartTexts
 from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.carts.texts import LineText
@@ -11,7 +12,8 @@ from cartnet.shop.catalogue.commands import ChangeItems, SharedChange
 from cartnet.shop.catalogue.details import TextField
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.customers.deletion import open_orders
-from cartnet.shop.orders.commands import ReleaseOrder
+from cartnet.shop.orders.commands import HoldOrder, ReleaseOrder
+from cartnet.shop.orders.statuses import status_sql
 from cartnet.shop.preorders.queries import find_waiting
 from cartnet.shop.refunds.commands import RefundOrder
 from tests.postgres.two_processes import TwoProcessTestCase, check_out
@@ -47,6 +49,21 @@ class RaceTests(TwoProcessTestCase):
 
         [found] = await self.waiting("A")
         self.assertEqual(found.id, (await checkout).id)
+
+    async def test_unpaid_preorder_is_pending_unless_an_app_holds_it(self):
+        await self.open(payment_seconds=600)
+        await self.change(preorder_date=DATE)
+        shopper = await self.shop.new_customer("s1")
+        await shopper.add("B")
+        order = await shopper.order("A")
+
+        def read_status(tables):
+            tables.cursor.execute(f"SELECT {status_sql(versions.NEWEST)} FROM orders")
+            return tables.cursor.fetchone()[0]
+
+        self.assertEqual(await self.shard.read(read_status), "pending")
+        await self.shard.propose(HoldOrder(None, None, order.id, by="fraud"))
+        self.assertEqual(await self.shard.read(read_status), "on-hold")
 
     async def test_release_and_refund_each_end_their_hold(self):
         await self.open()

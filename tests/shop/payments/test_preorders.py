@@ -19,3 +19,14 @@ def test_failed_refund_is_owed_and_the_line_is_not(shop):
     assert shop.due() == [order]
     assert "held_by" not in shop.get(order)
     assert refusal(shop.staff, "ship_order", order=order)[0] == "conflict"
+
+
+def test_stripes_page_offers_neither_afterpay_nor_klarna(shop):
+    def offered():
+        return set(shop.account.session(shop.start()[1])["payment_method_types"])
+
+    shop.change(stripe_methods="dashboard")
+    usual = offered()
+    shop.staff("change_items", items=[{"ids": ["A"], "preorder_date": DATE}])
+
+    assert usual - offered() == {"afterpay_clearpay", "klarna"}

@@ -51,3 +51,54 @@ class PreorderTests(OrdersTestCase):
 
         self.assertIn(f'(ring) [2 \u00d7 ""{TEXT}""]', orders)
         self.assertEqual((labels.count('\n"2"'), labels.count('\n"4"')), (1, 0))
+
+
+class StatusTests(OrdersTestCase):
+    def listed(self, path):
+        return [each.get("sku", each["id"]) for each in self.wc("GET", path).json]
+
+    def assert_status(self, number, status):
+        self.assertEqual(self.wc("GET", f"orders/{number}").json["status"], status)
+        for each in ("pending", "on-hold"):
+            is_listed = number in self.listed(f"orders?status={each}")
+            self.assertEqual(is_listed, each == status)
+
+    def test_unpaid_preorder_has_the_status_of_any_unpaid_order(self):
+        self.put("ring", stock=10, preorder_date=DATE)
+        version = self.call("get_settings")["version"]
+        methods = [{"id": "outside"}]
+        self.call("change_settings", expected_version=version, payment_methods=methods)
+        self.buy("ring")
+        self.assert_status(4, "pending")
+        self.assertEqual(self.write(4, status="pending"), "pending")
+        self.assertEqual(self.stored(4)["changes"], [])
+
+        holder = self.create_key("fraud", holds=True)
+        self.write(4, holder, status="on-hold")
+        self.assert_status(4, "on-hold")
+        self.write(4, holder, status="pending")
+        self.assert_status(4, "pending")
+
+        self.write(4, self.bank, set_paid=True)
+        self.assert_status(4, "on-hold")
+
+    def test_filter_onbackorder_lists_the_products_with_that_status(self):
+        self.put("ring", stock=10, preorder_date=DATE)
+        self.put("gone", stock=0, preorder_date=DATE)
+        for sku, group, price, more in (
+            ("cap-s", "Cap", 100, {"preorder_date": DATE}),
+            ("cap-l", "Cap", 200, {}),
+            ("hat-s", "Hat", 100, {}),
+            ("hat-l", "Hat", 200, {"preorder_date": DATE}),
+        ):
+            self.put(sku, stock=5, price=price, group=group, option=sku, **more)
+
+        found = self.wc("GET", "products?stock_status=onbackorder").json
+
+        products = self.wc("GET", "products?per_page=100").json
+        awaited = [each for each in products if each["stock_status"] == "onbackorder"]
+        self.assertEqual((found, len(found)), (awaited, 2))
+        (hat,) = [each["id"] for each in products if each["name"] == "Hat"]
+        variations = f"products/{hat}/variations?stock_status=onbackorder"
+        self.assertEqual(self.listed(variations), ["hat-l"])
+        self.assertIn("ring", self.listed("products?stock_status=instock"))

@@ -101,6 +101,9 @@ def to_params(session: NewSession) -> SessionCreateParams:
         # Exclude bank transfers to Stripe, because they might cover just a part of the
         # total.
         params["excluded_payment_method_types"] = ["customer_balance"]
+        if session.is_preorder:
+            # Afterpay forbids pre-orders, and Klarna wants to be charged at shipment.
+            params["excluded_payment_method_types"] += ["afterpay_clearpay", "klarna"]
     else:
         # "card" includes wallets that hold cards, such as Apple Pay.
         params["allowed_payment_method_types"] = ["card"]

@@ -179,6 +179,7 @@ class StripeService:
             cancel_url=page,
             expires_at=now + min(seconds, _SESSION_SECONDS_MAX),
             has_dashboard_methods=bool(method and method.dashboard),
+            is_preorder=any(line.waiting for line in order.lines),
         )
 
     async def check_session(self, order_id: str) -> None:
