@@ -5,6 +5,7 @@ Read in this order::
     calls.py    the API calls and their arguments
     results.py  the API's response, and each shard's part of it
     queries.py  counts a shard's orders and users, and adds up its sales
+    sold.py     the rule for the orders that count as sold
     takings.py  adds up a shard's payments by method, and its units sold
     routes.py   combines the shards' figures at a balancer
 """

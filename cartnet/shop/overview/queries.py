@@ -8,11 +8,13 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import defaultdict
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
+from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.orders.responses import stored_currency
 from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE
+from cartnet.shop.orders.statuses import IS_TEST_PAYMENT
 from cartnet.shop.orders.tables import PAYMENT_METHOD, OrderRow
 from cartnet.shop.overview.results import OrderCounts, SalesPart, Subtotal
 from cartnet.shop.refunds.shipping_hold import held_orders
@@ -42,14 +44,27 @@ _SALES: Final = (
     " CASE WHEN status IS NULL AND ("
     "EXISTS (SELECT 1 FROM payments WHERE payments.log_index = orders.log_index)"
     f" OR {PAYMENT_METHOD} IS NULL)"
-    " THEN 1 ELSE 0 END FROM orders WHERE placed_at >= ? AND placed_at < ?"
+    " THEN 1 ELSE 0 END, (SELECT COUNT(*) FROM payments AS p"
+    " WHERE p.log_index = orders.log_index AND ({is_test}))"
+    " FROM orders WHERE placed_at >= ? AND placed_at < ?"
     " AND (placed_at > ? OR log_index > ?) ORDER BY placed_at, log_index LIMIT ?"
 )
-"""Selects one batch of a period's orders. The last column is 1 for a paid order.
+"""Selects one batch of a period's orders, as :class:`_Sale`.
 
 A placed order that has no payment method counts as paid. Refunds use the same rule.
 The test for a payment comes first, because it costs less than parsing the breakdown.
 """
+
+
+class _Sale(NamedTuple):
+    placed_at: int
+    log_index: int
+    currency: str | None
+    decimals: int | None
+    total: int
+    refunded: int | None
+    is_paid: int
+    is_test: int
 
 
 def count_orders(tables: Tables) -> OrderCounts:
@@ -82,24 +97,34 @@ def sum_sales(
         batch.
     """
     since, last_index = after or (midnights[0], -1)
+    knows_tests = versions.TEST_PAYMENTS.is_available(group.version(tables))
+    sql = _SALES.replace("{is_test}", IS_TEST_PAYMENT if knows_tests else "1 = 0")
     tables.cursor.execute(
-        _SALES, (since, midnights[-1], since, last_index, ORDERS_PER_PART)
+        sql, (since, midnights[-1], since, last_index, ORDERS_PER_PART)
     )
-    rows = tables.cursor.fetchall()
-    paid: dict[tuple[str | None, int | None, int], list[tuple[int, int, int]]]
-    paid = defaultdict(list)
-    for placed_at, index, code, decimals, total, refunded, is_paid in rows:
-        if is_paid:
-            day = bisect_right(midnights, placed_at) - 1
-            paid[code, decimals, day].append((index, total, int(refunded or 0)))
+    rows = [*map(_Sale._make, tables.cursor.fetchall())]
+    paid = [row for row in rows if row.is_paid]
+    has_more = len(rows) == ORDERS_PER_PART
+    return SalesPart(
+        _add_up(tables, midnights, paid),
+        (rows[-1].placed_at, rows[-1].log_index) if has_more else None,
+        _add_up(tables, midnights, [row for row in paid if row.is_test]),
+    )
+
+
+def _add_up(
+    tables: Tables, midnights: Sequence[int], sales: Sequence[_Sale]
+) -> tuple[Subtotal, ...]:
+    groups = defaultdict(list)
+    for sale in sales:
+        day = bisect_right(midnights, sale.placed_at) - 1
+        groups[sale.currency, sale.decimals, day].append(sale)
     subtotals = []
-    for (_, _, day), orders in paid.items():
-        indexes, totals, refunds = zip(*orders, strict=True)
-        sample = tables.get(OrderRow, indexes[0])
+    for (_, _, day), orders in groups.items():
+        sample = tables.get(OrderRow, orders[0].log_index)
         assert sample is not None, "placed orders are never deleted"
         code, decimals = stored_currency(tables, sample)
-        subtotals.append(
-            Subtotal(code, decimals, day, len(orders), sum(totals), sum(refunds))
-        )
-    has_more = len(rows) == ORDERS_PER_PART
-    return SalesPart(tuple(subtotals), (rows[-1][0], rows[-1][1]) if has_more else None)
+        total = sum([order.total for order in orders])
+        refunded = sum([int(order.refunded or 0) for order in orders])
+        subtotals.append(Subtotal(code, decimals, day, len(orders), total, refunded))
+    return tuple(subtotals)

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import msgspec
 
 
-class DaySales(msgspec.Struct, frozen=True):
+class DaySales(msgspec.Struct, frozen=True, omit_defaults=True):
     """The paid orders that were placed on one day. Cancelled orders do not count.
 
     :ivar date: The day in the shop's time zone, such as ``2026-12-31``.
@@ -15,6 +15,7 @@ class DaySales(msgspec.Struct, frozen=True):
         selects the day's orders in ``find_orders``.
     :ivar amount: The orders' totals, with tax and shipping, less ``refunded``.
     :ivar refunded: The refunds of these orders, whenever they were made.
+    :ivar test_amount: The part of ``amount`` that was paid in Stripe's test mode.
     """
 
     date: str
@@ -23,6 +24,7 @@ class DaySales(msgspec.Struct, frozen=True):
     orders: int
     amount: int
     refunded: int
+    test_amount: int = 0
 
 
 class Sales(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -94,14 +96,16 @@ class Subtotal(NamedTuple):
     refunded: int
 
 
-class SalesPart(msgspec.Struct, frozen=True):
+class SalesPart(msgspec.Struct, frozen=True, omit_defaults=True):
     """A part of one shard's sales.
 
     :ivar next: The time and log index of the last order read, or null at the end.
+    :ivar tests: The part of ``subtotals`` that was paid in Stripe's test mode.
     """
 
     subtotals: tuple[Subtotal, ...]
     next: tuple[int, int] | None
+    tests: tuple[Subtotal, ...] = ()
 
 
 class MethodTakings(msgspec.Struct):

@@ -25,6 +25,7 @@ from cartnet.shop.overview.results import (
     OrderCounts,
     Overview,
     Sales,
+    SalesPart,
     Subtotal,
     Takings,
 )
@@ -91,13 +92,13 @@ class OverviewRoutes:
         to_pack, unpaid, refunds_due = [
             min(sum(kind), ORDERS_COUNTED_MAX) for kind in zip(*counts, strict=True)
         ]
-        subtotals = [subtotal for _, each in shards for subtotal in each]
+        parts = [part for _, each in shards for part in each]
         return Overview(
             to_pack,
             unpaid,
             refunds_due,
             settings.timezone,
-            _sales_by_currency(subtotals, dates, midnights),
+            _sales_by_currency(parts, dates, midnights),
             await self._read_low_stock(settings.low_stock, deadline),
         )
 
@@ -182,40 +183,46 @@ async def _ask(shard: Client, call: BoundCall[T], deadline: float) -> T:
 
 async def _read_shard(
     shard: Client, midnights: Sequence[int], deadline: float
-) -> tuple[OrderCounts, list[Subtotal]]:
+) -> tuple[OrderCounts, list[SalesPart]]:
     """Read a shard's figures in parts, so that its other reads run in between."""
     counts = await _ask(shard, calls.COUNT_ORDERS(), deadline)
-    subtotals: list[Subtotal] = []
+    parts = []
     after = None
     while True:
         part = await _ask(shard, calls.SUM_SALES(tuple(midnights), after), deadline)
-        subtotals += part.subtotals
+        parts.append(part)
         if (after := part.next) is None:
-            return counts, subtotals
+            return counts, parts
 
 
 def _sales_by_currency(
-    subtotals: Iterable[Subtotal], dates: Sequence[date], midnights: Sequence[int]
+    parts: Iterable[SalesPart], dates: Sequence[date], midnights: Sequence[int]
 ) -> tuple[Sales, ...]:
     by_currency: dict[tuple[str | None, int | None], list[list[Subtotal]]]
     by_currency = defaultdict(lambda: [[] for _ in dates])
-    for each in subtotals:
-        by_currency[each.currency, each.decimals][each.day].append(each)
+    tests: Counter[tuple[str | None, int | None, int]] = Counter()
+    for part in parts:
+        for each in part.subtotals:
+            by_currency[each.currency, each.decimals][each.day].append(each)
+        for each in part.tests:
+            tests[each.currency, each.decimals, each.day] += each.total - each.refunded
 
-    def day_sales(day: int, parts: Sequence[Subtotal]) -> DaySales:
-        refunded = sum([part.refunded for part in parts])
+    def day_sales(currency: tuple[str | None, int | None], day: int) -> DaySales:
+        subtotals = by_currency[currency][day]
+        refunded = sum([each.refunded for each in subtotals])
         return DaySales(
             dates[day].isoformat(),
             since=midnights[day],
             until=midnights[day + 1],
-            orders=sum([part.orders for part in parts]),
-            amount=sum([part.total for part in parts]) - refunded,
+            orders=sum([each.orders for each in subtotals]),
+            amount=sum([each.total for each in subtotals]) - refunded,
             refunded=refunded,
+            test_amount=tests[(*currency, day)],
         )
 
     sales = [
-        Sales(tuple([day_sales(*day) for day in enumerate(days)]), *currency)
-        for currency, days in by_currency.items()
+        Sales(tuple([day_sales(currency, day) for day in range(len(dates))]), *currency)
+        for currency in by_currency
     ]
     sales.sort(key=lambda each: (each.currency or "", each.decimals or 0))
     return tuple(sales)

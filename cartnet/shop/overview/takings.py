@@ -16,6 +16,7 @@ from cartnet.shop.orders.responses import decode_entry, stored_currency
 from cartnet.shop.orders.statuses import IS_TEST_PAYMENT
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.overview.results import BestSeller, MethodSubtotal, TakingsPart
+from cartnet.shop.overview.sold import counts_as_sold
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds.failures import NOT_OWED
 from cartnet.shop.refunds.history import MOVED, credit_of
@@ -33,15 +34,17 @@ LINES_PER_PART: Final = 2000
 """The number of order lines after which a part ends early, to limit its size."""
 
 _IS_DUPLICATE: Final = f"""o.is_follow_up = 1 AND EXISTS (
-    SELECT 1 FROM payments WHERE log_index = o.copied_from AND moves_to = o.log_index)
-  OR o.status = 'cancelled'
-  AND NOT EXISTS (SELECT 1 FROM orders WHERE log_index = p.moves_to) AND EXISTS (
-    SELECT 1 FROM order_events WHERE order_index = o.log_index AND what = '{MOVED}')
+    SELECT 1 FROM payments
+    WHERE log_index = o.copied_from AND moves_to = o.log_index AND event < p.event)
+  OR o.status = 'cancelled' AND (
+    EXISTS (SELECT 1 FROM payments WHERE log_index = p.moves_to AND event < p.event)
+    OR NOT EXISTS (SELECT 1 FROM orders WHERE log_index = p.moves_to) AND EXISTS (
+      SELECT 1 FROM order_events WHERE order_index = o.log_index AND what = '{MOVED}'))
 """  # noqa: S608 (made of constants)
 """The condition for a payment that counts on another order.
 
-A successor's payment counts on the original, which received it. A payment that staff
-have moved by hand counts on the order that they moved it to.
+A payment that an original and its successor share counts where it was recorded first.
+A payment that staff have moved by hand counts on the order that they moved it to.
 """
 
 _EVENTS: Final = f"""SELECT e.at, e.order_index, e.number, e.what,
@@ -93,8 +96,7 @@ def sum_takings(tables: Tables, today: int, after: tuple[int, int, int]) -> Taki
     tables.cursor.execute(_EVENTS, (after[0], *after, EVENTS_PER_PART))
     events, lines, end = [], 0, None
     for count, event in enumerate(map(_Event._make, tables.cursor.fetchall()), 1):
-        if not event.is_test:
-            events.append(event)
+        events.append(event)
         lines += event.lines
         if count == EVENTS_PER_PART or lines >= LINES_PER_PART:
             end = event.at, event.order, event.number
@@ -122,7 +124,7 @@ def _sum_money(
 ) -> Iterator[MethodSubtotal]:
     groups = defaultdict(list)
     for event in events:
-        if event.payment_event is None:
+        if event.payment_event is None or event.is_test:
             continue
         amounts = _received(event), _paid_back(event, refunds.get(event.order, ()))
         if any(amounts):
@@ -167,13 +169,13 @@ def _chosen_method(event: _Event) -> str | None:
 
 
 def _is_sale(event: _Event) -> bool:
-    """Apply the rule of the export of products sold."""
-    if event.status is not None:
-        return False
-    if event.payment_event is not None:
-        return True
-    is_exchange = event.staff_entry and decode_entry(event.staff_entry).returned
-    return not is_exchange and _chosen_method(event) is None
+    return counts_as_sold(
+        event.status or "placed",
+        decode_entry(event.staff_entry) if event.staff_entry else None,
+        has_payment=event.payment_event is not None,
+        is_test=bool(event.is_test),
+        has_payment_method=_chosen_method(event) is not None,
+    )
 
 
 def _sum_units(

@@ -11,6 +11,7 @@ from cartnet.base.contact import Contact
 from cartnet.base.currencies import Currency, format_amount
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.orders.calls import FIND_ORDERS
+from cartnet.shop.overview.sold import counts_as_sold
 from cartnet.shop.sessions.users import is_guest
 from cartnet.web.files.csv_format import escape_cell
 from cartnet.web.files.order_export import ORDERS_PER_EXPORT_PAGE, search_arguments
@@ -87,7 +88,7 @@ class TotalsFile(NamedTuple):
         yield csv.encode([], (*self.titles, *_FIGURES))
         totals: dict[tuple[Currency, str], _Total] = {}
         while True:
-            for order in filter(_is_paid, page.orders):
+            for order in filter(_is_sale, page.orders):
                 for key, share in self.split(order):
                     share.first_at = share.last_at = order.placed_at or 0
                     total = totals.setdefault((order.currency_or(default), key), share)
@@ -104,14 +105,14 @@ class TotalsFile(NamedTuple):
             )
 
 
-def _is_paid(order: Order) -> bool:
-    """Apply the rule of the overview, but without test payments and free exchanges."""
-    if order.status != "placed":
-        return False
-    if order.payment:
-        return not order.payment.test
-    is_exchange = order.staff_entry and order.staff_entry.returned
-    return not is_exchange and order.payment_method is None
+def _is_sale(order: Order) -> bool:
+    return counts_as_sold(
+        order.status,
+        order.staff_entry,
+        has_payment=order.payment is not None,
+        is_test=order.payment is not None and order.payment.test,
+        has_payment_method=order.payment_method is not None,
+    )
 
 
 def _by_product(order: Order) -> Iterator[tuple[str, _Total]]:

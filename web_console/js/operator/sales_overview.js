@@ -219,9 +219,10 @@ function salesCard(sales, index, namesCurrency, timezone) {
   const days = sales.days.slice(sales.days.length / 2);
   const before = sales.days.slice(0, days.length);
   const money = (amount) => formatMoney(amount, sales);
-  const sum = (field, period = days) => period.reduce((total, day) => total + day[field], 0);
+  const sum = (field, period = days) => period.reduce((total, day) => total + (day[field] ?? 0), 0);
   const change = (field) => changeBadge(sum(field), sum(field, before));
   const refunded = sum("refunded");
+  const [tests, testsBefore] = [sum("test_amount"), sum("test_amount", before)];
   return section(
     `sales-${index}`,
     namesCurrency ? `Revenue in ${currency}` : "Revenue",
@@ -236,6 +237,13 @@ function salesCard(sales, index, namesCurrency, timezone) {
           h("span", { class: "tile-value" }, money(sum("amount"))),
           change("amount"),
         ),
+        tests > 0 &&
+          h(
+            "p",
+            {},
+            h("span", { class: "badge warn" }, `Includes ${money(tests)} of test payments`),
+            " No money has arrived for those, so the takings leave them out.",
+          ),
         h(
           "p",
           { class: "muted" },
@@ -254,6 +262,7 @@ function salesCard(sales, index, namesCurrency, timezone) {
           { class: "muted small" },
           `The ${days.length} days before: ${money(sum("amount", before))}`,
           ` from ${plural(sum("orders", before), "order")}`,
+          testsBefore > 0 && `, including ${money(testsBefore)} of test payments`,
         ),
         chart(days, before, money),
       ),

@@ -1,0 +1,26 @@
+"""The rule for the orders that count among the best sellers and in exports of sales."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from cartnet.shop.orders.results import StaffEntry
+
+
+def counts_as_sold(
+    status: str,
+    entry: StaffEntry | None,
+    *,
+    has_payment: bool,
+    is_test: bool,
+    has_payment_method: bool,
+) -> bool:
+    """Return whether an order is placed, and paid with real money.
+
+    An order without a payment method counts as paid, unless it is a free exchange.
+    """
+    if status != "placed" or is_test:
+        return False
+    is_exchange = entry is not None and bool(entry.returned)
+    return has_payment or not (has_payment_method or is_exchange)
