@@ -287,6 +287,9 @@ FRESH_GUESTS: Final = Capability(V11)
 LISTED_COPIES: Final = Capability(V11)
 """An order lists its copies, which can replace it or exchange some of its units."""
 
+MATCHED_PAYMENTS: Final = Capability(V12)
+"""A replaced order's late payment is compared with the payments of its successors."""
+
 STAFF_DISCOUNTS: Final = Capability(V11)
 """Staff can give a discount without a code."""
 

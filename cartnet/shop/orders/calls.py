@@ -480,8 +480,9 @@ CONFIRM_PAYMENT: Final = Call(
     ConfirmPaymentArgs,
     "staff",
     "Record a payment. An order that was waiting for payment becomes placed. If the"
-    " order was cancelled, a refund becomes due. The response is the order as it was"
-    " just after the payment. On a replaced order, staff must send `another_payment`",
+    " order was cancelled, a refund becomes due, unless its successor already has this"
+    " payment. The response is the order as it was just after the payment. On a"
+    " replaced order, staff must send `another_payment`",
     PlacedOrder,
     http="POST /orders/{id=order}/payment",
     errors=("not_found", "conflict"),

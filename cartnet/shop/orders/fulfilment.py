@@ -23,10 +23,11 @@ from cartnet.shop.orders.events import history, record, tracking_numbers
 from cartnet.shop.orders.references import normalise_tracking
 from cartnet.shop.orders.statuses import status_of
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
+from cartnet.shop.payments.late import match_with_successor
 from cartnet.shop.payments.sessions import CLEARING, grace_seconds, is_clearing
 from cartnet.shop.refunds import moves, shipping_hold
 from cartnet.shop.refunds import rules as refunds
-from cartnet.shop.refunds.history import CANCELLATION
+from cartnet.shop.refunds.history import CANCELLATION, MOVED
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -295,10 +296,11 @@ def confirm_payment(
     """Record the payment of an order.
 
     An order that was waiting for payment becomes placed. If the order is already
-    cancelled, the money becomes due for a refund, unless it was a test payment.
+    cancelled, the money becomes due for a refund, unless it was a test payment. If a
+    successor already has this payment, it is promised to that order instead.
 
     Confirming the same payment again always returns the order as it was just after that
-    payment.
+    payment, or after the move that such a promise leads to.
     """
     if order.placed_at is None:
         return PENDING
@@ -312,9 +314,9 @@ def confirm_payment(
     if paid is not None:
         if paid.reference != command.reference:
             return OTHER_PAYMENT
-        event = tables.get(OrderEventRow, paid.event)
-        assert event is not None, "events are never deleted"
-        return orders.order_at_event(tables, event)
+        if command.another_payment and paid.matched_by == "reference":
+            return moves.ALREADY_MOVED  # The balancer records this one as unmatched.
+        return orders.order_at_event(tables, _confirming_event(tables, order, paid))
     if (rejection := _check_late_payment(tables, order, command)) is not None:
         return rejection
     placed, kind = order, "paid"
@@ -329,20 +331,33 @@ def confirm_payment(
     if is_due and command.livemode is False:
         is_due = False
         placed = refunds.add_whole_refund(tables, now, order, "done")
-    event = record(tables, now, placed, kind, user, command.reference)
-    tables.put(
-        PaymentRow(
-            order.log_index,
-            command.reference,
-            command.amount,
-            event.number,
-            int(is_due),
-            command.provider,
-            None if command.livemode is None else int(command.livemode),
-        )
+    payment = PaymentRow(
+        order.log_index,
+        command.reference,
+        command.amount,
+        event=0,
+        due=int(is_due),
+        provider=command.provider,
+        livemode=None if command.livemode is None else int(command.livemode),
     )
+    if is_due and not command.another_payment:
+        # Search before the event is written, which locks a counter on PostgreSQL.
+        payment = match_with_successor(tables, order, payment, user)
+    event = record(tables, now, placed, kind, user, command.reference)
+    tables.put(replace(payment, event=event.number))
     refunds.update_due_flag(tables, order)
     return orders.order_at_event(tables, event)
+
+
+def _confirming_event(
+    tables: Tables, order: OrderRow, payment: PaymentRow
+) -> OrderEventRow:
+    """Return a payment's event, or that of the move which its reference has caused."""
+    event = tables.get(OrderEventRow, payment.event)
+    assert event is not None, "events are never deleted"
+    if payment.matched_by == "reference":
+        return next((e for e in history(tables, order) if e.what == MOVED), event)
+    return event
 
 
 def _check_late_payment(

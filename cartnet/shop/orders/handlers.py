@@ -32,6 +32,7 @@ from cartnet.shop.orders.search import finder
 from cartnet.shop.orders.search.criteria import OrderFilter
 from cartnet.shop.orders.views import for_customer, for_staff
 from cartnet.shop.refunds import calls as refund_calls
+from cartnet.shop.refunds.commands import MovePayment
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
@@ -70,7 +71,7 @@ class OrderHandlers:
         dispatcher.serve(calls.HOLD_ORDER, self._change_order)
         dispatcher.serve(calls.RELEASE_ORDER, self._change_order)
         dispatcher.serve(calls.ANNOTATE_ORDER, self._change_order)
-        dispatcher.serve(calls.CONFIRM_PAYMENT, self._change_order)
+        dispatcher.serve(calls.CONFIRM_PAYMENT, self._confirm_payment)
         dispatcher.serve(calls.EXTEND_PAYMENT, self._change_order)
         dispatcher.serve(calls.CONFIRM_REFUND, self._change_order)
         dispatcher.serve(calls.ISSUE_INVOICE, self._change_order)
@@ -132,6 +133,24 @@ class OrderHandlers:
     ) -> PlacedOrder:
         order = await self._propose_and_restock(context)
         return as_placed(for_staff(order) if context.args.by else for_customer(order))
+
+    async def _confirm_payment(
+        self, context: RequestContext[calls.ConfirmPaymentArgs]
+    ) -> PlacedOrder:
+        """Record a payment. If a successor already has it, respond after the move.
+
+        An earlier response would tell the caller that a refund is due.
+        """
+        order = await self._change_order(context)
+        paid = order.payment
+        if paid and paid.matched_by == "reference" and paid.refund == "due":
+            assert paid.matched_order is not None, "a match names its order"
+            move = MovePayment(
+                None, None, order.id, paid.matched_order, context.args.by
+            )
+            await self._dispatcher.propose(move, context.deadline)
+            return await self._change_order(context)
+        return order
 
     async def _propose_and_restock(self, context: RequestContext[_Change]) -> Order:
         """Propose a change to an order, and wait for any restock that it starts."""

@@ -175,9 +175,14 @@ def _with_money(tables: Tables, row: OrderRow, order: Order) -> Order:
             whole_refund = statuses.pop() if statuses in ({"due"}, {"done"}) else None
             if sum([r.amount for r in refunds if not r.not_owed]) < paid.amount:
                 whole_refund = None  # The shop keeps a return fee, or money not owed.
-        is_test = is_test_payment(tables, paid)
         payment = Paid(
-            paid.reference, paid.amount, whole_refund, paid.provider, is_test
+            paid.reference,
+            paid.amount,
+            whole_refund,
+            paid.provider,
+            is_test_payment(tables, paid),
+            paid.matched_order,
+            paid.matched_by,
         )
     order = replace(
         order,

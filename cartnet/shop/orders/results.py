@@ -97,6 +97,10 @@ class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
         cases.
     :ivar provider: ``stripe`` if refunds go through Stripe.
     :ivar test: Whether it was made in Stripe's test mode, so that no money has moved.
+    :ivar matched_order: The number of a successor that had already been paid the same
+        amount when this payment arrived for the cancelled order.
+    :ivar matched_by: ``reference`` if that is the same payment, which is therefore
+        moved and must not be refunded. ``amount`` if staff have to decide that.
     """
 
     reference: str
@@ -104,6 +108,8 @@ class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
     refund: str | None = None
     provider: str | None = None
     test: bool = False
+    matched_order: int | None = None
+    matched_by: str | None = None
 
 
 class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -282,6 +282,8 @@ class PaymentRow(msgspec.Struct, frozen=True, gc=False):
         dashboard of all that is left of the payment is pending.
     :ivar moves_to: The log index of the successor that the payment is promised to. The
         promise is void if that order has been rejected, and so no longer exists.
+    :ivar matched_order: The number of a successor on which this late payment may have
+        been recorded before. ``matched_by`` is then ``reference`` or ``amount``.
     """
 
     log_index: int
@@ -293,6 +295,8 @@ class PaymentRow(msgspec.Struct, frozen=True, gc=False):
     livemode: Annotated[int | None, Since(8)] = None
     is_refunding: Annotated[int, Since(versions.V9)] = 0
     moves_to: Annotated[int | None, Since(versions.V11)] = None
+    matched_order: Annotated[int | None, Since(versions.V12)] = None
+    matched_by: Annotated[str | None, Since(versions.V12)] = None
 
 
 @stored("order_counts", "id", kept=True)

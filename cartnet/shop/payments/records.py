@@ -37,6 +37,7 @@ class Payment(msgspec.Struct, frozen=True):
 
     :ivar currency: The ISO 4217 code; null for the order's own currency.
     :ivar livemode: False for a payment in Stripe's test mode; null for other providers.
+    :ivar is_another: Whether it is a second payment, even if its reference is the same.
     """
 
     order: str
@@ -45,6 +46,7 @@ class Payment(msgspec.Struct, frozen=True):
     currency: str | None = None
     provider: str | None = None
     livemode: bool | None = None
+    is_another: bool = False
 
 
 class PaymentRecords:
@@ -235,7 +237,8 @@ def _mismatch(payment: Payment, order: Order | None) -> calls.UnmatchedReason | 
     """Return why a payment cannot be applied to an order, or None if it can."""
     if order is None:
         return "unknown_order"
-    if order.status == "pending" or is_paid_by(order, payment.reference):
+    is_repeat = is_paid_by(order, payment.reference) and not payment.is_another
+    if order.status == "pending" or is_repeat:
         return None
     if order.payment is not None:
         return "already_paid"

@@ -165,7 +165,12 @@ class PaymentRoutes:
         except ApiError as refusal:
             if refusal.code in ("conflict", "not_found"):
                 args = context.args
-                await self._record(Payment(args.order, args.reference, args.amount))
+                is_another = (refusal.details or {}).get("reason") == "payment_moved"
+                await self._record(
+                    Payment(
+                        args.order, args.reference, args.amount, is_another=is_another
+                    )
+                )
             raise
 
     async def _record(self, payment: Payment) -> None:

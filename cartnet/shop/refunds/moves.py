@@ -1,8 +1,9 @@
 """Closes a cancelled order's refund, because its payment now pays for another order.
 
 Staff can do that by hand. If the order is replaced, its payment is promised to the
-successor when that begins, and is moved once the successor is placed. The move needs a
-command of its own, because a PostgreSQL transaction records only one order event.
+successor when that begins, and is moved once the successor is placed. A later payment
+is promised at once if the successor already has it. The move needs a command of its
+own, because a PostgreSQL transaction records only one order event.
 """
 
 from __future__ import annotations
@@ -42,10 +43,14 @@ def find_unfinished(tables: Tables) -> list[MovePayment]:
     for payment in tables.select(PaymentRow, promised):
         successor = recipient_of(tables, payment)
         if successor and successor.number and successor.staff_entry:
-            entry = decode_entry(successor.staff_entry)
-            assert entry.copied_from is not None, "a successor names its original"
+            order = tables.get(OrderRow, payment.log_index)
+            assert order is not None, "a cancelled order is never deleted"
+            by = decode_entry(successor.staff_entry).by
+            if payment.matched_by == "reference":
+                history = changes(tables, order, payment.event)
+                by = history[-1].by or by  # The program that reported the payment.
             commands.append(
-                MovePayment(None, None, entry.copied_from, successor.number, entry.by)
+                MovePayment(None, None, order.order_id, successor.number, by)
             )
     return commands
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Final
 
 from typing_extensions import override
 
@@ -11,12 +11,15 @@ from cartnet.verification.workload.clerk import Clerk
 from cartnet.verification.workload.operator import NAME
 
 _Order = dict[str, Any]
+_TRANSFER: Final = {"by": "transfer", "reference": "late"}
 
 
 class Copier(Clerk):
     """A second clerk, who enters the server's drafts and races against them."""
 
     role = "copier"
+    _bank: str | None = None
+    """The API token of a program that reports transfers."""
 
     @override
     async def _enter_order(self) -> None:
@@ -39,6 +42,8 @@ class Copier(Clerk):
             args = draft.response["arguments"]
             racers = [self._enter(args) for _ in range(random.randint(1, 2))]
             family += filter(None, await gather([*racers, self._interfere(order)]))
+            if "payment" not in order and random.random() < 0.5:
+                await self._report_transfer(order)
             if random.random() < 0.5:
                 return
             order = random.choice(family)
@@ -57,7 +62,8 @@ class Copier(Clerk):
         quote = await self.call(NAME, "quote_order", args)
         if quote.outcome == "ok" and self.random.random() < 0.5:
             total = quote.response["total"]
-            args = {"paid": {"by": "cash"}, "expected_total": total, **args}
+            paid = self.random.choice(({"by": "cash"}, _TRANSFER, _TRANSFER))
+            args = {"paid": paid, "expected_total": total, **args}
         done = await self.call(NAME, "create_order", args, key=self.new_key())
         await self.maybe_reuse_key(done)
         if done.error is not None and (reason := done.error.details.get("reason")):
@@ -88,3 +94,16 @@ class Copier(Clerk):
         if self.random.random() < 0.2:
             args["another_payment"] = True
         await self.call(NAME, "confirm_payment", args, key=self.new_key())
+
+    async def _report_transfer(self, order: _Order) -> None:
+        """Act as a program that does not know that the order has been replaced."""
+        if self._bank is None:
+            args = {"name": self.new_key(), "rights": ["payments"]}
+            created = await self.call(NAME, "create_token", args, key=self.new_key())
+            if created.outcome != "ok":
+                return
+            self._bank = created.response["token"]
+        args = {"order": order["id"], "amount": order["total"], "reference": "late"}
+        done = await self.call(NAME, "confirm_payment", args, session=self._bank)
+        if done.outcome == "ok" and (by := done.response["payment"].get("matched_by")):
+            self.tally.reached[f"a late payment was matched by its {by}"] += 1

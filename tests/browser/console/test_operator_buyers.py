@@ -286,6 +286,52 @@ def test_a_late_payment_is_moved_to_the_copy(browsers, shop):
     expect(page.locator("main")).not_to_contain_text(re.compile("refund", re.I))
 
 
+def test_staff_decide_whether_a_reported_transfer_is_a_second_one(browsers, shop):
+    browsers.allow_error("409")
+    call = shop.operator.call
+    late = check_out(shop, shop.create_account("twice"), "twice@example.org")
+    own, total = {"order": late["id"]}, late["total"]
+    call("cancel_order", own)
+    paid = {"paid": {"by": "transfer"}, "expected_total": total}
+    copy = call("create_order", call("get_order_copy", own)["arguments"] | paid)
+    bank = call("create_token", {"name": "bank", "rights": ["payments"]})["token"]
+    payment = {**own, "amount": total, "reference": "T1"}
+    shop.operator.call("confirm_payment", payment, session=bank)
+
+    page = open_order(browsers, shop, late)
+    notices = page.locator("#payment-notices")
+    expect(notices).to_contain_text("Has the customer paid twice?")
+    page.get_by_role("button", name="Move payment").click()
+    press(dialog(page, "Move the payment").get_by_role("textbox"), "Enter")
+    expect(region(page, "Refunds")).to_contain_text(f"Moved to order {copy['number']}")
+    expect(notices).not_to_contain_text("paid twice")
+
+    page.get_by_role("button", name="Record another payment").click()
+    modal = dialog(page, "Record another payment")
+    modal.get_by_role("textbox").fill("T1")
+    press(modal.get_by_role("textbox"), "Enter")
+    expect(modal).to_contain_text("already recorded")
+    modal.get_by_role("textbox").fill("T2")
+    press(modal.get_by_role("textbox"), "Enter")
+    expect(region(page, "Notifications")).to_contain_text("Payment recorded.")
+    (second,) = call("list_unmatched_payments")["payments"]
+    assert (second["reference"], second["amount"]) == ("T2", total)
+
+
+def test_revenue_says_that_it_includes_test_payments(browsers, shop):
+    def mark_as_test(route):
+        overview = route.fetch().json()
+        overview["sales"][0]["days"][-1]["test_amount"] = 1250
+        route.fulfill(json=overview)
+
+    sell(shop, "Tess", "tess@example.org")
+    page = open_page(browsers, shop, "sales")
+    expect(region(page, "Revenue")).not_to_contain_text("test payments")
+    page.route("**/overview?*", mark_as_test)
+    page.reload()
+    expect(region(page, "Revenue")).to_contain_text("Includes €12.50 of test payments")
+
+
 def test_the_next_order_number_only_goes_up(browsers, shop):
     browsers.allow_error("409")
     sell(shop, "Uma", "uma@example.org")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections import Counter
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from tests.postgres.two_processes import concurrently
 from tests.postgres.whole_process import (
@@ -111,3 +112,37 @@ class CopyTests(DatabaseTestCase):
                     ["payment_refunded", "ok", "refunded"],
                 ),
             )
+
+    async def test_reported_transfer_moves_once_older_releases_are_shut_out(self):
+        await self.open()
+        staff = self.shop.staff
+        bank = (await staff("create_token", name="bank", rights=["payments"]))["token"]
+        paid = {"by": "transfer", "reference": "T1"}
+
+        async def report_twice():
+            order = await self.shop.buy()
+            own, total = {"order": order["id"]}, order["total"]
+            await staff("cancel_order", **own)
+            draft = (await staff("get_order_copy", **own))["arguments"]
+            await staff("create_order", **draft, paid=paid, expected_total=total)
+            responses = await concurrently(
+                each.ask("confirm_payment", bank, **own, amount=total, reference="T1")
+                for each in self.processes
+            )
+            return [each["payment"]["refund"] for each in responses], total
+
+        def admit(version):
+            for shard in ("s1", "s2"):
+                sql = f"UPDATE {shard}.machine SET minimum_version = {version}"
+                self.connect().execute(sql)
+
+        admit(versions.V11)
+        self.assertEqual((await report_twice())[0], ["due", "due"])
+        admit(versions.V12)
+        refunds, total = await report_twice()
+
+        self.assertEqual(refunds, ["done", "done"])
+        (method,) = (await staff("get_takings"))["methods"]
+        self.assertEqual(method["received"], 3 * total)
+        (sales,) = (await staff("get_overview"))["sales"]
+        self.assertEqual(sum(day["amount"] for day in sales["days"]), 2 * total)

@@ -84,6 +84,12 @@ ORDERS = [
     changed(PAID, "paid", status="cancelled"),
     changed(
         PAID,
+        "paid",
+        status="cancelled",
+        payment=Paid("bank", 1_890, "due", matched_order=13, matched_by="amount"),
+    ),
+    changed(
+        PAID,
         "packed",
         shipping_method=ShippingMethod("p", "Shop", price=0, pickup=True),
     ),

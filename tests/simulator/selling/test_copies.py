@@ -6,13 +6,15 @@ from functools import partial
 from typing import Any
 
 import pytest
+from twisted.internet.defer import Deferred
 
 from cartnet.config.shop import Terms
 from cartnet.shop.staff_orders.job import PAYMENT_MOVE_SECONDS
 from tests.released import BEFORE_V11, source
+from tests.shop.books.bookshop import ADDRESS
 from tests.simulator.assertions import assert_reached
 from tests.simulator.mutants import copy_scripts
-from tests.simulator.mutants.staff_scripts import ask
+from tests.simulator.mutants.staff_scripts import MARKET_SALE, ask, open_market
 from tests.simulator.profiles import BUSY_SHOP, Script, ScriptedRun, scripted
 
 FLAT = Terms(payment_seconds=2, shipping=390, shipping_free_from=1_000, tax=770)
@@ -92,3 +94,24 @@ def test_successor_takes_its_code_beyond_the_limit() -> None:
 
     assert (code["uses"], code["used"]) == (1, 2)
     assert_moved_once(original)
+
+
+def test_program_reports_the_successors_payment_amid_a_failover() -> None:
+    def script(run: ScriptedRun) -> None:
+        open_market(run)
+        bank = ask(run, "create_token", "t", name="bank", rights=["payments"])["token"]
+        sale = {"lines": MARKET_SALE["lines"], "address": ADDRESS}
+        draft = copy_scripts.enter_and_cancel(run, sale)
+        total = ask(run, "quote_order", **draft)["total"]
+        paid = {"paid": {"by": "transfer", "reference": "T1"}, "expected_total": total}
+        ask(run, "create_order", "copy", **draft, **paid)
+        args = {"order": draft["copied_from"], "amount": total, "reference": "T1"}
+        staff = run.workload.operator
+        call = staff.history.begin("operator", "confirm_payment", args, None, "bank")
+        Deferred.fromCoroutine(staff.send_with_retries(call, session=bank, once=True))
+        run.cluster.start(copy_scripts.kill_leader_after(run, "confirm_payment"))
+
+    _, original, _ = play(script)
+
+    history = [(each["what"], each["by"]) for each in original["changes"]]
+    assert history[1:] == [("paid", "bank"), ("refund_moved", "bank")]

@@ -188,7 +188,7 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
                 [thanks, *_shipping_instructions(order)],
                 has_address=True,
             )
-        case ("paid", "cancelled"):
+        case ("paid", "cancelled") if not (order.payment and order.payment.matched_by):
             apology = _(
                 "Unfortunately, your order had already been cancelled when we "
                 "received your payment."

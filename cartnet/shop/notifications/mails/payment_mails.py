@@ -1,4 +1,4 @@
-"""The texts of the owner's mails about disputes and failed payments."""
+"""The texts of the owner's mails about disputes, and failed or doubtful payments."""
 
 from __future__ import annotations
 
@@ -28,6 +28,16 @@ def payment_alert(
         return f"The payment at Stripe for order {order.number} has failed", [
             "This order was marked as paid while its payment at Stripe was clearing."
             " That payment has failed. Check that the customer has paid by other means."
+        ]
+    paid = order.payment
+    if change.what == "paid" and paid and paid.matched_by == "amount":
+        return f"Check the late payment for order {order.number}", [
+            f"A payment of {money(paid.amount)} has been reported for this cancelled"
+            f" order. Order {paid.matched_order}, which replaced it, is already marked"
+            " as paid with the same amount.",
+            'Check your bank statement. If the money arrived only once, click "Move'
+            ' payment". If the customer has paid twice, refund this payment. The'
+            " customer has had no email about it.",
         ]
     for dispute in order.disputes:
         if (change.what, change.note) == (f"dispute_{dispute.status}", dispute.id):

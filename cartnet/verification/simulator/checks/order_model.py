@@ -59,6 +59,8 @@ class PaymentModel:
     :ivar due: whether a refund is due.
     :ivar provider: ``stripe``, or None if the payment was confirmed by a call.
     :ivar moves_to: the id of the last successor to which it was promised.
+    :ivar typed_by: the caller who gave its reference, if anyone did.
+    :ivar is_duplicate: whether a successor had it before it was reported.
     """
 
     reference: str
@@ -67,6 +69,8 @@ class PaymentModel:
     due: bool = False
     provider: str | None = None
     moves_to: str = ""
+    typed_by: str | None = None
+    is_duplicate: bool = False
 
 
 @dataclass
@@ -166,12 +170,14 @@ class ShardOrdersModel:
     :ivar begun: all orders, including the rejected ones.
     :ivar events: the events, oldest first, numbered from 1.
     :ivar before_events: the orders placed before the format version that has events.
+    :ivar matches_payments: whether late payments are compared with the successors'.
     """
 
     known: dict[str, OrderModel] = field(default_factory=dict)
     begun: dict[str, OrderModel] = field(default_factory=dict)
     events: list[OrderEventModel] = field(default_factory=list)
     before_events: list[str] = field(default_factory=list)
+    matches_payments: bool = False
 
     def begin(self, name: str, order: OrderModel) -> None:
         self.known[name] = self.begun[name] = order
@@ -203,12 +209,28 @@ class ShardOrdersModel:
 
     def _has_live_relative(self, order: OrderModel) -> bool:
         """Return whether it, or an order linked by replacements, is uncancelled."""
-
-        def first(each: OrderModel) -> OrderModel:
-            return first(self.known[each.follows]) if "replaces" in each.entry else each
-
         live = [each for each in self.known.values() if each.status != "cancelled"]
-        return any(first(each) is first(order) for each in live)
+        return any(self._first(each) is self._first(order) for each in live)
+
+    def _first(self, order: OrderModel) -> OrderModel:
+        """Return the order with which a chain of replacements began."""
+        is_successor = "replaces" in order.entry
+        return self._first(self.known[order.follows]) if is_successor else order
+
+    def _promise_duplicate(self, order: OrderModel, late: PaymentModel) -> None:
+        """Promise a late payment to the newest successor that already has it."""
+        for name, each in self.known.items():
+            paid = each.payment
+            if (
+                "replaces" in each.entry
+                and self._first(each) is self._first(order)
+                and paid is not None
+                and not (paid.provider or paid.is_duplicate)
+                and (paid.reference, paid.amount) == (late.reference, late.amount)
+                and paid.typed_by not in (None, late.typed_by)
+                and order.currency in (None, each.currency)
+            ):
+                late.moves_to, late.is_duplicate = name, True
 
     def unpaid_units(self, user: str, item: str) -> int:
         return sum(
@@ -243,6 +265,8 @@ class ShardOrdersModel:
         if paid_by and purchase.total:
             reference, event = order.entry.get("reference"), len(self.events) + 1
             order.payment = PaymentModel(reference or paid_by, purchase.total, event)
+            if reference not in (None, paid_by):
+                order.payment.typed_by = order.entry["by"]
         order.status = "placed" if ends_at is None else "unpaid"
         order.held_until = ends_at
         if has_events:
@@ -437,9 +461,14 @@ class ShardOrdersModel:
         if order.status == "unpaid":
             order.status, order.held_until = "placed", None
         self._record(command["order"], date, kind, by, reference)
-        order.payment = PaymentModel(
-            reference, amount, len(self.events), is_late, command.get("provider")
+        provider = command.get("provider")
+        paid = PaymentModel(
+            reference, amount, len(self.events), is_late, provider, typed_by=by
         )
+        is_own = provider or order.has_refunds or command.get("another_payment")
+        if is_late and self.matches_payments and not is_own:
+            self._promise_duplicate(order, paid)
+        order.payment = paid
 
     def _refund(
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool

@@ -237,6 +237,7 @@ class ShardModel(LogModel):
         keyed = kind not in ("cancel_order", "confirm_payment")
         if by is None or (keyed and (by, key) in self.keys):
             return
+        self.orders.matches_payments = self.version >= versions.V12
         decided = self.orders.apply(
             kind, by, command, self.date, is_staff=staff is not None
         )

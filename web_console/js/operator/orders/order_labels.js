@@ -203,6 +203,11 @@ export function mayNotBeOwed(order, refund) {
   return isToBePaid(order, refund) && order.changes.some(({ what }) => what === "dispute_lost");
 }
 
+/** Return the number of the order that may have this order's payment, until staff have decided. */
+export function doubtfulMatch({ payment }) {
+  return payment?.matched_by === "amount" && payment.refund === "due" && payment.matched_order;
+}
+
 /** Return whether a refund met a server error, after which Stripe may still send it. */
 export function hadServerError({ failure }) {
   return failure?.startsWith("api_error:") ?? false;

@@ -2,7 +2,7 @@
 
 import { formatIsoDate, formatMoney, isolateText } from "../../lib/format.js";
 import { warningNotice } from "../widgets/error_notice.js";
-import { isPreorderHold, mayNotBeOwed } from "./order_labels.js";
+import { doubtfulMatch, isPreorderHold, mayNotBeOwed } from "./order_labels.js";
 
 /** Create the notices about an order's payment that staff must see before they act. */
 export function paymentNotices(order, shop) {
@@ -13,6 +13,7 @@ export function paymentNotices(order, shop) {
     delayNotice(order),
     refundingNotice(order),
     notOwedNotice(order),
+    matchNotice(order),
     disputes.map((each) => disputeNotice(order, each, shop)),
   ];
 }
@@ -56,6 +57,19 @@ function notOwedNotice(order) {
   return warningNotice(
     "Check whether you owe this refund",
     `${cause} In that case, mark the refund as not owed. Otherwise send it, and mark it as refunded.`,
+  );
+}
+
+function matchNotice(order) {
+  const number = doubtfulMatch(order);
+  return (
+    number &&
+    warningNotice(
+      "Has the customer paid twice?",
+      `Order ${number}, which replaced this one, is marked as paid with the same amount. Check your ` +
+        "bank statement. If the money arrived only once, click “Move payment”. Otherwise refund " +
+        "this payment. The customer has had no email about it.",
+    )
   );
 }
 

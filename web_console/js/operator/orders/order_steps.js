@@ -19,6 +19,7 @@ import { orderLink, restockField } from "./order_copies.js";
 import {
   awaitedLine,
   awaitsPaymentOnDelivery,
+  doubtfulMatch,
   hadServerError,
   handOverWarnings,
   isBlocked,
@@ -31,6 +32,7 @@ import {
 } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 import { openRefundDialog, refundRoute } from "./refund_dialog.js";
+import { openAnotherPaymentDialog } from "./unmatched_payments.js";
 
 const DAY_SECONDS = 24 * 3600;
 const EXTENSION_DAYS_MAX = 365;
@@ -38,6 +40,7 @@ const EXTENSION_DAYS_MAX = 365;
 /** The names of the steps that need the permission `payments`. */
 const PAYMENT_STEPS = [
   "payment",
+  "another-payment",
   "extend",
   "refund",
   "confirm-refund",
@@ -64,7 +67,8 @@ export function mainSteps(order, account) {
   if (mayShip && delivery === "packed") steps.push(handOver, UNPACK);
   if (awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
   const urgent = bindSteps(steps, order, account);
-  if (urgent.length > 0 && !isDisputed(order)) urgent[0].className = "primary";
+  if (urgent.length > 0 && !isDisputed(order) && !doubtfulMatch(order))
+    urgent[0].className = "primary";
   const hasUnits = new Refundable(order).lines.some(({ left }) => left > 0);
   const others = [
     ...(order.held_by ?? []).map((holder) => releaseStep(order, holder)),
@@ -85,6 +89,7 @@ export function paymentSteps(order, account) {
   const isRefundable = amount > 0 || lines.some(({ left }) => left > 0);
   const steps = [
     !payment && !isAwaited && !order.clearing && order.total > 0 && CONFIRM_PAYMENT,
+    order.changes?.some(({ what }) => what === "refund_moved") && ANOTHER_PAYMENT,
     status === "unpaid" && EXTEND,
     status === "placed" && !isAwaited && !order.refunding && isRefundable && REFUND,
   ];
@@ -169,6 +174,12 @@ const TRACKING = [
     }),
 ];
 const CONFIRM_PAYMENT = ["payment", "Mark as paid …", "", confirmPayment];
+const ANOTHER_PAYMENT = [
+  "another-payment",
+  "Record another payment …",
+  "",
+  (order, _, { account }) => openAnotherPaymentDialog(order, account),
+];
 const EXTEND = ["extend", "Extend deadline …", "", extendPayment];
 const REFUND = ["refund", "Refund …", "", (order, done) => refundUnits(order, [], done)];
 const EXCHANGE = ["exchange", "Exchange …", "", exchange];
@@ -383,16 +394,19 @@ function confirmPayment(order, done) {
 
 function movePayment(order, done) {
   const missing = "Enter the number of the new order.";
+  const field = integerField("to", "New order's number", { min: 1, max: 10 ** 15, missing });
+  const match = doubtfulMatch(order);
+  if (match) field.input.value = String(match);
   openFormDialog({
     title: `Move the payment of order ${orderName(order)}`,
     description:
       "Use this if you have recorded the same payment on a new order. This order's refund is then " +
       "closed, and the customer gets no money and no email. This cannot be undone.",
-    fields: [integerField("to", "New order's number", { min: 1, max: 10 ** 15, missing })],
+    fields: [field],
     confirmLabel: "Move payment",
     send: async ({ to }, options) => {
       const [copy] = (await findOrders({ text: `#${to}` })).orders.filter((o) => o.number === to);
-      if (copy?.status === "placed" && copy.payment)
+      if (to === match || (copy?.status === "placed" && copy.payment))
         return updateOrder(order, "move-payment", { to }, options);
       const problem = copy ? `Order ${to} is unpaid or cancelled.` : `There is no order ${to}.`;
       throw new ApiError("conflict", problem, { details: { field: "to" } });

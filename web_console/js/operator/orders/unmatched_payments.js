@@ -1,13 +1,15 @@
 // The payments that could not pay for their order, and so are due to be refunded.
 
-import { api } from "../../lib/api.js";
+import { CONTACT_CHARACTERS_MAX } from "../../../generated/constants.js";
+import { ApiError, api } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { formatMoney, isolateText } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { errorNotice } from "../widgets/error_notice.js";
-import { openFormDialog } from "../widgets/form_dialog.js";
+import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
+import { orderName } from "./order_labels.js";
 
 const REASONS = {
   wrong_amount: "The amount is not the order's total",
@@ -19,6 +21,41 @@ const REASONS = {
 export async function listUnmatchedPayments(account) {
   if (!account.hasPermission("payments")) return [];
   return (await api("GET", "/payments/unmatched")).payments;
+}
+
+/** Open the dialog that records a second payment for an order, as an unmatched payment. */
+export function openAnotherPaymentDialog(order, account) {
+  const send = async ({ reference }, { key }) => {
+    const body = { amount: order.total, reference, another_payment: true };
+    try {
+      await api("POST", `/orders/${encodeURIComponent(order.id)}/payment`, { body, key });
+    } catch (error) {
+      // The order refuses the payment, and the shop then records it as unmatched.
+      if (error.code !== "conflict") throw error;
+    }
+    const due = await listUnmatchedPayments(account);
+    if (due.some((each) => each.order === order.id && each.reference === reference)) return;
+    const problem = "A payment with this reference is already recorded. Enter another reference.";
+    throw new ApiError("conflict", problem, { details: { field: "reference" } });
+  };
+  openFormDialog({
+    title: `Record another payment for order ${orderName(order)}`,
+    description:
+      `Use this if the customer has paid the ${formatMoney(order.total, order)} twice. The second ` +
+      "payment is listed under “Unmatched payments”, for you to refund. The customer gets no email.",
+    fields: [
+      new TextField("reference", "Reference", {
+        hint: "Required. If the first payment had the same one, add the date.",
+        required: true,
+        missing: "Enter a payment reference.",
+        maxlength: CONTACT_CHARACTERS_MAX,
+        spellcheck: "false",
+      }),
+    ],
+    confirmLabel: "Record payment",
+    send,
+    done: () => toast("Payment recorded. It is listed above the orders until you refund it."),
+  });
 }
 
 function explain(payments) {

@@ -1,0 +1,94 @@
+"""Recognises a late payment that is already recorded on a successor of its order.
+
+Staff who see a transfer for a cancelled order enter the successor as paid. A program
+that reads the bank statement then reports the same transfer for the cancelled order.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from cartnet.base import versions
+from cartnet.replication.objects import group
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.copies import successors_of
+from cartnet.shop.orders.responses import to_response
+from cartnet.shop.orders.tables import PaymentRow
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.tables import OrderRow
+
+
+def match_with_successor(
+    tables: Tables, order: OrderRow, payment: PaymentRow, reporter: str
+) -> PaymentRow:
+    """Note on a cancelled order's new payment which successor may already have it.
+
+    If the reference proves that, the payment is also promised to the successor.
+    """
+    if payment.provider or order.refunds:
+        return payment  # It could not be moved.
+    found = _successors_paid_with(tables, order, payment.amount)
+    successors = sorted(found, key=lambda each: each.log_index, reverse=True)
+    if not successors or not _is_available(tables):
+        return payment
+    for successor in successors:
+        if _is_same_reference(tables, successor, payment.reference, reporter):
+            return replace(
+                payment,
+                moves_to=successor.log_index,
+                matched_order=successor.number,
+                matched_by="reference",
+            )
+    return replace(payment, matched_order=successors[0].number, matched_by="amount")
+
+
+def _is_available(tables: Tables) -> bool:
+    # PostgreSQL's processes cache the minimum version, so read it again there.
+    version = group.version(tables)
+    writers = group.read_versions(tables)[1] if tables.is_shared else version
+    return versions.MATCHED_PAYMENTS.is_available(writers)
+
+
+def _successors_paid_with(
+    tables: Tables, order: OrderRow, amount: int
+) -> Iterator[OrderRow]:
+    """Yield the successors that were paid an amount, other than through Stripe.
+
+    Cancelled ones count, because their payment must not be refunded twice.
+    """
+    for copy in successors_of(tables, order):
+        row = orders.by_id(tables, copy.id)
+        assert row is not None, "the copy has just been read"
+        paid = tables.get(PaymentRow, row.log_index)
+        if (
+            paid is not None
+            and (paid.amount, paid.provider) == (amount, None)
+            and paid.matched_by != "reference"  # That one is a duplicate itself.
+            and order.currency in (None, row.currency)
+            and order.decimals in (None, row.decimals)
+        ):
+            yield row
+
+
+def _is_same_reference(
+    tables: Tables, successor: OrderRow, reference: str, reporter: str
+) -> bool:
+    """Return whether someone else has typed a reference for a successor's payment.
+
+    The reporter's own proves nothing: some programs give all payments the same one.
+    """
+    order = to_response(tables, successor)
+    entry, payment = order.staff_entry, order.payment
+    assert entry is not None, "only staff make copies"
+    assert payment is not None, "the caller has found its payment"
+    authors = (c.by for c in order.changes or () if c.what in ("paid", "settled"))
+    # If staff gave no reference, the method's name was stored in its place.
+    if payment.reference == entry.paid_by or next(authors, entry.by) == reporter:
+        return False
+    return payment.reference.casefold().split() == reference.casefold().split()
