@@ -262,6 +262,9 @@ POSITIONS: Final = Capability(V10)
 HASHED_KEY_ARGUMENTS: Final = Capability(V9)
 """Anonymising an order replaces the arguments in its idempotency keys with a hash."""
 
+ERASED_CART_TEXTS: Final = Capability(V12)
+"""Erasing a guest's order also erases the personal texts in the guest's cart."""
+
 CLIENT_MAIL_LIMIT: Final = Capability(V9)
 """Mails about unpaid orders are also counted for each client address."""
 
@@ -275,6 +278,9 @@ EXEMPT_NOTES: Final = Capability(V9)
 
 DUTCH_POSTCODES: Final = Capability(V9)
 """An invoice stores the parts of a Dutch seller's address, even without the fields."""
+
+ADVANCE_INVOICES: Final = Capability(V12)
+"""A pre-order is invoiced at payment, and its invoice says that it is in advance."""
 
 OFFER_HISTORY: Final = Capability(V10)
 """The price history follows what customers saw: hidden items have no price, and every

@@ -127,6 +127,8 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     :ivar untaxed_note: The reason why part of ``total`` is not taxed, if any is
         untaxed.
     :ivar fee: The return fee that a credit note deducts, with tax.
+    :ivar expected_on: On an invoice for an advance payment, the latest date that the
+        order states for the goods that it still awaits.
     """
 
     id: str
@@ -166,6 +168,7 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     untaxed_note: str | None = None
     fee: Annotated[int, Since(versions.V9)] = 0
     tax_place: Annotated[str | None, Since(versions.V9)] = None
+    expected_on: Annotated[str | None, Since(versions.V12)] = None
 
     @property
     def adjustment(self) -> int:

@@ -8,6 +8,7 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField, check_email
@@ -118,6 +119,7 @@ class FindOrders(Arguments, frozen=True):
     on_hold: Annotated[Flag, Needs(versions.V10, "on_hold")] | None = None
     exact: Flag = False
     buyer: Email | None = None
+    uninvoiced: Annotated[Flag, Since(versions.V12)] = False
 
 
 class FoundOrders(OrdersPage, omit_defaults=True, frozen=True):
@@ -356,6 +358,7 @@ FIND_ORDERS: Final = Call(
     " letter case. `owed_on_delivery` selects the orders that are still"
     " to be paid on delivery, and `on_hold` the unshipped ones that an app, a dispute"
     " or a pending refund has put on hold."
+    " `uninvoiced` selects the paid pre-orders that have no invoice."
     " `any_refund` selects the orders for which a refund is due, and `refund` those"
     " whose whole payment is due to be refunded. With `partial`, shards that do not"
     " respond are left out, and named in `missing_shards`",

@@ -76,7 +76,7 @@ def write_due(
     view, at = to_response(tables, order), group.to_wall_time(tables, now)
     existing, new = _documents_of(tables, order), []
     if not existing and _is_invoice_due(order, view):
-        new.append(_invoice(order, view, documents.make_id(index, 0), at))
+        new.append(_new_invoice(tables, order, view, documents.make_id(index, 0), at))
     if existing or new:
         credit = _uncredited(tables, order, view, [*existing, *new])
         if credit.amount:
@@ -127,7 +127,7 @@ def issue(
         note_id = documents.make_id(index, 0)
         note = _credit_note(existing[-1], view, whole, note_id, at)
         new.append(replace(note, cancellation="replaced"))
-    invoice = _invoice(order, view, documents.make_id(index, len(new)), at)
+    invoice = _new_invoice(tables, order, view, documents.make_id(index, len(new)), at)
     if existing:
         # Copy the country and region of taxation from the old invoice. A legacy order
         # does not store them itself.
@@ -199,6 +199,18 @@ def draft(order: Order, refund: Credit | None = None) -> Document:
     """Return an order's invoice, or a refund's credit note, without storing it."""
     invoice = _invoice(None, order, "", 0)
     return invoice if refund is None else _credit_note(invoice, order, refund, "", 0)
+
+
+def _new_invoice(
+    tables: Tables, order: OrderRow, view: Order, document_id: str, at: int
+) -> Document:
+    """Build an invoice, with the date of any awaited goods that are paid in advance."""
+    invoice = _invoice(order, view, document_id, at)
+    dates = [ln.preorder_date for ln in view.lines if ln.waiting and ln.preorder_date]
+    is_prepaid = view.payment is not None or order.status == "unpaid"
+    if dates and is_prepaid and documents.invoices_in_advance(tables):
+        return replace(invoice, expected_on=max(dates))
+    return invoice
 
 
 def _invoice(
@@ -373,6 +385,7 @@ def _credit_note(
         shipping_price=None,
         paid_at=None,
         pay_by=None,
+        expected_on=None,
         supplied_at=_supplied_at(view, at),
         invoice=documents.summarise(invoice),
         replaces=None,

@@ -55,6 +55,7 @@ _NEWER_FILTERS: Final = {
     "numbers",
     "shipping_method",
     "on_hold",
+    "uninvoiced",
     "exact",
     "buyer",
 }

@@ -20,6 +20,7 @@ from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.carts.texts import count_units, decode_texts, longest_length
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+from cartnet.shop.documents.rules import invoices_in_advance
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.copies import with_successor
@@ -338,6 +339,9 @@ def place(
             delivery="shipped" if entry.handed_over else None,
         )
     holders = [PREORDER_HOLDER + ln.item for ln in allocated.lines if ln.preorder_date]
+    invoice_at = None if breakdown is None else breakdown.invoice_at
+    if holders and invoice_at == "shipment" and invoices_in_advance(tables):
+        invoice_at = "payment"  # The VAT on an advance payment is due when it arrives.
     placed = replace(
         order,
         total=allocated.total,
@@ -347,7 +351,7 @@ def place(
         tax=allocated.tax,
         choice=None,
         breakdown=encode_breakdown(breakdown),
-        invoice_at=None if breakdown is None else breakdown.invoice_at,
+        invoice_at=invoice_at,
         status="unpaid" if payment_seconds else None,
         held_by="\n".join(holders) or None,
         lines=tuple(

@@ -43,6 +43,7 @@ SEARCHES: Final[tuple[dict[str, Any], ...]] = (
     {"status": "placed", "delivery": "open"},
     {"status": "placed", "limit": 3},
     {"refund": True},
+    {"uninvoiced": True},
     {"text": "user"},
     {"limit": 1},
 )
@@ -101,7 +102,8 @@ class Merchant(WorkloadClient):
             "O5 a search returns only matching orders, each once",
             len({order["id"] for order in orders}) == len(orders)
             and all(filters.items() <= order.items() for order in orders)
-            and ("refund" not in search or all(map(_is_refund_due, orders))),
+            and ("refund" not in search or all(map(_is_refund_due, orders)))
+            and ("uninvoiced" not in search or all(map(_is_uninvoiced, orders))),
             found,
         )
         if not search and found.response["next"] is None:
@@ -255,6 +257,11 @@ def _payment_outcome(order: dict[str, Any]) -> dict[str, Any]:
 
 def _other_reference(reference: str) -> str:
     return "second" if reference == "first" else "first"
+
+
+def _is_uninvoiced(order: dict[str, Any]) -> bool:
+    is_preorder = any("preorder_date" in line for line in order["lines"])
+    return is_preorder and "payment" in order and not order["documents"]
 
 
 def _is_refund_due(order: dict[str, Any]) -> bool:

@@ -147,6 +147,25 @@ class JobTests(DatabaseTestCase):
         numbers = [each["number"] for each in await shop.documents(orders[0])]
         self.assertEqual(numbers, ["1", "1-1", "R-100"])
 
+    async def test_preorders_are_invoiced_at_payment_without_a_restart(self) -> None:
+        await self.open_shop()
+        await self.stop_all()
+        for group in ("it", "s1", "s2"):
+            self.connect().execute(f"UPDATE {group}.machine SET minimum_version = 11")
+        shop = await self.start()
+        await shop.staff("change_settings", expected_version=1, invoice_at="shipment")
+        await shop.staff("change_item", item="A", preorder_date="2099-03-01")
+        earlier = [await shop.pay(await shop.buy()) for _ in range(4)]
+        self.assertEqual([each["documents"] for each in earlier], [[]] * 4)
+
+        for group in ("it", "s1", "s2"):
+            self.connect().execute(f"UPDATE {group}.machine SET minimum_version = 12")
+        (invoice,) = await shop.documents(await shop.pay(await shop.buy()))
+
+        self.assertEqual(invoice["expected_on"], "2099-03-01")
+        listed = (await shop.staff("find_orders", uninvoiced=True))["orders"]
+        self.assertCountEqual([o["id"] for o in listed], [o["id"] for o in earlier])
+
     async def test_ledger_and_shards_are_compared(self) -> None:
         """Rows are rebuilt or marked as lost, and what both lack is reported."""
         shop = await self.open_shop()

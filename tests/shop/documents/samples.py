@@ -185,6 +185,7 @@ SAMPLES = {
     "cancellation": replace(CREDIT_NOTE, cancellation="replaced"),
     "replacement": replace(INVOICE, number="R-9", replaces=CREDIT_NOTE.invoice),
     "invoice": INVOICE,
+    "advance": replace(INVOICE, paid_at=AT, expected_on="2027-03-31", note="HRB 1"),
     "credit_note": CREDIT_NOTE,
     "hundred_lines": HUNDRED_LINES,
     "long_texts": LONG_TEXTS,

@@ -48,6 +48,14 @@ def test_the_amounts_of_a_discounted_order_at_two_rates():
     assert values(paid, "DuePayableAmount") == ["0.00"]
 
 
+def test_an_advance_payment_adds_a_note_and_keeps_the_type():
+    xml = e_invoice(SAMPLES["advance"])
+    advance, own = values(xml, "IncludedNote/Content")
+    assert "advance payment" in advance
+    assert (advance[-15:], own) == ("March 31, 2027.", "HRB 1")
+    assert values(xml, "ExchangedDocument/TypeCode") == ["380"]
+
+
 def test_a_credit_note_names_its_invoice():
     xml = e_invoice(CREDIT_NOTE)
     assert values(xml, "ExchangedDocument/TypeCode") == ["381"]

@@ -27,6 +27,7 @@ export function renderDocument(doc, shop) {
       isInvoice ? invoiceLines(doc) : creditLines(doc),
       taxTable(doc),
       paragraph(explanation(doc)),
+      paragraph(advanceNote(doc)),
       paragraph(doc.untaxed_note),
       isInvoice && paymentTerms(doc),
       paragraph(doc.note),
@@ -284,6 +285,15 @@ function explanation({ replaces, cancellation, invoice }) {
     : gettext("This credit note cancels invoice %(number)s of %(date)s.");
   const { number, date } = replaces ?? invoice;
   return interpolate(text, { number, date: formatDate(date) });
+}
+
+/** Return the note that an invoice is for goods that have yet to be supplied, or null. */
+function advanceNote({ expected_on: day }) {
+  if (!day) return null;
+  const text = gettext(
+    "This invoice is for an advance payment. Expected date of shipment or collection, as stated in the order: %(date)s.",
+  );
+  return interpolate(text, { date: formatDate(day) });
 }
 
 function paymentTerms(doc) {

@@ -88,6 +88,7 @@ def content_of(document: Document) -> Content:
     is_invoice = document.kind == "invoice"
     paragraphs = [
         explanation_of(document),
+        advance_note(document),
         document.untaxed_note,
         *payment_terms(document),
         document.note,
@@ -121,6 +122,17 @@ def explanation_of(document: Document) -> str | None:
     else:
         return None
     return text % {"number": earlier.number, "date": _format_day(earlier.date)}
+
+
+def advance_note(document: Document) -> str | None:
+    """Return the note that an invoice is for goods that have yet to be supplied."""
+    if document.expected_on is None:
+        return None
+    text = _(
+        "This invoice is for an advance payment. Expected date of shipment or "
+        "collection, as stated in the order: %(date)s."
+    )
+    return text % {"date": _format_day(document.expected_on)}
 
 
 def day_of(document: Document, seconds: int) -> str:

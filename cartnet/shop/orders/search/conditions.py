@@ -45,6 +45,18 @@ _IS_UNSHIPPED: Final = (
     "COALESCE(status, '') <> 'cancelled' AND COALESCE(delivery, 'packed') = 'packed'"
 )
 
+# Shipping writes the invoice, so the indexes of unshipped orders cover all of these.
+_IS_UNINVOICED: Final = """log_index IN (
+  SELECT log_index FROM orders WHERE delivery IS NULL AND status IS NULL
+    AND invoice_at = 'shipment' AND documents = 0 AND placed_at IS NOT NULL
+  UNION ALL SELECT log_index FROM orders WHERE delivery = 'packed' AND status IS NULL
+    AND invoice_at = 'shipment' AND documents = 0)
+AND EXISTS (SELECT 1 FROM order_lines l
+  WHERE l.log_index = orders.log_index AND preorder_date IS NOT NULL)
+AND EXISTS (SELECT 1 FROM payments p
+  WHERE p.log_index = orders.log_index AND COALESCE(livemode, 1) = 1)"""
+"""The SQL condition for the pre-orders that have a real payment, but no invoice."""
+
 _MENTIONS: Final = "found_by LIKE ? ESCAPE '~'"
 
 _DOCUMENT_NUMBER: Final = re.compile(r"[a-z0-9#/._-]*[0-9]")
@@ -97,6 +109,9 @@ def sql_conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list
         conditions.append(HAS_REFUND_DUE)
     if criteria.owed_on_delivery:
         conditions.append(_IS_OWED_ON_DELIVERY)
+    if criteria.uninvoiced:
+        has_preorders = versions.PREORDERS.is_available(version)
+        conditions.append(_IS_UNINVOICED if has_preorders else "FALSE")
     if criteria.numbers:
         numbers = padded(criteria.numbers)
         marks = ", ".join("?" * len(numbers))

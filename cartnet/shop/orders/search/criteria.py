@@ -28,6 +28,7 @@ class OrderFilter(msgspec.Struct, frozen=True):
     :ivar any_refund: Whether to select only the orders for which any refund is due.
     :ivar owed_on_delivery: Whether to select only the orders that are to be paid on
         delivery, and are not paid, cancelled or returned.
+    :ivar uninvoiced: Whether to select only the paid pre-orders without an invoice.
     :ivar before: The :class:`OrderPosition` after which the page starts, as a string.
     """
 
@@ -47,6 +48,7 @@ class OrderFilter(msgspec.Struct, frozen=True):
     on_hold: bool | None = None
     exact: bool = False
     buyer: str | None = None
+    uninvoiced: bool = False
 
 
 class OrderPosition(NamedTuple):

@@ -133,7 +133,9 @@ def _select_newest(
 ) -> list[OrderRow]:
     where, values = matching
     # Adding 0 keeps the database from preferring the index of times to a narrower one.
-    is_narrow = criteria.numbers or criteria.text or criteria.buyer
+    is_narrow = (
+        criteria.numbers or criteria.text or criteria.buyer or criteria.uninvoiced
+    )
     time = "placed_at + 0" if is_narrow else "placed_at"
     where += f" ORDER BY {time} DESC, log_index DESC LIMIT ?"
     return tables.select(OrderRow, where, *values, criteria.limit)

@@ -12,6 +12,7 @@ import { section } from "../widgets/sections.js";
 import { lossNotices, noSeriesNotice } from "./books_notices.js";
 import { PeriodPicker, periodIn } from "./books_period.js";
 import { journalTable, reportTable } from "./books_tables.js";
+import { uninvoicedNotice } from "./uninvoiced_orders.js";
 
 // The report for a year of a large shop takes longer than other calls.
 const SHORT_REPORT_ROWS_MAX = 50;
@@ -58,11 +59,12 @@ export class Books {
     this.picker.show(period, today);
     const reportQuery = new URLSearchParams({ ...period, ...this.#split });
     try {
-      const [report, page] = await Promise.all([
+      const [report, page, uninvoiced] = await Promise.all([
         api("GET", `/tax-report?${reportQuery}`, { timeout: REPORT_TIMEOUT_MS }),
         loadJournal(period),
+        uninvoicedNotice(this.account, () => this.opened(query)),
       ]);
-      if (period === this.#period) this.#show(report, page, period.until >= today);
+      if (period === this.#period) this.#show(report, page, period.until >= today, uninvoiced);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (period !== this.#period) return;
@@ -72,7 +74,7 @@ export class Books {
     }
   }
 
-  #show(report, page, isOpen) {
+  #show(report, page, isOpen, uninvoiced) {
     if (!report.keeps_books) {
       setChildren(this.body, noSeriesNotice(this.account));
       return;
@@ -82,6 +84,7 @@ export class Books {
     setChildren(
       this.body,
       lossNotices(report),
+      uninvoiced,
       isLong && this.#downloads(),
       section(
         "tax-report",

@@ -22,7 +22,11 @@ export function invoicesSection({ shop }) {
       ["payment", "At payment, or at shipment if earlier"],
       ["shipment", "At shipment"],
     ],
-    { hint: "Only an invoice that is written at shipment states the date of supply." },
+    {
+      hint:
+        "Only an invoice that is written at shipment states the date of supply. Pre-orders are " +
+        "invoiced at payment in either case.",
+    },
   );
   const note = new TextField("invoice_note", "Note on every invoice", {
     lines: 2,
