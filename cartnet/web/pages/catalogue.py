@@ -76,6 +76,7 @@ class DisplayItem(Product, frozen=True):
     pictures: tuple[str, ...] = ()
     variants: int = 1
     sale_period: SalePeriod | None = None  # Only the product feed reads it.
+    shown_on: str = ""  # Today's date, which only a pre-order's card has.
 
     @property
     def heading(self) -> str:

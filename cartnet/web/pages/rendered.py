@@ -27,14 +27,16 @@ class PageInputs(NamedTuple):
     """Everything that a page depends on, apart from its address.
 
     :ivar digest: the hash of the responses to the page's calls.
+    :ivar today: the date in the shop's time zone, which makes a pre-order overdue.
     """
 
     shop: Settings
+    today: str
     digest: bytes
 
     @classmethod
-    def of(cls, shop: Settings, responses: Iterable[bytes]) -> PageInputs:
-        return cls(shop, sha256(b"\n".join(responses)).digest())
+    def of(cls, shop: Settings, today: str, responses: Iterable[bytes]) -> PageInputs:
+        return cls(shop, today, sha256(b"\n".join(responses)).digest())
 
 
 class RenderedPage(CachedResponse):

@@ -15,6 +15,7 @@ from cartnet.replication.rpc.requests import Request
 from cartnet.shop.assembly.rate_limits import FollowUpCaller
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.page_revision import PageCaller
+from cartnet.shop.documents.days import date_at
 from cartnet.shop.pages.routes import MarkdownCache
 from cartnet.web.http.cookies import session_from_cookies
 from cartnet.web.http.errors import headers_of
@@ -127,6 +128,7 @@ class Storefront:
         self._templates = templates
         self._settings = settings
         self._clock = environment.clock
+        self._wall = environment.wall
         self._descriptions = MarkdownCache(environment, DESCRIPTIONS_CACHED_MAX)
         self._caching = caching
         self._recent = RecentResults(self._clock)
@@ -160,6 +162,8 @@ class Storefront:
         """Return whether a cached page is current and the rate limits allow it."""
         if not (self._caching and generation and page.generation == generation.number):
             return False
+        if page.inputs.today != self._today(page.inputs.shop):
+            return False
         try:
             self._caching.rate_limits.admit(page.calls, HttpCaller(request))
         except ApiError:
@@ -167,6 +171,9 @@ class Storefront:
             # the error to the visitor.
             return False
         return True
+
+    def _today(self, shop: Settings) -> str:
+        return date_at(int(self._wall()), shop.timezone)
 
     async def home(self, request: HttpRequest, _params: Mapping[str, str]) -> bytes:
         return await self._serve(request, home_page)
@@ -336,11 +343,16 @@ class Storefront:
     ) -> StaticFile:
         catalogue, generation = visit.catalogue, visit.generation
         responses = [*catalogue.responses, visit.settings_json.encode()]
-        inputs = PageInputs.of(visit.shop, responses)
+        inputs = PageInputs.of(visit.shop, self._today(visit.shop), responses)
         rendered = self._rendered.get(address)
         if rendered is None or rendered.inputs != inputs:
             file = self._render(page, visit, is_stale=False)
-            if rendered and generation and rendered.generation >= generation.number:
+            if (
+                rendered
+                and generation
+                and rendered.generation >= generation.number
+                and rendered.inputs.today == inputs.today
+            ):
                 # The cached page is at least as new as this visit's data. A late or
                 # rate-limited visit must not replace it.
                 return file
@@ -354,6 +366,7 @@ class Storefront:
         body = self._templates.render(
             page,
             visit.shop,
+            self._today(visit.shop),
             base_url=visit.base_url,
             knows_decimals=visit.knows_decimals,
             settings_json=visit.settings_json,

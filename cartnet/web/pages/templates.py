@@ -14,6 +14,7 @@ from typing_extensions import override
 
 from cartnet.base import i18n
 from cartnet.base.currencies import Currency
+from cartnet.base.i18n import _
 from cartnet.base.limits import STOCK_MAX
 from cartnet.base.translations import catalogue_for
 from cartnet.shop.addresses.countries import address_form, country_codes
@@ -116,6 +117,7 @@ class Templates:
             "contact_url": contact_url,
             "content_text": content_text,
             "date": lambda day: i18n.format_date(date.fromisoformat(day)),
+            "expected_text": _expected_text,
             "integer": i18n.format_number,
             "item_url": item_url,
             "markdown": render_markdown,  # For an edited item.html from 0.8.0.
@@ -127,8 +129,8 @@ class Templates:
         self._environment = environment
         self._card = lru_cache(CARDS_CACHED_MAX)(self._render_card)
 
-    def render(self, page: Page, shop: Settings, **values: Any) -> bytes:
-        """Render a page in the current language."""
+    def render(self, page: Page, shop: Settings, today: str, **values: Any) -> bytes:
+        """Render a page in the current language, on a date such as ``2026-12-31``."""
         language = i18n.current_language()
         currency = Currency(shop.currency, shop.decimals)
 
@@ -142,8 +144,11 @@ class Templates:
 
         def card(item: DisplayItem, lazy: bool, level: int = 2) -> str:
             stock = shown_stock(item.group_stock or item.stock)
-            shown = msgspec.json.encode(replace(item, stock=stock, group_stock=None))
-            return self._card(shown, currency, language, lazy, level)
+            day = today if item.preorder_date else ""
+            shown = replace(item, stock=stock, group_stock=None, shown_on=day)
+            return self._card(
+                msgspec.json.encode(shown), currency, language, lazy, level
+            )
 
         template = self._environment.get_template(page.template)
         values |= {
@@ -152,6 +157,7 @@ class Templates:
             "all_products_url": all_products_url(shop),
             "money": partial(i18n.format_money, currency=currency),
             "language": language,
+            "today": today,
             "is_translated": bool(catalogue_for(language).messages),
         }
         return template.render(page.values, page=page, shop=shop, **values).encode()
@@ -187,6 +193,15 @@ def _update_from_0_6(source: str) -> str:
         return source
     source = source.replace(f"{card})", f"{card}, level)")
     return source.replace("item.title", "item.heading")
+
+
+def _expected_text(day: str, today: str) -> str:
+    """Say when a pre-order is expected, as ``js/shop/catalogue/preorders.js`` does."""
+    if day < today:
+        text = _("Delayed, was expected on %(date)s")
+    else:
+        text = _("Expected to ship on %(date)s")
+    return text % {"date": i18n.format_date(date.fromisoformat(day))}
 
 
 def _address_form(country: str | None) -> object:

@@ -55,7 +55,7 @@ def test_browsing_without_scripts(browsers: Browsers, shop: ShopHelper) -> None:
     page.keyboard.press("Enter")
     expect(page.locator(".item")).to_have_count(3)
     page.get_by_label("Sort by").select_option("-price")
-    page.get_by_role("switch", name="In stock").check()
+    page.get_by_role("switch", name="Available").check()
     page.get_by_role("button", name="Apply").click()
     expect(page.locator(".item-name")).to_have_text(["Linen shirt", "Linen cloth"])
     expect(page.get_by_role("button", name="Add")).to_have_count(0)

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from cartnet.shop.notifications.mails.mail_texts import customer_mail, owner_mail
 from cartnet.shop.orders.results import Order
+from cartnet.shop.settings.model import PaymentMethod
 from tests.shop.market import Market, Sink
 from tests.shop.notifications.samples import Document, latest
 
@@ -56,9 +57,9 @@ class Customer:
         self._feed = Sink()
         market.ask("watch_orders", market.operator).subscribe(self._feed)
 
-    def add_engraved_preorder(self, second="Bob"):
+    def add_engraved_preorder(self, second="Bob", date="2027-03-31"):
         market, field = self.market, {"label": "Name", "max_length": 30}
-        details = {"preorder_date": "2027-03-31", "text_field": field}
+        details = {"preorder_date": date, "text_field": field}
         market.ask("change_item", market.operator, item="A", **details)
         market.run(1)
         for text in (ENGRAVING, second):
@@ -226,6 +227,32 @@ def test_preorder_has_its_date_at_once_and_its_texts_when_paid(customer):
         assert "ships together" in mail.text
     for text in (confirmation.text, Document(confirmation.html()).text):
         assert f"1 \xd7 Personal text: {ENGRAVING}" in text
+
+
+def test_first_mail_of_a_card_payer_does_not_say_originally(customer):
+    customer.add_engraved_preorder()
+    customer.check_out(payment_method="bank_transfer")
+    customer.pay()
+    paid = latest(customer.market, customer.order)
+    by_card = msgspec.structs.replace(paid, payment_method=PaymentMethod("stripe"))
+
+    mail = customer_mail(customer.market.settings, by_card)
+
+    assert "Pre-order: expected on March 31, 2027" in mail.text
+
+
+@pytest.mark.parametrize(
+    ("date", "note"),
+    [
+        ("2023-11-14", "expected on November 14"),
+        ("2023-11-13", "delayed, was expected on November 13"),
+    ],
+)
+def test_preorder_is_not_promised_for_a_past_day(customer, date, note):
+    customer.add_engraved_preorder(date=date)
+    customer.check_out(payment_method="bank_transfer")
+    (mail,) = customer.new_mails()
+    assert f"Pre-order: {note}, 2023" in mail.text
 
 
 def test_only_the_owner_sees_unpaid_texts_before_the_shipment(customer):

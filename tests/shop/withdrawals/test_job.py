@@ -155,6 +155,7 @@ def test_order_mails_link_to_the_form_and_confirmations_have_the_notice(shop):
     assert notice in confirmation.text
     assert "within &lt;14&gt; days" in confirmation.html()
     assert "online at https://shop.example/withdraw\n" in confirmation.text
+    assert "If you have a right of withdrawal, you can" in confirmation.text
     assert "Model form" not in shipment.text
     for mail in (confirmation, shipment):
         assert f"Withdraw from contract here: {form}" in mail.text

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from cartnet.web.pages import storefront
 from tests.web.pages.shop_fixture import PagesTestCase
 
 pytestmark = pytest.mark.standard
@@ -50,3 +51,17 @@ class SellingTests(PagesTestCase):
 
         self.assertEqual(with_gap, ["S", "M", "Red", "Blue"])
         self.assertEqual(complete, ["M", "S", "Red", "Blue"])
+
+
+class OverdueTests(PagesTestCase):
+    caches_pages = True
+
+    def test_cached_pages_stop_promising_a_day_that_has_passed(self) -> None:
+        self.put("cup", preorder_date="2099-03-05")
+        for today, text in (
+            ("2099-03-05", "Expected to ship on March 5, 2099"),
+            ("2099-03-06", "Delayed, was expected on March 5, 2099"),
+        ):
+            self.patch(storefront, "date_at", lambda *_, today=today: today)
+            for path in ("/", "/items/cup") * 2:
+                self.assertEqual(self.page(path).texts(DATE), [text])

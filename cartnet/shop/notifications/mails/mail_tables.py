@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import date
 from textwrap import indent
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from cartnet.base.i18n import _, format_date, format_money, format_percent
 from cartnet.shop.notifications.mails.mail_layout import Row, isolate_bidi
@@ -17,14 +17,26 @@ if TYPE_CHECKING:
     from cartnet.shop.refunds.results import Refund
 
 
-def order_rows(order: Order, currency: Currency, *, with_texts: bool) -> list[Row]:
+class LineNotes(NamedTuple):
+    """The facts about a mail that decide the notes below an order's lines.
+
+    :ivar today: The mail's date in the shop's time zone, such as ``2026-12-31``.
+    :ivar is_first: Whether it is the first mail about the order.
+    """
+
+    with_texts: bool
+    today: str
+    is_first: bool
+
+
+def order_rows(order: Order, currency: Currency, notes: LineNotes) -> list[Row]:
     """Return the rows of the table that itemises an order's total in a mail."""
     lines = [
         Row(
             _line_label(line.quantity, line.name or line.item),
             format_money(line.quantity * (line.price or 0), currency),
             item=line.item,
-            notes=[*_notes(order, line, with_texts=with_texts)],
+            notes=[*_notes(order, line, notes)],
         )
         for line in order.lines
     ]
@@ -43,7 +55,7 @@ def order_rows(order: Order, currency: Currency, *, with_texts: bool) -> list[Ro
     return [*lines, *rows, *taxes, total]
 
 
-def unrefunded_lines(order: Order, *, with_texts: bool) -> list[str]:
+def unrefunded_lines(order: Order, notes: LineNotes) -> list[str]:
     """Return the quantity, name and notes of each line, without the refunded units."""
     lines = []
     for line, units in order.unrefunded_units():
@@ -51,22 +63,24 @@ def unrefunded_lines(order: Order, *, with_texts: bool) -> list[str]:
         # A refund does not say which of a line's texts it was for.
         is_uniform = all(each.quantity == line.quantity for each in line.texts)
         is_known = is_uniform or units == line.quantity
-        notes = _notes(order, line, with_texts=with_texts and is_known)
-        lines += [indent(note, "    ") for note in notes]
+        known = notes if is_known else notes._replace(with_texts=False)
+        lines += [indent(note, "    ") for note in _notes(order, line, known)]
     return lines
 
 
-def _notes(order: Order, line: ShownLine, *, with_texts: bool) -> Iterator[str]:
+def _notes(order: Order, line: ShownLine, notes: LineNotes) -> Iterator[str]:
     """Yield the date of a pre-order that is still awaited, and the personal texts."""
     if line.preorder_date and line.waiting and order.status != "cancelled":
-        day = format_date(date.fromisoformat(line.preorder_date))
-        if order.changes:  # The owner may have changed the item's date since.
-            yield _("Pre-order: originally expected on %(date)s") % {"date": day}
-        else:
-            yield _("Pre-order: expected on %(date)s") % {"date": day}
-    if line.texts and not with_texts:
+        if line.preorder_date < notes.today:
+            text = _("Pre-order: delayed, was expected on %(date)s")
+        elif notes.is_first:
+            text = _("Pre-order: expected on %(date)s")
+        else:  # The owner may have changed the item's date since.
+            text = _("Pre-order: originally expected on %(date)s")
+        yield text % {"date": format_date(date.fromisoformat(line.preorder_date))}
+    if line.texts and not notes.with_texts:
         yield _("Your personal text is saved with the order.")
-    for each in line.texts if with_texts else ():
+    for each in line.texts if notes.with_texts else ():
         note = _("Personal text: %(text)s") % {"text": isolate_bidi(each.text)}
         is_for_all = each.quantity == line.quantity
         yield note if is_for_all else f"{each.quantity} \N{MULTIPLICATION SIGN} {note}"

@@ -9,6 +9,8 @@ from itertools import takewhile
 from typing import TYPE_CHECKING, Final, NamedTuple
 from urllib.parse import quote
 
+from msgspec.structs import replace
+
 from cartnet.base.contact import labelled_values
 from cartnet.base.i18n import (
     _,
@@ -17,6 +19,7 @@ from cartnet.base.i18n import (
     use_language,
 )
 from cartnet.base.translations import N_
+from cartnet.shop.documents.days import date_at
 from cartnet.shop.notifications.mails.mail_layout import (
     Link,
     MailMessage,
@@ -34,6 +37,7 @@ from cartnet.shop.notifications.mails.mail_parts import (
     shop_link,
 )
 from cartnet.shop.notifications.mails.mail_tables import (
+    LineNotes,
     order_rows,
     refund_rows,
     unrefunded_lines,
@@ -55,6 +59,9 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.results import Order
     from cartnet.shop.refunds.results import Refund
     from cartnet.shop.settings.cache import SettingsCache
+
+_SILENT: Final = ("held", "released", "noted")
+"""The changes that may precede a payment, and that no mail announces."""
 
 _WEB_URL: Final = re.compile(r"(?i:https?)://\w.*")
 
@@ -440,7 +447,11 @@ def _withdrawal_notice(shop: SettingsCache) -> Iterator[str]:
         yield from map(isolate_bidi, re.split(r"\n\s*\n", settings.withdrawal_notice))
     if settings.withdrawal:
         for form in shop_link(shop, "", "/withdraw"):
-            offer = _("You can exercise your right of withdrawal online at %(url)s")
+            # Personalised goods have no such right, and businesses have none either.
+            offer = _(
+                "If you have a right of withdrawal, you can exercise it online at "
+                "%(url)s"
+            )
             yield offer % {"url": form.url}
 
 
@@ -588,10 +599,20 @@ def _order_summary(shop: SettingsCache, order: Order, *, with_texts: bool) -> Bl
     }
     kind, status = latest_change(order)
     is_about_goods = status != "cancelled" and not kind.startswith("refund")
+    today = date_at(change_time(order), shop.current.timezone)
+    notes = LineNotes(with_texts, today, _is_first_mail(shop, order))
     if is_about_goods and any(refund.lines for refund in order.refunds):
-        return "\n".join([caption, *unrefunded_lines(order, with_texts=with_texts)])
-    rows = order_rows(order, _currency(shop, order), with_texts=with_texts)
-    return Table(rows, caption)
+        return "\n".join([caption, *unrefunded_lines(order, notes)])
+    return Table(order_rows(order, _currency(shop, order), notes), caption)
+
+
+def _is_first_mail(shop: SettingsCache, order: Order) -> bool:
+    """Return whether an order is new, or was paid for without a mail that asked to."""
+    kinds = [each.what for each in order.changes or () if each.what not in _SILENT]
+    if kinds not in (["paid"], ["clearing"]):
+        return not kinds
+    unpaid = replace(order, pay_by=order.placed_at, payment_action=None)
+    return _payment_request(shop, unpaid) is None
 
 
 def _money(shop: SettingsCache, order: Order, amount: int) -> str:
