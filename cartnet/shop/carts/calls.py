@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Annotated, Final
 
+from msgspec.structs import force_setattr
+
 from cartnet.base.limits import CART_LINES_MAX
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import NoArguments, list_of
@@ -31,12 +33,18 @@ from cartnet.shop.carts.texts import (
     Texts,
     count_units,
     find_problem,
+    is_visible,
 )
 
 
 def check_text_units(texts: Texts, quantity: int) -> None:
     if count_units(texts) > quantity:
         raise ValueError("texts must not have more units than their line's quantity")
+
+
+def _drop_invisible_texts(args: CartItemArgs | SetCartTextsArgs) -> None:
+    visible = tuple([each for each in args.texts if is_visible(each.text)])
+    force_setattr(args, "texts", visible)
 
 
 class SetQuantityArgs(Arguments, frozen=True):
@@ -49,6 +57,9 @@ class CartItemArgs(Arguments, frozen=True):
     item: ItemId
     quantity: Quantity
     texts: Texts = ()
+
+    def __post_init__(self) -> None:
+        _drop_invisible_texts(self)
 
 
 class MergeCartArgs(Arguments, frozen=True):
@@ -72,6 +83,10 @@ class AddToCartArgs(Arguments, frozen=True):
     unchecked: Trusted[Flag] = False
     text: TextOrEmpty = ""
 
+    def __post_init__(self) -> None:
+        if self.text and not is_visible(self.text):
+            force_setattr(self, "text", "")
+
     def find_text_problem(self, limits: TextLimits | None) -> TextProblem | None:
         return find_problem(limits, len(self.text), is_missing=not self.text)
 
@@ -80,6 +95,9 @@ class SetCartTextsArgs(Arguments, frozen=True):
     item: ItemId
     texts: Texts
     cart_version: Revision | None = None
+
+    def __post_init__(self) -> None:
+        _drop_invisible_texts(self)
 
 
 class RemoveFromCartArgs(Arguments, frozen=True):

@@ -189,6 +189,15 @@ def _with_texts(cart: CartRow, item: str, texts: Texts) -> CartRow | CommandReje
     return replace(cart, lines=tuple(lines))
 
 
+def erase_texts(tables: Tables, username: str) -> None:
+    """Remove all personal texts from a cart, even a frozen one, and keep its lines."""
+    cart = find(tables, username)
+    if any(line.texts for line in cart.lines):
+        version = cart.version + (cart.version != ABANDONED_VERSION)
+        lines = tuple([replace(line, texts=None) for line in cart.lines])
+        tables.put(replace(cart, version=version, lines=lines))
+
+
 def texts_of(cart: CartRow, item: str) -> Texts:
     return decode_texts(next((ln.texts for ln in cart.lines if ln.item == item), None))
 

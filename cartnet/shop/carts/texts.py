@@ -7,6 +7,7 @@ are counted in code points.
 
 from __future__ import annotations
 
+import re
 from hashlib import sha256
 from typing import TYPE_CHECKING, Annotated, Final, Literal
 
@@ -56,6 +57,13 @@ TextOrEmpty = Annotated[
     str, msgspec.Meta(pattern=rf"\A({_PATTERN})?\Z", description=_DESCRIPTION)
 ]
 
+_INVISIBLE: Final = re.compile(
+    r"[\s\xad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180b-\u180f\u200b-\u200f"
+    r"\u202a-\u202e\u2060-\u206f\u2800\u3164\ufe00-\ufe0f\ufeff\uffa0\ufff0-\ufff8"
+    r"\U0001bca0-\U0001bca3\U0001d173-\U0001d17a\U000e0000-\U000e0fff]*"
+)
+"""Matches white space, Unicode's default ignorable code points and blank Braille."""
+
 
 # Logs and rows are decoded with this struct too, so never tighten its limits.
 class LineText(Arguments, frozen=True):
@@ -96,6 +104,11 @@ def encode_texts(texts: Iterable[LineText], quantity: int) -> str | None:
             quantity -= units
     kept = [LineText(*pair) for pair in merged.items()]
     return msgspec.json.encode(kept).decode() if kept else None
+
+
+def is_visible(text: str) -> bool:
+    """Return whether a text shows anything. ``Text`` admits some that do not."""
+    return not _INVISIBLE.fullmatch(text)
 
 
 def exceeds_limit(stored: Iterable[str | None]) -> bool:

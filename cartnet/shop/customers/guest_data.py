@@ -9,6 +9,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from cartnet.base import versions
+from cartnet.replication.objects import group
+from cartnet.shop.carts import rules as carts
 from cartnet.shop.customers import deletion, released_names
 from cartnet.shop.customers.results import ErasedOrders
 from cartnet.shop.orders import contacts
@@ -49,7 +52,7 @@ def _is_open(tables: Tables, now: int, order: OrderRow) -> bool:
 def erase(
     tables: Tables, now: int, command: EraseGuestOrder
 ) -> ErasedOrders | CommandRejected:
-    """Anonymise a guest's order.
+    """Anonymise a guest's order, and erase the personal texts in the guest's cart.
 
     The order is skipped if its contact details no longer match the command's digest, or
     if it has moved to a registered account.
@@ -62,6 +65,8 @@ def erase(
     if _is_open(tables, now, order):
         return deletion.has_open_orders("guest", [order.order_id])
     deletion.anonymise(tables, [order])
+    if versions.ERASED_CART_TEXTS.is_available(group.version(tables)):
+        carts.erase_texts(tables, order.username)
     if not tables.select(OrderRow, "username = ? LIMIT 1", order.username):
         released_names.forget(tables, order.username)
     return ErasedOrders(1)

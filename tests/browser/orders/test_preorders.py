@@ -1,5 +1,7 @@
 """The owner sells pre-orders and engraved items, and records their arrival."""
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
@@ -178,6 +180,48 @@ def test_engraved_preorder_from_card_to_erasure(browsers, shop):
     shop.operator.call("cancel_order", {"order": copy["id"]})
     shop.operator.call("erase_guest", {"email": EMAIL})
     assert "texts" not in fetch_order(shop, copy)["lines"][0]
+
+
+def test_counter_sale_with_only_a_long_text(browsers, shop):
+    shop.put_item("PEN", "Pen", 500)
+    texts = [{"text": "A" + "\n" * 490 + "Z", "quantity": 1}]
+    sale = {
+        "lines": [{"item": "PEN", "quantity": 1, "texts": texts}],
+        "expected_total": 500,
+        "paid": {"by": "cash"},
+        "handed_over": True,
+    }
+    page = open_order(browsers, shop, shop.operator.call("create_order", sale))
+    page.emulate_media(media="print")
+    expect(page.locator(".slip .typed-break")).to_have_count(490)
+    assert len(re.findall(rb"/Type /Page\b", page.pdf(format="A4"))) == 1
+
+    page.emulate_media(media="screen")
+    click(page, "Erase data")
+    confirm(dialog(page, "Erase the data"), "Erase data")
+    expect(page.locator(".personal-texts")).to_have_count(0)
+
+
+def test_books_list_the_paid_preorders_without_an_invoice(browsers, shop):
+    def list_until_invoiced(route):
+        """Answer as a shop does whose pre-order predates release 0.11.0."""
+        now = fetch_order(shop, order)
+        assert route.fetch().json()["orders"] == []
+        route.fulfill(json={"orders": [] if now["documents"] else [now], "next": None})
+
+    shop.put_item("LAMP", "Lamp", stock=10, preorder_date=DATE)
+    order = preorder(shop, "LAMP", 1)
+    page = open_page(browsers, shop, "orders")
+    page.route("**/orders/search?uninvoiced=*", list_until_invoiced)
+    page.goto("/operator#books")
+    link = page.locator(".notice").get_by_role("link", name=f"Order {order['number']}")
+    expect(link).to_be_visible()
+    check_accessibility(page)
+    click(page, "Issue invoices")
+    confirm(dialog(page, "Issue these invoices"), "Issue invoices")
+    expect(page.get_by_role("heading", name="Journal")).to_be_visible()
+    expect(link).to_be_hidden()
+    assert len(fetch_order(shop, order)["documents"]) == 1
 
 
 def test_short_delivery_and_lost_response(browsers, shop):

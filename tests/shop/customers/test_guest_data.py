@@ -215,3 +215,26 @@ def test_erasure_removes_notes_from_idempotency_keys(request, version, is_guest)
     assert len(shop.staff("refund_order", key="k", amount=100, **notes)["refunds"]) == 1
     with pytest.raises(ApiError, match="key was used before"):
         shop.staff("refund_order", key="k", amount=200, **notes)
+
+
+@pytest.mark.parametrize("version", [versions.V11, versions.V12])
+def test_erasure_removes_the_texts_in_the_guests_cart(version):
+    shop = Bookshop(version=version)
+    shop.staff("change_item", item="book", text_field={"label": "For", "max_length": 9})
+    shop.run(1)
+    guest, other = new_guest(shop), new_guest(shop)
+    finish(shop, buy(shop, guest))
+    line = {"item": "book", "quantity": 1, "text": "Zoë"}
+    before, others = [shop.ask("add_to_cart", each, **line) for each in (guest, other)]
+
+    shop.staff("erase_guest", email=EMAIL)
+
+    cart = shop.ask("get_cart", guest)
+    if version == versions.V11:
+        assert cart == before
+    else:
+        assert cart["version"] > before["version"]
+        (line,) = cart["items"]
+        assert (line["item"], line.get("texts")) == ("book", None)
+    assert shop.ask("get_cart", other) == others
+    shop.stop()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections import Counter
 from random import Random
 
@@ -10,6 +11,7 @@ import pytest
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.carts.calls import ADD_TO_CART
+from cartnet.shop.carts.texts import decode_texts
 from tests import cases
 from tests.shop.market import Market
 from tests.shop.preorders.workshop import FIELD, refusal, texts
@@ -37,6 +39,20 @@ def test_refusals(shop):
     assert refusal(shop.staff, "create_order", lines=lines)[0] == "bad_request"
     twice = [lines[0] | {"quantity": 2}] * 2
     assert refusal(shop.ask, "merge_cart", shop.ann, items=twice)[0] == "bad_request"
+
+
+@pytest.mark.parametrize("text", ["\u2060", "\u3164 \ufe0f", "\u2800\n\U000e0020"])
+def test_invisible_text_counts_as_missing(shop, text):
+    assert refusal(shop.add, text) == ("bad_request", "text_required")
+    line = {"item": "ring", "texts": texts(**{text: 1})}
+    shop.ask("merge_cart", shop.ann, items=[line | {"quantity": 1}])
+    assert refusal(shop.ask, "checkout", shop.ann)[1] == "text_required"
+    shop.ask("set_cart_texts", shop.ann, **line)
+    assert refusal(shop.ask, "checkout", shop.ann)[1] == "text_required"
+    shop.change("ring", text_field=FIELD | {"required": False})
+    assert "texts" not in shop.add(text)["items"][0]
+    # Earlier releases stored such texts.
+    assert decode_texts(json.dumps(line["texts"]))[0].text == text
 
 
 def test_refusals_of_set_cart_texts(shop):

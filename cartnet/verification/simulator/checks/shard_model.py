@@ -89,7 +89,7 @@ class ShardModel(LogModel):
                 self._begin_staff_order(index, command)
             case "erase_guest_order":
                 if getattr(self.outcome.result, "erased", 0):
-                    self.orders.known[command["order"]].is_erased = True
+                    self._erase(self.orders.known[command["order"]])
             case "finish_checkout":
                 self._finish_checkout(**command)
             case "expire_order":
@@ -110,6 +110,14 @@ class ShardModel(LogModel):
                 self._apply_order_command(kind, command)
             case _:
                 self._apply_once(index, kind, command)
+
+    def _erase(self, order: OrderModel) -> None:
+        order.is_erased = True
+        cart = self.carts.get(order.user, CartModel())
+        has_texts = any(cart.texts.get(item) for item in cart.lines)
+        if has_texts and versions.ERASED_CART_TEXTS.is_available(self.version):
+            cart.version += 1
+            cart.texts = {}
 
     def _release(self, username: str, created_at: int) -> None:
         """Erase an account whose username now belongs to another shard.

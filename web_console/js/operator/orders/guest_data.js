@@ -26,9 +26,9 @@ function confirmErasure(email, onErased) {
   openFormDialog({
     title: `Erase the data of ${isolateText(email)}?`,
     description:
-      "This cannot be undone. Names, addresses and staff notes are removed from all orders that " +
-      "were placed as a guest, and their private links stop working. Invoices and withdrawals " +
-      "keep the guest's details for as long as you must keep them.",
+      "This cannot be undone. Names, addresses, personal texts and staff notes are removed from " +
+      "all orders that were placed as a guest, and their private links stop working. Invoices " +
+      "and withdrawals keep the guest's details for as long as you must keep them.",
     fields: [
       new TextField("typed", "Type the email address to confirm", {
         ...EMAIL_INPUT,

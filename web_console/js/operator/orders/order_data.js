@@ -16,8 +16,11 @@ import { isGuest, orderName } from "./order_labels.js";
  * @param {() => void} onErased
  */
 export function orderDataButtons(order, account, onErased) {
-  const { id, user, contact, changes } = order;
-  const hasData = contact || changes?.some((/** @type {any} */ each) => each.internal_note);
+  const { id, user, contact, changes, lines } = order;
+  const hasData =
+    contact ||
+    changes?.some((/** @type {any} */ each) => each.internal_note) ||
+    lines.some((/** @type {any} */ line) => line.texts);
   const isAllowed = account.hasPermission("customers") && account.hasPermission("orders");
   if (!hasData || !isAllowed || contact?.email || !isGuest(user) || user === GUEST_PREFIX)
     return [];
@@ -36,9 +39,9 @@ export function orderDataButtons(order, account, onErased) {
     openFormDialog({
       title: `Erase the data of order ${name}?`,
       description:
-        "This cannot be undone. Names, addresses, the phone number and notes are removed from " +
-        "this order, but not from the customer's other orders. Invoices and withdrawals keep " +
-        "the customer's details for as long as you must keep them.",
+        "This cannot be undone. Names, addresses, the phone number, notes and personal texts are " +
+        "removed from this order, but not from the customer's other orders. Invoices and " +
+        "withdrawals keep the customer's details for as long as you must keep them.",
       confirmLabel: "Erase data",
       danger: true,
       cancelLabel: "Keep data",

@@ -5,9 +5,12 @@ import { h, setChildren } from "../../lib/dom.js";
 import { formatInteger, formatMoney } from "../../lib/format.js";
 import { gettext, interpolate, loadLanguage, locale, pgettext } from "../../lib/i18n.js";
 import { customerAddress, formatDay, labelledValues } from "../../lib/invoice.js";
-import { textList } from "../personal_text/line_texts.js";
+import { markLineBreaks, textList } from "../personal_text/line_texts.js";
 import { awaitsPaymentOnDelivery, isGuest, isPreorderHold, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
+
+// A text or a note with more lines than this runs on, so that the slip stays on one sheet.
+const TEXT_LINES_MAX = 12;
 
 /** Return an order's lines without the units that were refunded. A cancelled order keeps all. */
 function linesToPack(order) {
@@ -62,8 +65,10 @@ export class PackingSlips {
     const lines = linesToPack(order);
     const { name, address } = this.shop.info ?? {};
     const unitCount = lines.reduce((sum, { quantity }) => sum + quantity, 0);
+    const fitted = (text) =>
+      text.split("\n").length > TEXT_LINES_MAX ? markLineBreaks(text, TEXT_LINES_MAX) : text;
     const userText = (text, classes = "") =>
-      text && h("p", { class: `typed ${classes}`, dir: "auto" }, text);
+      text && h("p", { class: `typed ${classes}`, dir: "auto" }, fitted(text));
     return h(
       "article",
       { class: "slip", lang: locale },
@@ -141,7 +146,7 @@ export class PackingSlips {
                 "td",
                 {},
                 h("bdi", {}, name),
-                textList({ texts, quantity: ordered }, quantity < ordered),
+                textList({ texts, quantity: ordered }, quantity < ordered, TEXT_LINES_MAX),
               ),
               h("td", {}, h("bdi", {}, item)),
               h("td", {}, h("span", { class: "slip-box" })),

@@ -14,11 +14,12 @@ import { TextField } from "../widgets/form_dialog.js";
  * Create the list of a line's texts. A refund names no text, so a partial one adds a warning.
  * @param {{ texts?: LineText[], quantity: number }} line
  * @param {boolean} isPartlyRefunded
+ * @param {number} linesMax a text with more lines only marks its line breaks
  */
-export function textList({ texts, quantity: units }, isPartlyRefunded) {
+export function textList({ texts, quantity: units }, isPartlyRefunded, linesMax = Infinity) {
   if (!texts?.length) return null;
   const rows = texts.map(({ text, quantity }) =>
-    h("li", {}, `${formatInteger(quantity)} ×`, h("bdi", {}, markLineBreaks(text))),
+    h("li", {}, `${formatInteger(quantity)} ×`, h("bdi", {}, markLineBreaks(text, linesMax))),
   );
   const plain = texts.reduce((rest, { quantity }) => rest - quantity, units);
   if (plain > 0) rows.push(h("li", {}, `${formatInteger(plain)} × ${gettext("No text")}`));
@@ -30,9 +31,10 @@ export function textList({ texts, quantity: units }, isPartlyRefunded) {
 }
 
 /** Return a text's nodes, with a mark that tells each typed line break from wrapping. */
-function markLineBreaks(/** @type {string} */ text) {
+export function markLineBreaks(/** @type {string} */ text, /** @type {number} */ linesMax) {
   const [first, ...rest] = text.split("\n");
-  return [first, ...rest.flatMap((line) => [h("span", { class: "typed-break" }), `\n${line}`])];
+  const newline = rest.length < linesMax ? "\n" : "";
+  return [first, ...rest.flatMap((line) => [h("span", { class: "typed-break" }), newline + line])];
 }
 
 /** A field that keeps the spaces around its text. Tabs, which the server refuses, become spaces. */

@@ -7,6 +7,8 @@ import { errorMessage } from "../field.js";
 
 /** @typedef {{ label: string, max_length: number, required?: boolean }} TextField */
 
+const INVISIBLE = /^[\s\p{Default_Ignorable_Code_Point}\u2800]*$/u;
+
 /**
  * Return the reason why the server would refuse a text, or "". Like the server, it counts code
  * points. HTML's `maxlength` would count most emoji twice, and cut pasted text off unnoticed.
@@ -43,8 +45,12 @@ export function textBox(id, field, drawn = null) {
   const error = errorMessage(`${id}-error`, input);
   element.append(error.element);
   setAttribute(input, "aria-describedby", `${counter.id} ${error.element.id}`);
-  // The server accepts no control characters except newlines.
-  const read = () => input.value.replace(/(?!\n)\p{Cc}/gu, " ").trimEnd();
+  // The server accepts no control characters except newlines, and drops an invisible text.
+  const read = () =>
+    input.value
+      .replace(/(?!\n)\p{Cc}/gu, " ")
+      .replace(INVISIBLE, "")
+      .trimEnd();
   const check = () => textProblem(read(), field);
 
   /** Show the text's length, and any change that the owner has made to the field. */
