@@ -147,8 +147,15 @@ def read_versions(tables: Tables) -> tuple[int, int]:
 
 
 def writers_version(tables: Tables) -> int:
-    """Return a format version that every process that writes to the tables supports."""
-    return minimum_version(tables) if tables.is_shared else version(tables)
+    """Return a format version that every process that writes to the tables supports.
+
+    On PostgreSQL this costs a query until an upgrade is finished, because the cached
+    row would miss that.
+    """
+    if not tables.is_shared:
+        return version(tables)
+    cached = minimum_version(tables)
+    return cached if cached >= versions.NEWEST else read_versions(tables)[1]
 
 
 def require_version(tables: Tables, minimum: int) -> None:

@@ -43,12 +43,8 @@ def keeps_books(inventory: Tables) -> bool:
 
 
 def invoices_in_advance(shard: Tables) -> bool:
-    """Return whether all of a shard's writers know invoices for advance payments.
-
-    On PostgreSQL this costs a query, because the group's cached row can be outdated.
-    """
-    version = group.read_versions(shard)[1] if shard.is_shared else group.version(shard)
-    return versions.ADVANCE_INVOICES.is_available(version)
+    """Return whether all of a shard's writers know invoices for advance payments."""
+    return versions.ADVANCE_INVOICES.is_available(group.writers_version(shard))
 
 
 def make_id(log_index: int, part: int) -> str:

@@ -35,7 +35,9 @@ def match_with_successor(
         return payment  # It could not be moved.
     found = _successors_paid_with(tables, order, payment.amount)
     successors = sorted(found, key=lambda each: each.log_index, reverse=True)
-    if not successors or not _is_available(tables):
+    if not successors or not versions.MATCHED_PAYMENTS.is_available(
+        group.writers_version(tables)
+    ):
         return payment
     for successor in successors:
         if _is_same_reference(tables, successor, payment.reference, reporter):
@@ -46,13 +48,6 @@ def match_with_successor(
                 matched_by="reference",
             )
     return replace(payment, matched_order=successors[0].number, matched_by="amount")
-
-
-def _is_available(tables: Tables) -> bool:
-    # PostgreSQL's processes cache the minimum version, so read it again there.
-    version = group.version(tables)
-    writers = group.read_versions(tables)[1] if tables.is_shared else version
-    return versions.MATCHED_PAYMENTS.is_available(writers)
 
 
 def _successors_paid_with(
