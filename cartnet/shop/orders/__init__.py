@@ -9,11 +9,12 @@ Read in this order::
     rules.py              creates and reads orders in the state machine
     responses.py          builds the API's view of an order from its rows
     copies.py             finds the orders that staff have copied from an order
+    exchanges.py          finds the exchanges whose two orders no longer agree
     fulfilment.py         payment, shipping, cancellation and refund
     app_holds.py          lets apps and other programs hold an order, and release it
     deadlines.py          reads and moves an unpaid order's deadline
     move_to_cart.py       cancels an unpaid order, and refills the cart
-    corrections.py        corrects an order's contact details, and adds staff notes
+    corrections.py        corrects an order's contact and texts, and adds staff notes
     invoicing.py          writes invoices and credit notes when an order changes
     events.py             the numbered events of a shard's orders
     contacts.py           encodes a customer's contact details

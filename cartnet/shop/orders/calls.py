@@ -8,11 +8,12 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.base.limits import CART_LINES_MAX
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField, check_email
-from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.field_types import (
@@ -22,6 +23,7 @@ from cartnet.shop.api.field_types import (
     Flag,
     GroupId,
     GroupName,
+    ItemId,
     LinkSecret,
     Note,
     OrderId,
@@ -34,6 +36,7 @@ from cartnet.shop.api.field_types import (
     Tracking,
 )
 from cartnet.shop.api.marks import Logged, Needs, Omittable, Trusted
+from cartnet.shop.carts.texts import Texts
 from cartnet.shop.checkout.calls import ContactObject
 from cartnet.shop.orders.commands import (
     AnnotateOrder,
@@ -120,6 +123,7 @@ class FindOrders(Arguments, frozen=True):
     exact: Flag = False
     buyer: Email | None = None
     uninvoiced: Annotated[Flag, Since(versions.V12)] = False
+    exchange_problem: Annotated[Flag, Since(versions.V12)] = False
 
 
 class FoundOrders(OrdersPage, omit_defaults=True, frozen=True):
@@ -219,6 +223,13 @@ class MarkOrderArgs(Arguments, frozen=True):
             )
 
 
+class CorrectedLineArgs(Arguments, frozen=True):
+    """A line of an order, with the personal texts that replace all its present ones."""
+
+    item: ItemId
+    texts: Texts
+
+
 class CorrectOrderArgs(Arguments, frozen=True):
     order: Logged[OrderId]
     contact: ContactObject | None = None
@@ -227,8 +238,15 @@ class CorrectOrderArgs(Arguments, frozen=True):
     vat_id: VatId | None = None
     remove: _Removals = ()
     by: Trusted[SingleLine] | None = None
+    lines: Annotated[
+        tuple[CorrectedLineArgs, ...],
+        list_of(CART_LINES_MAX, "objects with item and texts", 0),
+        Since(versions.V12),
+    ] = ()
 
     def __post_init__(self) -> None:
+        if len({line.item for line in self.lines}) != len(self.lines):
+            raise ValueError("lines must not repeat an item")
         check_email("contact.email", self.contact.email if self.contact else None)
 
 
@@ -359,6 +377,8 @@ FIND_ORDERS: Final = Call(
     " to be paid on delivery, and `on_hold` the unshipped ones that an app, a dispute"
     " or a pending refund has put on hold."
     " `uninvoiced` selects the paid pre-orders that have no invoice."
+    " or a pending refund has put on hold. `exchange_problem` selects the orders that"
+    " have that field."
     " `any_refund` selects the orders for which a refund is due, and `refund` those"
     " whose whole payment is due to be refunded. With `partial`, shards that do not"
     " respond are left out, and named in `missing_shards`",
@@ -454,7 +474,8 @@ CORRECT_ORDER: Final = Call(
     "Correct an order's details. Omitted fields of `contact` keep their values, and"
     " `remove` lists fields to delete. Changing the country or region in `address`"
     " fails with `conflict`. Changing the email address gives the order a new private"
-    " link",
+    " link. `lines` replace the personal texts of those lines, until the order is"
+    " shipped",
     PlacedOrder,
     http="POST /orders/{id=order}/correct",
     errors=("not_found", "conflict", "too_large"),

@@ -11,6 +11,7 @@ from typing_extensions import override
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.layout import Since
+from cartnet.shop.carts.texts import Texts
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 
@@ -113,8 +114,15 @@ class AnnotateOrder(KeyedCommand, frozen=True, tag="annotate_order"):
         return [self.order, sha256(texts).hexdigest()]  # They may name the customer.
 
 
+class CorrectedLine(msgspec.Struct, frozen=True):
+    """The new personal texts of an order's line."""
+
+    item: str
+    texts: Texts
+
+
 class CorrectOrder(KeyedCommand, frozen=True, tag="correct_order"):
-    """Replace an order's contact details with a corrected version.
+    """Replace an order's contact details with a corrected version, and some texts.
 
     The Raft leader builds that version by applying the caller's changes to the stored
     contact.
@@ -138,6 +146,7 @@ class CorrectOrder(KeyedCommand, frozen=True, tag="correct_order"):
     found_by: str
     access_key: str
     by: str | None = None
+    lines: Annotated[tuple[CorrectedLine, ...], Since(versions.V12)] = ()
 
 
 class NoteOrder(KeyedCommand, frozen=True, tag="note_order"):

@@ -30,7 +30,7 @@ COPIES_LISTED_MAX: Final = 100
 """The most copies that an order lists. The oldest plain copies are left out first."""
 
 
-def _find_rows(tables: Tables, original: OrderRow) -> list[OrderRow]:
+def find_copies(tables: Tables, original: OrderRow) -> list[OrderRow]:
     """Return an order's copies on its own shard, oldest first."""
     if not versions.LISTED_COPIES.is_available(group.version(tables)):
         return []
@@ -53,7 +53,7 @@ def _describe(copy: OrderRow) -> ListedCopy:
 
 def with_copies(tables: Tables, order: OrderRow) -> Order:
     """Convert an order row to a response that lists the order's copies."""
-    copies = tuple(map(_describe, _find_rows(tables, order)))
+    copies = tuple(map(_describe, find_copies(tables, order)))
     return replace(to_response(tables, order), copies=copies)
 
 
@@ -77,7 +77,7 @@ def successors_of(tables: Tables, order: OrderRow) -> Iterator[ListedCopy]:
         order = original
     originals = deque([order])
     while originals:
-        for row in _find_rows(tables, originals.popleft()):
+        for row in find_copies(tables, originals.popleft()):
             if (copy := _describe(row)).replaces:
                 yield copy
                 originals.append(row)

@@ -1,4 +1,4 @@
-"""Corrects an order's contact details, and adds notes and metadata to an order.
+"""Corrects an order's contact details and personal texts, and adds notes and metadata.
 
 The order event for a correction holds neither the old details nor the new ones, so no
 copy remains in the events when the order's contact is erased. A correction does not
@@ -14,15 +14,28 @@ from msgspec.structs import replace
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.carts.texts import (
+    TOO_MUCH_TEXT,
+    count_units,
+    encode_texts,
+    exceeds_limit,
+)
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import contacts, events
-from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX, CHANGED_TOO_OFTEN
+from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX, CANCELLED, CHANGED_TOO_OFTEN
 from cartnet.shop.orders.results import NOTED
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.commands import AnnotateOrder, CorrectOrder, NoteOrder
+    from cartnet.shop.orders.commands import (
+        AnnotateOrder,
+        CorrectedLine,
+        CorrectOrder,
+        NoteOrder,
+    )
     from cartnet.shop.orders.tables import OrderRow
 
 STAFF_NOTES_MAX: Final = 50
@@ -39,6 +52,19 @@ CHANGED_MEANWHILE: Final = CommandRejected(
 ANONYMISED: Final = stored_rejection(
     "conflict", "This order's customer has been deleted, so it cannot be corrected."
 )
+UNKNOWN_LINE: Final = stored_rejection(
+    "not_found", "This order has no line with that item.", {"field": "lines"}
+)
+TOO_MANY_TEXTS: Final = stored_rejection(
+    "conflict",
+    "A line has fewer units than texts. Remove a text, or lower its quantity.",
+    {"field": "lines", "reason": "too_many_texts"},
+)
+TEXT_SHIPPED: Final = stored_rejection(
+    "conflict",
+    "This order has been shipped, so its texts cannot be changed. Exchange the item.",
+    {"reason": "shipped"},
+)
 NOTED_TOO_OFTEN: Final = stored_rejection(
     "too_large", f"An order can have at most {STAFF_NOTES_MAX} staff notes."
 )
@@ -52,14 +78,32 @@ ANNOTATED_TOO_MUCH: Final = stored_rejection(
 def correct(
     tables: Tables, now: int, order: OrderRow, command: CorrectOrder
 ) -> CommandRejected | None:
-    """Replace an order's contact, and its private link if the e-mail address is new."""
+    """Replace an order's contact and texts, and its link if the email is new."""
     if order.username == GUEST_PREFIX:
         return ANONYMISED
     if contacts.digest(order.contact) != command.replaces:
         return CHANGED_MEANWHILE
+    with_contact = _correct_contact(order, command)
+    if isinstance(with_contact, CommandRejected):
+        return with_contact
+    corrected = _correct_texts(with_contact, command.lines)
+    if isinstance(corrected, CommandRejected):
+        return corrected
+    if corrected == order:
+        return None
+    if order.counted_changes >= ORDER_CHANGES_MAX:
+        return CHANGED_TOO_OFTEN
+    kind = "text_corrected" if with_contact == order else "corrected"
+    events.record(tables, now, corrected, kind, command.by)
+    return None
+
+
+def _correct_contact(
+    order: OrderRow, command: CorrectOrder
+) -> OrderRow | CommandRejected:
     old, new = map(contacts.decode_stored, (order.contact, command.contact))
     if new == old:
-        return None
+        return order
     if old.postal_address is not None:
         for field in ("country", "region"):
             if getattr(new.postal_address, field) != getattr(old.postal_address, field):
@@ -69,14 +113,33 @@ def correct(
                     " be changed. Cancel the order, and have it placed again.",
                     {"field": f"address.{field}"},
                 )
-    if order.counted_changes >= ORDER_CHANGES_MAX:
-        return CHANGED_TOO_OFTEN
     corrected = replace(order, contact=command.contact, found_by=command.found_by)
     if new.email != old.email:
         # The old link may have been mailed to a stranger.
         corrected = replace(corrected, access_key=command.access_key)
-    events.record(tables, now, corrected, "corrected", command.by)
-    return None
+    return corrected
+
+
+def _correct_texts(
+    order: OrderRow, given: Sequence[CorrectedLine]
+) -> OrderRow | CommandRejected:
+    """Replace the texts of some lines. The items' own rules bind only customers."""
+    lines = {line.item: line for line in order.lines}
+    for each in given:
+        if (line := lines.get(each.item)) is None:
+            return UNKNOWN_LINE
+        if count_units(each.texts) > line.quantity:
+            return TOO_MANY_TEXTS
+        lines[each.item] = replace(line, texts=encode_texts(each.texts, line.quantity))
+    if tuple(lines.values()) == order.lines:
+        return order
+    if order.status == "cancelled":
+        return CANCELLED
+    if order.delivery in ("shipped", "returned"):
+        return TEXT_SHIPPED
+    if exceeds_limit([line.texts for line in lines.values()]):
+        return TOO_MUCH_TEXT
+    return replace(order, lines=tuple(lines.values()))
 
 
 def add_note(

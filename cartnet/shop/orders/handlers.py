@@ -17,9 +17,10 @@ from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.orders import calls, contact_arguments, contacts
 from cartnet.shop.orders import rules as orders
-from cartnet.shop.orders.commands import ConfirmPayment, CorrectOrder
+from cartnet.shop.orders.commands import ConfirmPayment, CorrectedLine, CorrectOrder
 from cartnet.shop.orders.copies import with_copies
 from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
+from cartnet.shop.orders.exchanges import with_problem
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.results import (
     EventOrders,
@@ -105,7 +106,8 @@ class OrderHandlers:
         def query(tables: Tables) -> PlacedOrder:
             if (customer := user(tables)) is None:
                 row = orders.by_id(tables, order) or UNKNOWN.raise_()
-                return as_placed(for_staff(with_copies(tables, row)))
+                linked = with_problem(tables, row, with_copies(tables, row))
+                return as_placed(for_staff(linked))
             if (found := orders.find(tables, customer, order)) is None:
                 raise ApiError("not_found", "You have no such order.")
             return as_placed(for_customer(found))
@@ -179,7 +181,7 @@ class OrderHandlers:
     async def _correct_order(
         self, context: RequestContext[calls.CorrectOrderArgs]
     ) -> PlacedOrder:
-        """Correct an order's contact details, retrying if they change concurrently."""
+        """Correct an order, and retry if its contact details change concurrently."""
         while True:
             command = await self._build_correction(context)
             try:
@@ -212,6 +214,7 @@ class OrderHandlers:
             access_key=new_access_key(self._dispatcher.environment),
             by=args.by,
             by_kind=context.by_kind,
+            lines=tuple([CorrectedLine(ln.item, ln.texts) for ln in args.lines]),
         )
 
     async def _find_orders(

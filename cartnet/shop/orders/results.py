@@ -71,7 +71,8 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
         ``dispute_open``, ``dispute_won`` and ``dispute_lost``. Version 9 adds
         ``refunding``, ``refunding_ended``, ``refund_not_owed``, and ``tracked`` for a
         new tracking number alone. Version 10 adds ``held`` and ``released``, which
-        customers never see, and ``refund_moved`` for ``move_payment``.
+        customers never see, and ``refund_moved`` for ``move_payment``. Version 12 adds
+        ``text_corrected`` for a correction of personal texts alone.
     :ivar by: The user who made the change; null if the order expired. Customers see
         ``staff`` for all staff and API tokens.
     :ivar note: Text that the customer sees.
@@ -141,6 +142,18 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
     returned: Annotated[tuple[RequestedLine, ...], Since(versions.V11)] = ()
 
 
+class ExchangeProblem(msgspec.Struct, frozen=True):
+    """A disagreement between the two orders of an exchange.
+
+    :ivar reason: ``original_refunded`` if the customer gets both the free order and a
+        refund, or ``refund_missing`` if the customer gets neither.
+    :ivar units: The original's units that this concerns.
+    """
+
+    reason: str
+    units: tuple[RequestedLine, ...]
+
+
 class ListedCopy(msgspec.Struct, frozen=True, omit_defaults=True):
     """An order that staff have copied from another.
 
@@ -153,6 +166,7 @@ class ListedCopy(msgspec.Struct, frozen=True, omit_defaults=True):
     status: str
     replaces: bool
     returned: tuple[RequestedLine, ...] = ()
+    exchange_problem: ExchangeProblem | None = None
 
 
 class Order(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -205,6 +219,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar staff_entry: How staff entered it; null if a customer ordered it.
     :ivar copies: The orders that were copied from it, oldest first. Only ``get_order``
         lists them, and only for staff.
+    :ivar exchange_problem: Set on the free order of an exchange that staff must settle.
+        Only ``get_order`` and ``find_orders`` have it, and only for staff.
     :ivar replaced_by: The number of the order that succeeds this cancelled one. Only
         its customer gets it, from ``get_order`` and ``view_order``.
     """
@@ -255,6 +271,7 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     staff_entry: StaffEntry | None = None
     copies: tuple[ListedCopy, ...] = ()
     replaced_by: int | None = None
+    exchange_problem: ExchangeProblem | None = None
 
     def paid_at(self) -> int | None:
         """Return the time at which its payment was recorded, if it has been."""

@@ -56,6 +56,7 @@ _NEWER_FILTERS: Final = {
     "shipping_method",
     "on_hold",
     "uninvoiced",
+    "exchange_problem",
     "exact",
     "buyer",
 }

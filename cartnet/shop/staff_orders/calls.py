@@ -6,6 +6,7 @@ from typing import Annotated, Final, Literal
 
 from cartnet.base import versions
 from cartnet.base.limits import CART_LINES_MAX
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import AddressField, check_email
 from cartnet.shop.api.arguments import NoArguments, list_of
@@ -119,9 +120,18 @@ class OrderCopyArgs(Arguments, frozen=True):
     order: OrderId
 
 
+class ExchangeLineArgs(RequestedLineArgs, frozen=True):
+    """New units. Without ``texts``, they may get those of the returned units."""
+
+    texts: Annotated[Texts, Since(versions.V12)] | None = None
+
+    def __post_init__(self) -> None:
+        check_text_units(self.texts or (), self.quantity)
+
+
 class ExchangeArgs(OrderCopyArgs, frozen=True):
     returned: Annotated[_Units, list_of(CART_LINES_MAX, _UNITS)]
-    lines: Annotated[_Units, list_of(CART_LINES_MAX, _UNITS)]
+    lines: Annotated[tuple[ExchangeLineArgs, ...], list_of(CART_LINES_MAX, _UNITS)]
 
 
 CREATE_ORDER: Final = Call(
@@ -172,7 +182,8 @@ QUOTE_EXCHANGE: Final = Call(
     ExchangeArgs,
     "staff",
     "Compare the `returned` units of an order with new `lines`, at today's prices. The"
-    " response has the arguments for `create_order`",
+    " response has the arguments for `create_order`. `missing_texts` lists the new"
+    " items that lack a required text",
     ExchangeQuote,
     right="orders",
     http="POST /orders/{id=order}/exchange-quote",

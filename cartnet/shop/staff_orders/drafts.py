@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import dataclass
+from itertools import takewhile
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
+from msgspec.structs import replace
 
+from cartnet.base.arithmetic import divide
 from cartnet.base.errors import ApiError
-from cartnet.shop.carts.texts import LineText, Texts, longest_length
+from cartnet.shop.carts.texts import LineText, Texts, count_units, longest_length
+from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.staff_orders import follow_ups
 from cartnet.shop.staff_orders.results import (
     ExchangeQuote,
@@ -23,14 +27,25 @@ if TYPE_CHECKING:
 
     from cartnet.base.currencies import Currency
     from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.checkout.commands import RequestedLine
-    from cartnet.shop.orders.results import Order
+    from cartnet.shop.orders.results import Order, ShownLine
     from cartnet.shop.settings.model import Settings
+    from cartnet.shop.staff_orders.calls import ExchangeLineArgs
 
 _NEEDS_PAYMENTS: Final = Obstacle(
     "needs_payments",
     "The original order holds a payment, and moving it needs the Payments permission.",
 )
+
+
+def _discount_on(line: ShownLine, units: int) -> int:
+    """Return the share of a line's discount that belongs to some of its units."""
+    return divide(line.discount * units, line.quantity)
+
+
+def _repeat_text(line: ShownLine, units: int) -> Texts:
+    """Give some units the text of a line, if all the line's units have the same one."""
+    first = line.texts[0]
+    return (LineText(first.text, units),) if first.quantity == line.quantity else ()
 
 
 @dataclass(frozen=True)
@@ -51,18 +66,8 @@ class Drafter:
         """Repeat the original, and replace it if it is cancelled."""
         original = self.original
         kept = [line for line in original.lines if line.item in self.items]
-        lines: list[dict[str, Any]] = [
-            {"item": line.item, "quantity": line.quantity} for line in kept
-        ]
-        for line, old in zip(lines, kept, strict=True):
-            if old.texts:
-                line["texts"] = old.texts
-        arguments = self._plain_arguments(lines)
-        if self.may_charge and follow_ups.is_in_currency(original, self.currency):
-            for line, old in zip(lines, kept, strict=True):
-                line["price"] = old.price
-                if old.discount:
-                    line["discount"] = old.discount
+        arguments = self._plain_arguments([self._copy_line(line) for line in kept])
+        if self._keeps_amounts:
             self._set_shipping_price(arguments, original.shipping or 0)
         elif original.discount_code is not None:
             arguments["discount_code"] = original.discount_code
@@ -74,12 +79,45 @@ class Drafter:
             for line in original.lines
             if line.item not in self.items
         ]
-        return OrderCopy(
+        copy = OrderCopy(
             arguments, original.total, tuple(missing), original.copies, obstacle
         )
+        return self._with_refunds(copy, kept)
+
+    @property
+    def _keeps_amounts(self) -> bool:
+        is_comparable = follow_ups.is_in_currency(self.original, self.currency)
+        return self.may_charge and is_comparable
+
+    def _copy_line(self, old: ShownLine, refunded: int = 0) -> dict[str, Any]:
+        """Repeat a line of the original, less some of its units."""
+        quantity = old.quantity - refunded
+        line: dict[str, Any] = {"item": old.item, "quantity": quantity}
+        if old.texts:
+            line["texts"] = _repeat_text(old, quantity) or old.texts
+        if self._keeps_amounts:
+            line["price"] = old.price
+            if discount := _discount_on(old, quantity):
+                line["discount"] = discount
+        return line
+
+    def _with_refunds(self, copy: OrderCopy, kept: Sequence[ShownLine]) -> OrderCopy:
+        """Add the units that were refunded before any cancellation to a draft."""
+        changes = self.original.changes or ()
+        ids = {c.refund for c in takewhile(lambda c: c.what != "cancelled", changes)}
+        gone: Counter[str] = Counter()
+        for refund in self.original.refunds:
+            if refund.id in ids:
+                gone.update({line.item: line.quantity for line in refund.lines})
+        units = [RequestedLine(ln.item, gone[ln.item]) for ln in kept if gone[ln.item]]
+        if not units:
+            return copy
+        left = [line for line in kept if line.quantity > gone[line.item]]
+        lines = [self._copy_line(line, gone[line.item]) for line in left]
+        return replace(copy, refunded=tuple(units), unrefunded_lines=tuple(lines))
 
     def draft_exchange(
-        self, returned: Sequence[RequestedLine], wanted: Sequence[RequestedLine]
+        self, returned: Sequence[RequestedLine], wanted: Sequence[ExchangeLineArgs]
     ) -> ExchangeQuote:
         """Compare the units at today's prices, and draft the order for the new ones."""
         if rejection := follow_ups.check_exchange(self.original, returned):
@@ -88,10 +126,14 @@ class Drafter:
             message = f'There is no item "{unknown[0]}". Choose another.'
             raise ApiError("not_found", message, {"item": unknown[0]})
         old, new = self._values_by_tax(returned), self._values_by_tax(wanted)
-        lines = [msgspec.to_builtins(line) for line in wanted]
-        is_one_for_one = len(returned) == len(wanted) == 1
-        if is_one_for_one and (texts := self._carry_texts(returned[0], wanted[0])):
-            lines[0]["texts"] = texts
+        lines: list[dict[str, Any]] = []
+        for each in wanted:
+            lines.append({"item": each.item, "quantity": each.quantity})
+            texts = each.texts
+            if texts is None and len(returned) == len(wanted) == 1:
+                texts = self._carry_texts(returned[0], each)
+            if texts:
+                lines[-1]["texts"] = texts
         arguments = self._plain_arguments(lines)
         if is_even := old == new:
             for line in lines:
@@ -105,19 +147,39 @@ class Drafter:
                 " money. Refund the first order instead, and enter a new one.",
                 {"reason": "is_exchange"},
             )
-        return ExchangeQuote(is_even, old.total(), new.total(), arguments)
+        sold = self._sold_value(returned)
+        return ExchangeQuote(
+            is_even,
+            old.total(),
+            new.total(),
+            arguments,
+            None if sold == old.total() else sold,
+            tuple([line["item"] for line in lines if self._lacks_text(line)]),
+        )
 
-    def _carry_texts(self, returned: RequestedLine, wanted: RequestedLine) -> Texts:
+    def _sold_value(self, units: Sequence[RequestedLine]) -> int:
+        ordered = {line.item: line for line in self.original.lines}
+        pairs = [(ordered[each.item], each.quantity) for each in units]
+        return sum([(ln.price or 0) * n - _discount_on(ln, n) for ln, n in pairs])
+
+    def _lacks_text(self, line: dict[str, Any]) -> bool:
+        field = self.items[line["item"]].text_field
+        is_covered = count_units(line.get("texts", ())) == line["quantity"]
+        return field is not None and field.required and not is_covered
+
+    def _carry_texts(self, returned: RequestedLine, wanted: ExchangeLineArgs) -> Texts:
         """Return the texts for an exchange's new units, if there is no doubt."""
         old = next(line for line in self.original.lines if line.item == returned.item)
         field = self.items[wanted.item].text_field
         if field is None or not 0 < longest_length(old.texts) <= field.max_length:
             return ()
-        if old.texts[0].quantity == old.quantity:
-            return (LineText(old.texts[0].text, wanted.quantity),)
+        if repeated := _repeat_text(old, wanted.quantity):
+            return repeated
         return old.texts if old.quantity == returned.quantity == wanted.quantity else ()
 
-    def _values_by_tax(self, units: Sequence[RequestedLine]) -> Counter[object]:
+    def _values_by_tax(
+        self, units: Sequence[RequestedLine | ExchangeLineArgs]
+    ) -> Counter[object]:
         """Add up some units at today's prices, separately for each kind of tax.
 
         The original's invoice stays right only if an exchange keeps each of these sums.

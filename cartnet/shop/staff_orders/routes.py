@@ -120,9 +120,7 @@ class StaffOrderRoutes:
         new_ids = [line.item for line in args.lines]
         drafter = await self._load_drafter(context, args.order, new_ids)
         _refuse_repeats(args)
-        return drafter.draft_exchange(
-            to_requested(args.returned), to_requested(args.lines)
-        )
+        return drafter.draft_exchange(to_requested(args.returned), args.lines)
 
     async def _load_drafter(
         self, context: RequestContext, order: str, new_ids: Sequence[str] = ()

@@ -54,6 +54,7 @@ _KINDS: Final = {
     "dispute_won": "won dispute",
     "dispute_lost": "lost dispute",
     "corrected": "address correction",
+    "text_corrected": "text correction",
     "held": "hold",
 }
 """The kind of loss that an order event stands for. Any other is an ``other change``."""

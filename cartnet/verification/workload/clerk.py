@@ -135,6 +135,8 @@ class Clerk(WorkloadClient):
                 args = {"delivery": "shipped", "another_parcel": True}
                 for tracking in random.sample(TRACKING_NUMBERS, 2):
                     await self._send("mark_order", order, tracking=tracking, **args)
+            case 1 if random.random() < 0.5:
+                await self._correct_text(order, number)
             case 1:
                 await self._send("note_order", order, internal_note=f"Note {number}")
             case 2:
@@ -152,6 +154,14 @@ class Clerk(WorkloadClient):
                 await self.call(NAME, "release_order", own, key=self.new_key())
             case _:
                 await self._correct_concurrently(order, number)
+
+    async def _correct_text(self, order: dict[str, Any], number: int) -> None:
+        """Replace or remove a line's texts. There may be too many for its units."""
+        text = {"text": f"No. {number}", "quantity": self.random.randint(1, 2)}
+        item = self.random.choice(order["lines"])["item"]
+        line = {"item": item, "texts": self.random.choice(([text], [text], []))}
+        done = await self._send("correct_order", order, lines=[line])
+        self.tally.reached["a text was corrected"] += done.outcome == "ok"
 
     async def _correct_concurrently(self, order: dict[str, Any], number: int) -> None:
         """Correct two fields in separate calls, and check that neither is lost."""

@@ -9,6 +9,7 @@ from typing_extensions import override
 from cartnet.base.timeouts import gather
 from cartnet.verification.workload.clerk import Clerk
 from cartnet.verification.workload.operator import NAME
+from cartnet.verification.workload.orders import ERASED_USER
 
 _Order = dict[str, Any]
 _TRANSFER: Final = {"by": "transfer", "reference": "late"}
@@ -53,9 +54,31 @@ class Copier(Clerk):
         new = self.random.choice((old, old, self.random.choice(self.scope.items)))
         returned, lines = ([{"item": item, "quantity": 1}] for item in (old, new))
         args = {"order": order["id"], "returned": returned, "lines": lines}
+        if self.random.random() < 0.3:
+            args["lines"] = [{**lines[0], "texts": [{"text": "New", "quantity": 1}]}]
         quote = await self.call(NAME, "quote_exchange", args)
-        if quote.outcome == "ok" and await self._enter(quote.response["arguments"]):
+        if quote.outcome != "ok":
+            return
+        if entered := await self._enter(quote.response["arguments"]):
             self.tally.reached["an exchange was even"] += quote.response["is_even"]
+            if quote.response["is_even"] and self.random.random() < 0.3:
+                await self._undo_half(order, entered)
+
+    async def _undo_half(self, original: _Order, free: _Order) -> None:
+        """Cancel an exchange's original, and look for the free order's problem."""
+        await self._cancel(original)
+        paid = (await self.call(NAME, "get_order", {"order": original["id"]})).response
+        await self.call(NAME, "find_orders", {"exchange_problem": True})
+        read = (await self.call(NAME, "get_order", {"order": free["id"]})).response
+        if not (paid and read and paid["status"] == "cancelled"):
+            return
+        is_undone = read["status"] == "cancelled" or read["delivery"] == "returned"
+        if "refunds" not in read and read["user"] != ERASED_USER:
+            self.tally.require(
+                "P9 a free order is marked while it outlives its original",
+                ("exchange_problem" in read) != is_undone,
+                read,
+            )
 
     async def _enter(self, args: dict[str, Any]) -> _Order | None:
         """Enter a draft, often as paid. Return the new order, if there is one."""

@@ -33,7 +33,7 @@ ERASED_USER: Final = "~"
 
 def immutable_fields(order: dict[str, Any]) -> dict[str, Any]:
     fields = {name: order[name] for name in order if name in IMMUTABLE_FIELDS}
-    # A release ends the waiting, and an erasure clears the texts.
+    # A release ends the waiting, and a correction or an erasure changes the texts.
     lines = [{**line, "waiting": None, "texts": None} for line in order["lines"]]
     return {**fields, "lines": lines}
 

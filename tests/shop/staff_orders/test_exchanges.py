@@ -88,3 +88,28 @@ def test_second_exchange_must_be_even(shop, shipped):
 
     assert quote(shop, free)["is_even"]
     assert reason_of(quote, shop, free, {**CUP, "quantity": 2}) == "is_exchange"
+
+
+def test_quote_says_what_the_returned_units_were_sold_for(shop, shipped):
+    assert quote(shop, shipped)["sold_value"] == 1990 - 199
+
+    shop.staff("change_item", item="mug", price=1791)
+    assert "sold_value" not in quote(shop, shipped)
+
+
+@pytest.mark.parametrize("is_cancelled", [False, True])
+def test_copy_can_leave_out_refunded_units(shop, shipped, is_cancelled):
+    assert "refunded" not in draft(shop, shipped)
+    shop.refund(shipped, lines=[MUG])
+    if is_cancelled:
+        cancel(shop, shipped)
+
+    copy = draft(shop, shipped)
+
+    assert copy["refunded"] == [MUG]
+    assert copy["arguments"]["lines"][0]["quantity"] == 2
+    assert copy["unrefunded_lines"] == [{**MUG, "price": 1990, "discount": 199}]
+
+
+def test_cancellation_alone_leaves_out_nothing(shop, shipped):
+    assert "refunded" not in draft(shop, cancel(shop, shipped))

@@ -220,7 +220,7 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
             )
         case ("shipped" | "tracked", _) if not is_pickup:
             return _shipping_notice(shop, order)
-        case ("corrected", _):
+        case ("corrected" | "text_corrected", _):
             # Repeat the request to pay, which may have gone to a mistyped address.
             reminder = _payment_request(shop, order)
             return _Announcement(

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base import versions
 from cartnet.replication.objects.tables import padded
-from cartnet.shop.orders import contacts
+from cartnet.shop.orders import contacts, exchanges
 from cartnet.shop.orders.contacts import buyer_email, fold_email, fold_term, normalise
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.orders.tables import NOT_INDEXED, PAYMENT_METHOD, SHIPPING_METHOD
@@ -66,7 +66,7 @@ def sql_conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list
     """Return a search's conditions on the table ``orders``, and their parameters.
 
     They ignore ``before``, ``exact`` and ``buyer``, and find a phone number only as it
-    was written.
+    was written. With ``exchange_problem``, they also select some orders without one.
     """
     conditions = ["placed_at IS NOT NULL"]
     values: list[Any] = []
@@ -112,6 +112,8 @@ def sql_conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list
     if criteria.uninvoiced:
         has_preorders = versions.PREORDERS.is_available(version)
         conditions.append(_IS_UNINVOICED if has_preorders else "FALSE")
+    if criteria.exchange_problem:
+        conditions.append(exchanges.candidates_sql(version))
     if criteria.numbers:
         numbers = padded(criteria.numbers)
         marks = ", ".join("?" * len(numbers))

@@ -29,6 +29,7 @@ class OrderFilter(msgspec.Struct, frozen=True):
     :ivar owed_on_delivery: Whether to select only the orders that are to be paid on
         delivery, and are not paid, cancelled or returned.
     :ivar uninvoiced: Whether to select only the paid pre-orders without an invoice.
+    :ivar exchange_problem: Whether to select only the orders that have that field.
     :ivar before: The :class:`OrderPosition` after which the page starts, as a string.
     """
 
@@ -49,6 +50,7 @@ class OrderFilter(msgspec.Struct, frozen=True):
     exact: bool = False
     buyer: str | None = None
     uninvoiced: bool = False
+    exchange_problem: bool = False
 
 
 class OrderPosition(NamedTuple):

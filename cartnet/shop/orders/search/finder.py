@@ -11,6 +11,7 @@ from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.exchanges import with_problem
 from cartnet.shop.orders.responses import prefetch
 from cartnet.shop.orders.search import conditions, slices
 from cartnet.shop.orders.search.conditions import join, sql_conditions
@@ -21,6 +22,8 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.results import Order
     from cartnet.shop.orders.search.slices import Sql
+
+_EXCHANGES_PER_SLICE: Final = 20
 
 _PENDING_BEFORE: Final = "(COALESCE(placed_at, 0), log_index) < (?, ?)"
 _PLACED_BEFORE: Final = "(placed_at, log_index) < (?, ?)"
@@ -46,14 +49,33 @@ def find(tables: Tables, criteria: OrderFilter, earlier: Page | None = None) -> 
     """
     known, before, _ = earlier or Page((), criteria.before)
     room = criteria.limit - len(known)
-    found, end = find_rows(tables, replace(criteria, before=before, limit=room + 1))
+    if criteria.exchange_problem:
+        found, end = _find_exchange_problems(tables, replace(criteria, before=before))
+    else:
+        found, end = find_rows(tables, replace(criteria, before=before, limit=room + 1))
     prefetch(tables, found)
     page = orders.page_by_size(
-        chain(known, (orders.to_response(tables, order) for order in found[:room]))
+        chain(known, (_to_response(tables, order) for order in found[:room]))
     )
     if len(page) < len(known) + len(found):
         return Page(tuple(page), str(OrderPosition.of(page[-1])))
     return Page(tuple(page), end, is_partial=end is not None)
+
+
+def _to_response(tables: Tables, order: OrderRow) -> Order:
+    return with_problem(tables, order, orders.to_response(tables, order))
+
+
+def _find_exchange_problems(
+    tables: Tables, criteria: OrderFilter
+) -> tuple[list[OrderRow], str | None]:
+    """Work like :func:`find_rows`, for the filter that SQL cannot fully decide."""
+    rows, end = find_rows(tables, replace(criteria, limit=_EXCHANGES_PER_SLICE))
+    shown = [_to_response(tables, row) for row in rows]
+    if len(rows) == _EXCHANGES_PER_SLICE:
+        end = str(OrderPosition.of(shown[-1]))
+    pairs = zip(rows, shown, strict=True)
+    return [row for row, order in pairs if order.exchange_problem], end
 
 
 def find_rows(

@@ -397,9 +397,15 @@ class ShardOrdersModel:
     ) -> None:
         old, new = json.loads(order.contact or "{}"), json.loads(command["contact"])
         is_moved = "postal_address" in old and _place(new) != _place(old)
-        if new != old and not is_moved and order.changes < ORDER_CHANGES_MAX:
+        texts = _corrected_texts(order, command.get("lines", ()))
+        if texts is None or is_moved or order.changes >= ORDER_CHANGES_MAX:
+            return
+        if new != old:
             order.contact = command["contact"]
-            self._record(command["order"], date, "corrected", by, None)
+        if new != old or texts:
+            order.texts = {**order.texts, **texts}
+            kind = "corrected" if new != old else "text_corrected"
+            self._record(command["order"], date, kind, by, None)
 
     def _add_note(
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
@@ -521,6 +527,21 @@ def _parcels_after(parcels: list[str], command: dict[str, Any]) -> list[str]:
         return parcels if tracking in parcels else [*parcels, tracking]
     earlier = [each for each in parcels[:-1] if each != tracking]
     return [*earlier, tracking] if tracking else earlier
+
+
+def _corrected_texts(
+    order: OrderModel, lines: list[dict[str, Any]]
+) -> dict[str, Counter[str]] | None:
+    """Return the texts that a correction changes, by item, or None if it is refused."""
+    changed = {}
+    for line in lines:
+        units = Counter({each["text"]: each["quantity"] for each in line["texts"]})
+        if units.total() > dict(order.lines).get(line["item"], -1):
+            return None
+        if units != order.texts.get(line["item"], Counter()):
+            changed[line["item"]] = units
+    is_open = order.status != "cancelled" and order.delivery in (None, "packed")
+    return changed if is_open or not changed else None
 
 
 def _place(contact: dict[str, Any]) -> tuple[str, str | None]:

@@ -6,6 +6,7 @@ import { h, setChildren } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
 import { getItems } from "../items/item_api.js";
 import { getOrder } from "../orders/order_api.js";
+import { listUnits } from "../orders/order_copies.js";
 import { orderName } from "../orders/order_labels.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { formatList } from "../widgets/words.js";
@@ -37,7 +38,7 @@ export class OrderCopy {
       const isSame = (/** @type {any} */ line) => line.item === item;
       if (items.has(item)) lines.add(items.get(item), quantity).showAmounts(price, discount);
       else missing.push(order.lines.find(isSame) ?? { name: item });
-      if (texts) lines.rows.get(item)?.texts.showValue(texts);
+      if (texts?.length) lines.rows.get(item)?.texts.showValue(texts);
     }
     buyer.show(copy.arguments);
     if (order.payment_method?.id === "bank_transfer") terms.paidBy.showValue("transfer");
@@ -47,6 +48,7 @@ export class OrderCopy {
     this.total = other ? undefined : formatMoney(copy.original_total, order);
     if (terms.mayCharge) lines.list.after(button("Set all prices to 0", () => this.#makeFree()));
     if (copy.copies.length > 0) this.element.append(copiesNotice(copy.copies));
+    if (copy.refunded && !other) this.element.append(this.#refundedNotice(copy, order));
     const gone = `No longer available: ${formatList(missing.map(({ name }) => `“${name}”`))}.`;
     if (missing.length > 0) this.element.append(warningNotice("Some products were left out", gone));
     if (given.replaces) {
@@ -62,6 +64,35 @@ export class OrderCopy {
   refusal(/** @type {string} */ message) {
     this.status.replaceChildren();
     return warningNotice(`This copy cannot replace ${this.name}`, message, this.#plainButton());
+  }
+
+  /** Create the notice that offers to leave out the original's refunded units. */
+  #refundedNotice(/** @type {any} */ copy, /** @type {any} */ order) {
+    const units = listUnits(copy.refunded, order.lines);
+    const leaveOut = () => {
+      const { form } = this;
+      if (form.inputs.disabled) return;
+      for (const { item } of copy.refunded) {
+        const row = form.lines.rows.get(item);
+        const line = copy.unrefunded_lines.find((/** @type {any} */ each) => each.item === item);
+        if (!row || !line) {
+          form.lines.remove(item);
+          continue;
+        }
+        row.quantity.showValue(line.quantity);
+        row.showAmounts(row.price.value, row.discount.value && line.discount);
+        if (line.texts) row.texts.showValue(line.texts);
+      }
+      this.total = undefined;
+      form.update();
+      const done = h("p", { class: "notice accent", tabindex: -1 }, `Left out: ${units}.`);
+      notice.replaceWith(done);
+      done.focus();
+    };
+    const text = `${units} of ${this.name}. Check that the customer wants them again.`;
+    const action = button("Leave them out", leaveOut);
+    const notice = warningNotice("This copy includes refunded units", text, action);
+    return notice;
   }
 
   #plainButton() {
@@ -108,8 +139,11 @@ function parseLines(/** @type {string} */ text) {
   try {
     /** @type {any[]} */
     const lines = JSON.parse(text);
-    if (lines.every(({ item, quantity }) => typeof item === "string" && Number.isInteger(quantity)))
-      return lines.map(({ item, quantity }) => ({ item, quantity }));
+    const hasUnits = (/** @type {any} */ entry, /** @type {string} */ name) =>
+      typeof entry[name] === "string" && Number.isInteger(entry.quantity);
+    const texts = lines.flatMap((line) => line.texts?.map(Object) ?? []);
+    if (lines.every((line) => hasUnits(line, "item")) && texts.every((t) => hasUnits(t, "text")))
+      return lines.map(({ item, quantity, texts }) => ({ item, quantity, texts }));
   } catch {
     // The error below covers this case too.
   }

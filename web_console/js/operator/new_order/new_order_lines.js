@@ -46,8 +46,7 @@ export class OrderLines {
   /** Add units of an item, and return its line. */
   add(/** @type {any} */ item, count = 1) {
     const remove = () => {
-      this.rows.delete(item.id);
-      row.element.remove();
+      this.remove(item.id);
       this.list.closest("section").querySelector("h2").focus();
       reportEdit(this.list);
     };
@@ -56,6 +55,11 @@ export class OrderLines {
     this.rows.set(item.id, row);
     row.quantity.showValue((row.quantity.value ?? 0) + count);
     return row;
+  }
+
+  remove(/** @type {string} */ id) {
+    this.rows.get(id)?.element.remove();
+    this.rows.delete(id);
   }
 
   #pick(/** @type {any} */ item) {

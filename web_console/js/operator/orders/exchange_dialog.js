@@ -3,11 +3,12 @@
 
 import { QUANTITY_MAX } from "../../../generated/constants.js";
 import { ApiError, api } from "../../lib/api.js";
+import { openDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
-import { formatInteger, formatMoney } from "../../lib/format.js";
+import { formatInteger, formatMoney, isolateText } from "../../lib/format.js";
 import { findItems, isTracked } from "../items/item_api.js";
 import { describeItem, matchCode } from "../items/item_picker.js";
-import { textList } from "../personal_text/line_texts.js";
+import { LineTexts, textList } from "../personal_text/line_texts.js";
 import { combobox } from "../widgets/combobox.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { areValid, integerField, SelectField } from "../widgets/fields.js";
@@ -19,8 +20,8 @@ import {
   sendExchange,
   showExchange,
 } from "./exchange_request.js";
-import { listUnits, restockField } from "./order_copies.js";
-import { exchangesOf, orderName } from "./order_labels.js";
+import { listUnits, RestockField } from "./order_copies.js";
+import { awaitsPaymentOnDelivery, exchangesOf, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 
 /**
@@ -47,13 +48,37 @@ class UnitList {
     return field;
   }
 
+  /**
+   * Add fields for the texts of a listed item. They start empty, because a wrong text may be the
+   * reason for the exchange.
+   * @param {any} item @param {(() => any[]) | null} returnedTexts
+   */
+  askForTexts(item, returnedTexts) {
+    const line = this.lines.find((each) => each.item === item.id);
+    if (line.texts) return;
+    line.texts = new LineTexts(item, line.field);
+    const onclick = () => {
+      const found = returnedTexts?.() ?? [];
+      const quantity = line.field.value || 1;
+      line.texts.showValue(found.length > 1 ? found : [{ text: found[0]?.text, quantity }]);
+    };
+    const copy = h("button", { type: "button", class: "button", onclick }, "Use the returned text");
+    if (returnedTexts) line.texts.buttons.append(copy);
+    this.element.append(line.texts.element);
+  }
+
   get units() {
-    const units = this.lines.map(({ item, field }) => ({ item, quantity: field.value }));
+    const units = this.lines.map(({ item, field, texts }) => ({
+      item,
+      quantity: field.value,
+      texts: texts?.texts,
+    }));
     return units.filter(({ quantity }) => quantity > 0);
   }
 
   get isValid() {
-    return areValid(this.lines.map(({ field }) => field)) && this.units.length > 0;
+    const fields = this.lines.flatMap(({ field, texts }) => [field, field.value > 0 && texts]);
+    return areValid(fields.filter(Boolean)) && this.units.length > 0;
   }
 
   get text() {
@@ -72,7 +97,15 @@ export function openExchangeDialog(order, context) {
     const gone = exchanged.filter(({ item }) => item === line.item);
     const left = gone.reduce((rest, { quantity }) => Math.max(0, rest - quantity), line.left);
     returned.add(line, ` · ${formatInteger(left)} left to exchange`, left);
+    if (line.texts) returned.element.append(h("div", {}, textList(line, false)));
   }
+  /** @type {any[]} */
+  const personal = order.lines.filter((/** @type {any} */ line) => line.texts);
+  const returnedTexts = () =>
+    personal
+      .filter((line) => returned.units.some(({ item }) => item === line.item))
+      .flatMap((line) => line.texts);
+  const search = productSearch(wanted, personal.length > 0 ? returnedTexts : null, context);
   const group = (/** @type {string} */ title, /** @type {unknown[]} */ ...content) =>
     h(
       "section",
@@ -82,25 +115,29 @@ export function openExchangeDialog(order, context) {
     );
   openFormDialog({
     title: `Exchange items of order ${orderName(order)}`,
+    description:
+      awaitsPaymentOnDelivery(order) &&
+      "No payment is recorded yet, so you can only exchange items for others of the same price.",
     content: [
       group("The customer returns", returned.element),
-      group("The customer gets", productSearch(wanted, context), wanted.element),
+      group("The customer gets", search, wanted.element),
     ],
     confirmLabel: "Continue",
-    send: () => {
+    send: async () => {
       if (!returned.isValid || !wanted.isValid)
         throw new ApiError("bad_request", "Enter how many units the customer returns and gets.");
       const body = { returned: returned.units, lines: wanted.units };
-      return api("POST", `/orders/${encodeURIComponent(order.id)}/exchange-quote`, { body });
+      const path = `/orders/${encodeURIComponent(order.id)}/exchange-quote`;
+      const quote = await api("POST", path, { body });
+      const blank = wanted.lines.find(({ item }) => quote.missing_texts?.includes(item));
+      if (blank)
+        throw new ApiError("bad_request", `Enter a text for each ${isolateText(blank.name)}.`);
+      return quote;
     },
     done: (quote) => {
-      const summary = [
-        h("p", {}, `Returned: ${returned.text} · ${formatMoney(quote.returned_value)}`),
-        h("p", {}, `New: ${wanted.text} · ${formatMoney(quote.new_value)}`),
-        quote.is_even && textList(quote.arguments.lines[0], false),
-      ];
-      const notice = h("div", { class: "wrap-anywhere" }, summary);
+      const notice = summarise(order, quote, returned, wanted);
       if (quote.is_even) confirmEven(order, quote.arguments, notice, context);
+      else if (awaitsPaymentOnDelivery(order)) explainUnpaid(notice);
       else explainUneven(order, returned.units, wanted.units, notice, context);
       // A double click on “Continue” must not also press the button that takes its place.
       notice.closest("dialog").lastChild.onclick = (/** @type {any} */ { detail }) => detail < 2;
@@ -109,14 +146,37 @@ export function openExchangeDialog(order, context) {
   returned.lines[0].field.input.focus();
 }
 
-/** Create the field that adds products to a list. @param {UnitList} list @param {Context} context */
-function productSearch(list, { account }) {
+/** @param {any} order @param {any} quote @param {UnitList} returned @param {UnitList} wanted */
+function summarise(order, quote, returned, wanted) {
+  const { returned_value: today, sold_value: sold = today } = quote;
+  const tax = order.prices_include_tax === false ? " plus tax" : "";
+  const paid = order.staff_entry?.returned
+    ? "The returned items came from an earlier exchange."
+    : `The returned items were sold for ${formatMoney(sold, order)}${tax}.`;
+  return h(
+    "div",
+    { class: "stack-s wrap-anywhere" },
+    h("p", {}, `Returned: ${returned.text} · ${formatMoney(today)} today`),
+    h("p", {}, `New: ${wanted.text} · ${formatMoney(quote.new_value)} today`),
+    quote.arguments.lines.map((/** @type {any} */ line) => textList(line, false)),
+    quote.is_even && sold !== today && !order.staff_entry?.returned
+      ? warningNotice(paid, "That is not today's price. The difference is not charged or refunded.")
+      : h("p", {}, paid),
+  );
+}
+
+/**
+ * Create the field that adds products to a list.
+ * @param {UnitList} list @param {(() => any[]) | null} returnedTexts @param {Context} context
+ */
+function productSearch(list, returnedTexts, { account }) {
   const all = account.hasPermission("catalogue");
   const stock = (/** @type {any} */ item) =>
     isTracked(item) ? ` · ${formatInteger(item.stock)} in stock` : "";
   const pick = (/** @type {any} */ item) => {
     const field = list.add({ item: item.id, name: item.name }, stock(item));
     field.showValue((field.value ?? 0) + 1);
+    if (item.text_field) list.askForTexts(item, returnedTexts);
   };
   const search = combobox("Add a product", {
     placeholder: "Name, SKU or barcode",
@@ -145,7 +205,8 @@ function confirmEven(order, free, notice, { shop, account }) {
   const undone = exchangesOf(order).filter(
     (/** @type {any} */ each) => each.status === "cancelled",
   );
-  const restock = restockField("Restock the returned items", order, undone);
+  const restock = new RestockField("Restock the returned items", order, undone);
+  restock.suggestFor(free.returned);
   restock.element.hidden = !account.hasPermission("catalogue");
   const notify = new CheckboxField("notify", "Email the order to the customer", { checked: true });
   notify.element.hidden = !(shop.info.mail && free.contact?.email);
@@ -191,6 +252,18 @@ function deliveryField(/** @type {any} */ free, /** @type {any} */ shop) {
   const field = new SelectField("delivery", "Delivery", choices, { hint });
   field.showValue(free.handed_over || usable.find(({ id }) => id === free.shipping_method)?.id);
   return field;
+}
+
+/** Explain why an order that is to be paid on delivery cannot have an uneven exchange yet. */
+function explainUnpaid(/** @type {unknown} */ notice) {
+  const warning = warningNotice(
+    "The prices or tax classes differ, and there is no payment to refund",
+    "If the customer has paid, click “Mark as paid”, and start the exchange again. Otherwise " +
+      "click “Mark as returned” and then “Copy to new order”, and change the products there.",
+  );
+  const close = h("button", { class: "button", onclick: () => dialog.close() }, "Close");
+  const title = "This order is not paid yet";
+  const dialog = openDialog({ title, body: [notice, warning], actions: [close] });
 }
 
 /** @type {(order: any, returned: any[], lines: any[], notice: unknown, context: Context) => void} */

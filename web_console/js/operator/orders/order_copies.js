@@ -2,10 +2,16 @@
 // The links between an order and its copies. A copy that replaces a cancelled order is its
 // successor, and one that is given for returned units is an exchange.
 
-import { h, icon } from "../../lib/dom.js";
-import { isolateText } from "../../lib/format.js";
+import { h, icon, setChildren, setText } from "../../lib/dom.js";
+import { isolateText, plural } from "../../lib/format.js";
+import { warningNotice } from "../widgets/error_notice.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
+import { attempt } from "../widgets/requests.js";
+import { findOrders } from "./order_api.js";
 import { exchangesOf, listOrders, orderName } from "./order_labels.js";
+import { Refundable } from "./refund_amounts.js";
+
+const PROBLEMS_LISTED_MAX = 20;
 
 export function orderLink(/** @type {any} */ order, text = `order ${orderName(order)}`) {
   return h("a", { href: `#orders/${encodeURIComponent(order.id)}` }, text);
@@ -47,17 +53,142 @@ export function copiesNotice(order, original) {
   return rows.length > 0 && h("div", { class: "notice accent" }, icon("info"), h("div", {}, list));
 }
 
+/** Return whether an order is either of the two orders of an exchange. */
+export function isInExchange(/** @type {any} */ order) {
+  return Boolean(order.staff_entry?.returned) || exchangesOf(order).length > 0;
+}
+
 /**
- * Create the checkbox that restocks an order's units. It starts unticked after an exchange, even a
- * cancelled one: cancelling does not take the returned units out of stock again.
- * @param {string} label @param {any} order
+ * A disagreement between an exchange's two orders. `target` is the one to cancel or refund.
+ * @typedef {{ reason: string, units: any[], free: any, original: any, target: any }} Problem
  */
-export function restockField(label, order, exchanges = exchangesOf(order)) {
-  const returned = exchanges.flatMap((/** @type {any} */ each) => each.returned);
-  const checked = returned.length === 0;
-  const hint = checked
-    ? "Untick this if the items cannot be sold again."
-    : `This starts unticked because ${listUnits(returned, order.lines)} came back in an exchange ` +
-      `(${listOrders(exchanges)}), and may be in stock already.`;
-  return new CheckboxField("restock", label, { checked, hint });
+
+/**
+ * Return the problems that the server has found in an order's exchanges.
+ * @param {any} order @param {any} [original] undefined unless it has been loaded
+ * @returns {Problem[]}
+ */
+export function exchangeProblems(order, original = { id: order.staff_entry?.copied_from }) {
+  const pairs = [[order, original], ...exchangesOf(order).map((free) => [free, order])];
+  return pairs.flatMap(([free, original]) => {
+    const problem = free.exchange_problem;
+    const target = problem?.reason === "original_refunded" ? free : original;
+    return problem ? [{ ...problem, free, original, target }] : [];
+  });
+}
+
+/** Return "order 6" for an exchange's order. Only an original may lack its number. */
+export function exchangeName(/** @type {any} */ order) {
+  return order.number ? `order ${orderName(order)}` : "the original order";
+}
+
+/** @param {Problem} problem @param {HTMLElement | null} buttons */
+export function problemNotice({ reason, units, free, original }, buttons = null) {
+  const [given, paid] = [free, original].map(exchangeName);
+  const items = listUnits(units, original.lines);
+  if (reason === "original_refunded") {
+    const text =
+      `The customer gets ${given} for free, in exchange for ${items} of ${paid}. That purchase ` +
+      `has since been refunded or cancelled. Cancel ${given}, or have it sent back.`;
+    return warningNotice("The customer gets both goods and a refund", text, buttons);
+  }
+  const text =
+    `The customer was to get ${given} in exchange for ${items} of ${paid}, but it was cancelled, ` +
+    "returned or refunded. Refund those items or exchange them again, unless the customer has " +
+    "kept them or has been refunded for them.";
+  return warningNotice("The customer has neither goods nor a refund", text, buttons);
+}
+
+/**
+ * Create the notices that name the other order of an exchange, before one is cancelled or refunded.
+ * @param {any} order @param {any} [original]
+ */
+export function exchangeNotices(order, original = { id: order.staff_entry?.copied_from }) {
+  const own = exchangeProblems(order, original).filter(({ target }) => target === order);
+  if (own.length > 0) return own.map((problem) => problemNotice(problem));
+  const view = (/** @type {any} */ other) => orderLink(other, `View ${exchangeName(other)}`);
+  const notices = exchangesOf(order)
+    .filter(({ status }) => status !== "cancelled")
+    .map((free) =>
+      warningNotice(
+        `${listUnits(free.returned, order.lines)} went into an exchange: ${exchangeName(free)}`,
+        "That order is free. If the customer gets the money for these items back, you can cancel " +
+          "it in the next step.",
+        view(free),
+      ),
+    );
+  if (!order.staff_entry?.returned) return notices;
+  const title = `This is a free exchange for ${exchangeName(original)}`;
+  const text =
+    "If the customer keeps nothing of this order, you can refund that one in the next step.";
+  return [warningNotice(title, text, view(original)), ...notices];
+}
+
+/** The notice above the order list that links to the exchanges with a problem. */
+export class UnsettledExchanges {
+  element = h("div", { hidden: true });
+  #shownSignature = "";
+
+  async load() {
+    const query = { exchange_problem: true, partial: true, limit: PROBLEMS_LISTED_MAX };
+    const page = await attempt(() => findOrders(query));
+    const signature = JSON.stringify(page);
+    if (!page || signature === this.#shownSignature) return;
+    this.#shownSignature = signature;
+    /** @type {any[]} */
+    const orders = page.orders;
+    const links = orders.map((order) => orderLink(order, `Order ${orderName(order)}`));
+    const notice = warningNotice(
+      `${page.next ? "More than " : ""}${plural(orders.length, "unsettled exchange")}`,
+      "The customer has either both goods and a refund, or neither.",
+      h("div", { class: "row" }, links),
+    );
+    setChildren(this.element, orders.length > 0 && notice);
+    this.element.hidden = orders.length === 0;
+  }
+}
+
+/** The checkbox that restocks an order's units. It starts unticked if that is likely to be wrong. */
+export class RestockField extends CheckboxField {
+  #isChosen = false;
+
+  /**
+   * @param {string} label @param {any} order
+   * @param {any[]} exchanges those whose returned units may be in stock. A cancelled one counts,
+   *   because cancelling does not take them out of stock again.
+   */
+  constructor(label, order, exchanges = exchangesOf(order)) {
+    super("restock", label, { hint: " " });
+    this.order = order;
+    this.exchanges = exchanges;
+    this.input.addEventListener("input", () => {
+      this.#isChosen = true;
+    });
+    this.suggestFor(new Refundable(order).lines.filter(({ left }) => left > 0));
+  }
+
+  /** Set the hint for some of the order's items, and the tick unless staff have chosen. */
+  suggestFor(/** @type {{ item: string }[]} */ units) {
+    const doubt = this.#findDoubt(units);
+    const hint = doubt
+      ? `This starts unticked because ${doubt}.`
+      : "Untick this if the items cannot be sold again.";
+    setText(this.element.querySelector(".hint"), hint);
+    if (!this.#isChosen) this.showValue(!doubt);
+  }
+
+  #findDoubt(/** @type {{ item: string }[]} */ units) {
+    const { order, exchanges } = this;
+    const returned = exchanges.flatMap((each) => each.returned);
+    if (returned.length > 0) {
+      const items = listUnits(returned, order.lines);
+      return `${items} came back in an exchange (${listOrders(exchanges)}), and may be in stock already`;
+    }
+    // The text of an order that is not packed yet has probably not been put on its item.
+    const isMade = (order.delivery ?? "open") !== "open";
+    const personal = order.lines.find(
+      (/** @type {any} */ { item, texts }) => texts && units.some((each) => each.item === item),
+    );
+    return isMade && personal && `${isolateText(personal.name)} has a personal text`;
+  }
 }

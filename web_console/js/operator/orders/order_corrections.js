@@ -1,4 +1,4 @@
-// The steps that correct an order's details, and add a staff note or a parcel to it.
+// The steps that correct an order's details and texts, and add a staff note or a parcel to it.
 
 import {
   ADDRESS_FIELD_CHARACTERS_MAX,
@@ -10,6 +10,8 @@ import {
 import { h } from "../../lib/dom.js";
 import { EMAIL_INPUT, normaliseEmail } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
+import { getItems } from "../items/item_api.js";
+import { LineTexts } from "../personal_text/line_texts.js";
 import { SelectField } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { loadCountries } from "../widgets/place_fields.js";
@@ -29,6 +31,16 @@ const ADDRESS_LABELS = {
 export function customerSteps(order) {
   if (order.user === GUEST_PREFIX) return [];
   return [step("correct", "Correct details …", (done, { shop }) => correct(order, shop, done))];
+}
+
+/** Return the steps for the card with the order's items. */
+export function textSteps(order) {
+  const { status, delivery = "open", lines, changes = [] } = order;
+  const isOpen = status !== "cancelled" && ["open", "packed"].includes(delivery);
+  const isPersonal =
+    lines.some(({ texts }) => texts) || changes.some(({ what }) => what === "text_corrected");
+  const run = (done, { account }) => correctTexts(order, account, done);
+  return isOpen && isPersonal ? [step("texts", "Correct text …", run)] : [];
 }
 
 /** Return the steps for the card "Shipping". */
@@ -94,6 +106,50 @@ function addParcel(order, done) {
 }
 
 // --- Corrections -------------------------------------------------------------------------------
+
+async function correctTexts(order, account, done) {
+  const ids = order.lines.map(({ item }) => item);
+  const items = await getItems(ids, account.hasPermission("catalogue"));
+  const editors = order.lines
+    .map((line) => ({ ...line, text_field: items.get(line.item)?.text_field }))
+    .filter((line) => line.texts || line.text_field)
+    .map((line) => {
+      const list = new LineTexts(line, { value: line.quantity });
+      list.showValue(line.texts ?? [{ quantity: 1 }]);
+      return { line, list, shown: JSON.stringify(list.texts) };
+    });
+  const read = () => {
+    const invalid = editors.flatMap(({ list }) => list.fields).filter((f) => f.read() === null);
+    field.input = invalid[0]?.input;
+    if (field.input) return null;
+    return editors
+      .filter(({ list, shown }) => JSON.stringify(list.texts) !== shown)
+      .map(({ line, list }) => ({ item: line.item, texts: list.texts }));
+  };
+  const field = { name: "lines", input: editors[0]?.list.fields[0].input, read };
+  openFormDialog({
+    title: `Correct the text of order ${orderName(order)}`,
+    notice:
+      order.delivery === "packed" &&
+      h("p", { class: "notice warn" }, "This order is packed, so its items may have the old text."),
+    description: "The price does not change. If you have printed the packing slip, print it again.",
+    fields: field.input ? [field] : [],
+    content: editors.map(({ line, list }) =>
+      h(
+        "fieldset",
+        { class: "correction" },
+        h("legend", {}, `${line.quantity} × `, h("bdi", {}, line.name)),
+        list.element,
+      ),
+    ),
+    confirmLabel: "Save",
+    send: (body, options) => updateOrder(order, "correct", body, options),
+    done: (updated) => {
+      toast(`Order ${orderName(order)} updated.`);
+      done(updated);
+    },
+  });
+}
 
 /** Open the dialog for an order's details. Each field is named by its path in the API call. */
 async function correct(order, shop, done) {

@@ -13,12 +13,13 @@ import { icon } from "../widgets/icons.js";
 import { attempt, Submission } from "../widgets/requests.js";
 import { requestName, resumeExchange } from "./exchange_request.js";
 import { getOrder } from "./order_api.js";
-import { copiesNotice, listUnits } from "./order_copies.js";
-import { customerSteps, noteSteps, parcelSteps } from "./order_corrections.js";
+import { copiesNotice, exchangeProblems, listUnits, problemNotice } from "./order_copies.js";
+import { customerSteps, noteSteps, parcelSteps, textSteps } from "./order_corrections.js";
 import { orderDataButtons } from "./order_data.js";
 import { documentList } from "./order_documents.js";
 import { historyList } from "./order_history.js";
 import {
+  awaitsPaymentOnDelivery,
   buyerUrl,
   customerUrl,
   displayName,
@@ -31,7 +32,7 @@ import {
   statusBadges,
 } from "./order_labels.js";
 import { paymentNotices } from "./order_payment_notices.js";
-import { mainSteps, paymentSteps, refundSteps } from "./order_steps.js";
+import { mainSteps, paymentSteps, problemSteps, refundSteps } from "./order_steps.js";
 import { Refundable } from "./refund_amounts.js";
 import { UndeliveredMail } from "./undelivered_mail.js";
 import { orderWithdrawals } from "./withdrawals.js";
@@ -125,7 +126,11 @@ export class OrderDetail {
       statusBadges(order),
       h("span", { class: "muted" }, this.shop.formatDateTime(order.placed_at)),
     );
-    setChildren(this.notices, paymentNotices(order, this.shop), copiesNotice(order, this.original));
+    const problems = exchangeProblems(order, this.original).map((problem) =>
+      problemNotice(problem, this.#stepButtons(problemSteps(order, problem, this.account))),
+    );
+    const notices = [paymentNotices(order, this.shop), copiesNotice(order, this.original)];
+    setChildren(this.notices, problems, notices);
     this.notices.hidden = !this.notices.hasChildNodes();
     const focused = this.steps.contains(document.activeElement);
     this.stepList.show(mainSteps(order, this.account));
@@ -172,7 +177,7 @@ export class OrderDetail {
   async #runStep(step, button) {
     if (this.#submission.isBusy) return;
     this.problem.replaceChildren();
-    const { shop, account } = this;
+    const { shop, account, original } = this;
     const { withdrawn } = this.withdrawals;
     let [failed, order] = [false, null];
     const done = (updated) => {
@@ -180,7 +185,8 @@ export class OrderDetail {
       // The action may finish later, in a dialog.
       if (!this.#submission.isBusy) this.#onUpdated(updated);
     };
-    const action = () => step.run(done, { key: newIdempotencyKey(), shop, account, withdrawn });
+    const options = { shop, account, withdrawn, original, reload: () => this.#load() };
+    const action = () => step.run(done, { key: newIdempotencyKey(), ...options });
     await this.#submission.run(button, action, (error) => {
       failed = true;
       setChildren(this.problem, errorNotice(error));
@@ -190,7 +196,8 @@ export class OrderDetail {
   }
 
   #onUpdated(order) {
-    this.#show({ copies: this.order.copies, ...order }); // Only `get_order` lists the copies.
+    const { copies, exchange_problem } = this.order; // The response to an action lacks these.
+    this.#show({ copies, ...order, exchange_problem });
     if (document.activeElement === document.body) this.#focusStep();
   }
 
@@ -210,6 +217,7 @@ export class OrderDetail {
         h("th", { scope: "row", colspan: 2 }, label),
         h("td", { class: "num" }, formatMoney(amount, order)),
       );
+    const textButtons = this.#stepButtons(textSteps(order));
     this.thumbnails ??= lines.map(({ item }) => thumbnail(item, this.account));
     const unitCount = lines.reduce((all, { quantity }) => all + quantity, 0);
     return card(
@@ -275,6 +283,7 @@ export class OrderDetail {
           kept < total && [sum("Refunds", kept - total), sum("After refunds", kept)],
         ),
       ),
+      textButtons && h("div", { class: "card-pad" }, textButtons),
     );
   }
 
@@ -450,6 +459,14 @@ export class OrderDetail {
         h("p", {}, text),
         payment?.test &&
           h("p", { class: "field-error" }, "This was a test payment, so no money has arrived."),
+        awaitsPaymentOnDelivery(order) &&
+          order.delivery !== "shipped" &&
+          h(
+            "p",
+            { class: "muted small" },
+            "Nothing can be refunded before it is paid. To leave out or swap an item, cancel the " +
+              "order, and then click “Copy to new order”.",
+          ),
         this.#stepButtons(paymentSteps(order, this.account)),
       ),
     );

@@ -108,6 +108,9 @@ export function describeChange(before, after) {
   if (state !== statusLabel(before)[0]) return `is now “${state}”`;
   if (after.refunds?.length > (before.refunds?.length ?? 0)) return "has a new refund";
   if (exchangesOf(after).length > exchangesOf(before).length) return "has a new exchange";
+  if (after.exchange_problem && !before.exchange_problem) return "is now an unsettled exchange";
+  const texts = ({ lines }) => JSON.stringify(lines.map((line) => line.texts));
+  if (texts(after) !== texts(before)) return "has a new personal text";
   if (owesRefund(after) === owesRefund(before)) return null;
   return owesRefund(after) ? "now needs a refund" : "has already been refunded";
 }
@@ -124,6 +127,7 @@ export function statusBadges(order) {
     awaitsPaymentOnDelivery(order) ? h("span", { class: "badge warn" }, "Pays on delivery") : null,
     disputeBadge(order),
     refundBadge(order),
+    order.exchange_problem ? h("span", { class: "badge bad" }, "Unsettled exchange") : null,
   ];
 }
 
@@ -143,8 +147,14 @@ function disputeBadge(order) {
  */
 export function handOverWarnings(orders, withdrawn) {
   const found = orders.filter(({ id }) => withdrawn.has(id));
+  const unsettled = orders.filter((each) => each.exchange_problem?.reason === "original_refunded");
   return [
     paymentWarning(orders),
+    unsettled.length > 0 &&
+      warningNotice(
+        "Unsettled exchange: check before you ship",
+        `The items that were exchanged for ${listOrders(unsettled)} have been refunded.`,
+      ),
     found.length > 0 &&
       warningNotice(
         "Withdrawal: check before you ship",
@@ -298,6 +308,7 @@ export const CHANGE_LABELS = {
   released: "Hold released",
   tracked: "Tracking number added",
   corrected: "Details corrected",
+  text_corrected: "Personal text corrected",
   extended: "Payment deadline extended",
   settled: "Paid",
   unpaid: "Awaiting payment",

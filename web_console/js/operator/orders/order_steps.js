@@ -5,7 +5,7 @@ import {
   NOTE_CHARACTERS_MAX,
   REFUND_KEY_SECONDS,
 } from "../../../generated/constants.js";
-import { ApiError } from "../../lib/api.js";
+import { ApiError, api } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, isolateText } from "../../lib/format.js";
 import { parseInteger } from "../../lib/input.js";
@@ -13,9 +13,10 @@ import { toast } from "../../lib/toast.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { integerField } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
+import { attempt } from "../widgets/requests.js";
 import { openExchangeDialog } from "./exchange_dialog.js";
-import { findOrders, updateOrder } from "./order_api.js";
-import { orderLink, restockField } from "./order_copies.js";
+import { findOrders, getOrder, updateOrder } from "./order_api.js";
+import { exchangeName, exchangeNotices, exchangeProblems, isInExchange, orderLink, RestockField } from "./order_copies.js";
 import {
   awaitedLine,
   awaitsPaymentOnDelivery,
@@ -52,8 +53,9 @@ const PAYMENT_STEPS = [
 /**
  * Return the steps for an order's header, the most likely one first.
  *
- * Each is `{ name, label, className, run }`. `run(done, { key, shop, account, withdrawn })` starts
- * the step and passes the updated order to `done`. Without a dialog, it throws any ApiError.
+ * Each is `{ name, label, className, run }`. `run(done, options)` starts the step and passes the
+ * updated order to `done`. Without a dialog, it throws any ApiError. The options are `key`, `shop`,
+ * `account`, `withdrawn`, the order's `original` if it is loaded, and `reload`, which reloads the page.
  */
 export function mainSteps(order, account) {
   const { status, delivery = "open", refunds = [] } = order;
@@ -76,7 +78,7 @@ export function mainSteps(order, account) {
     PRINT,
     COPY,
     status === "placed" && delivery === "shipped" && hasUnits && EXCHANGE,
-    status !== "cancelled" && (delivery === "shipped" ? RETURN : CANCEL),
+    status !== "cancelled" && cancelStep(order),
   ];
   return [...urgent, ...bindSteps(others, order, account)];
 }
@@ -106,6 +108,19 @@ export function refundSteps(order, refund, account) {
     isToBePaid(order, refund) ? confirmRefundStep(refund) : needsSettling && settleStep(refund),
     mayNotBeOwed(order, refund) && notOwedStep(refund),
     refund.id === "cancellation" && status === "due" && !order.payment.provider && MOVE,
+  ];
+  return bindSteps(steps, order, account);
+}
+
+/** Return the steps that end a problem of an exchange, in the same form as `mainSteps`. */
+export function problemSteps(order, problem, account) {
+  const isRefund = problem.reason === "refund_missing";
+  const label = `${isRefund ? "Refund" : "Cancel"} ${exchangeName(problem.target)} …`;
+  const settle = (_order, _done, options) => settleExchange(problem, options);
+  const accept = (_order, _done, { reload }) => acceptProblem(problem, reload);
+  const steps = [
+    [isRefund ? "refund" : "settle", label, "", settle],
+    ["accept", "Leave as it is …", "", accept],
   ];
   return bindSteps(steps, order, account);
 }
@@ -181,7 +196,7 @@ const ANOTHER_PAYMENT = [
   (order, _, { account }) => openAnotherPaymentDialog(order, account),
 ];
 const EXTEND = ["extend", "Extend deadline …", "", extendPayment];
-const REFUND = ["refund", "Refund …", "", (order, done) => refundUnits(order, [], done)];
+const REFUND = ["refund", "Refund …", "", (order, done, options) => refundUnits(order, thenSettle(order, done, options), options)];
 const EXCHANGE = ["exchange", "Exchange …", "", exchange];
 const PRINT = ["print", "Print packing slip", "", () => print()];
 const COPY = [
@@ -191,28 +206,6 @@ const COPY = [
   ({ id }) => location.assign(`#new-order?${new URLSearchParams({ copy: id })}`),
 ];
 const MOVE = ["move", "Move payment …", "", movePayment];
-const CANCEL = [
-  "cancel",
-  "Cancel order …",
-  "quiet away",
-  (order, done) =>
-    cancel(order, done, {
-      title: `Cancel order ${orderName(order)}?`,
-      confirmLabel: "Cancel order",
-      outcome: "cancelled",
-    }),
-];
-const RETURN = [
-  "cancel",
-  "Mark as returned …",
-  "quiet away",
-  (order, done) =>
-    cancel(order, done, {
-      title: `Mark order ${orderName(order)} as returned?`,
-      confirmLabel: "Mark as returned",
-      outcome: "marked as returned",
-    }),
-];
 
 /** Create the step that ends one hold, so that a hold that was added meanwhile remains. */
 function releaseStep(held, holder) {
@@ -262,26 +255,89 @@ function ship(order, done, withdrawn, { title, confirmLabel, outcome }) {
   });
 }
 
-function refundUnits(order, units, done) {
+function refundUnits(order, done, { units, original }) {
   const notes = noteFields("Shown on the order's page, and in the refund email.");
   const onRefunded = (updated) => {
     toast(`Refund of ${formatMoney(updated.refunds.at(-1).amount, order)} recorded.`);
     done(updated);
   };
-  openRefundDialog(order, notes, onRefunded, units);
+  openRefundDialog(order, notes, onRefunded, { units, original });
 }
 
 function exchange(order, _, { shop, account }) {
-  const refund = (units, next) => refundUnits(order, units, next);
+  const refund = (units, next) => refundUnits(order, next, { units });
   openExchangeDialog(order, { shop, account, refund });
 }
 
-function cancel(order, done, { title, confirmLabel, outcome }) {
+/** Wrap `done`, so that it also offers to cancel or refund the other order of an exchange. */
+function thenSettle(order, done, options) {
+  return async (updated) => {
+    done(updated);
+    if (!isInExchange(order)) return;
+    options.reload();
+    // If this fails, the order's page and the order list still show the problem.
+    await attempt(async () => {
+      const problems = exchangeProblems(await getOrder(order.id));
+      const problem = problems.find(({ target }) => target.id !== order.id);
+      if (problem) await settleExchange(problem, options);
+    });
+  };
+}
+
+/** Open the dialog that cancels an exchange's free order, or refunds its original. */
+async function settleExchange({ reason, units, target }, { account, reload }) {
+  const order = await getOrder(target.id);
+  const { returned, copied_from: originalId } = order.staff_entry ?? {};
+  const options = { account, reload, original: returned && (await getOrder(originalId)) };
+  if (reason === "original_refunded") {
+    cancel(order, reload, options);
+  } else if (paymentSteps(order, account).some(({ name }) => name === "refund")) {
+    refundUnits(order, thenSettle(order, reload, options), { ...options, units });
+  } else {
+    const view = () => location.assign(`#orders/${encodeURIComponent(order.id)}`);
+    const cause = awaitsPaymentOnDelivery(order)
+      ? "has no payment to refund yet"
+      : "needs a refund by someone with the Payments permission";
+    toast(`Order ${orderName(order)} ${cause}.`, ["View order", view]);
+  }
+}
+
+function acceptProblem({ reason, free }, done) {
+  const meta = [["exchange_settled", JSON.stringify(reason)]];
+  const path = `/orders/${encodeURIComponent(free.id)}/annotate`;
+  openFormDialog({
+    title: "Leave this exchange as it is?",
+    description: "Only the warning goes away. No money is sent, and no order is cancelled.",
+    fields: [
+      new TextField("internal_note", "Reason", {
+        hint: `It becomes a staff note on order ${orderName(free)}.`,
+        missing: "Enter what you have agreed with the customer.",
+        maxlength: NOTE_CHARACTERS_MAX,
+      }),
+    ],
+    confirmLabel: "Remove the warning",
+    send: (note, { key }) => api("POST", path, { body: { ...note, meta }, key }),
+    done,
+  });
+}
+
+function cancelStep({ delivery }) {
+  const label = delivery === "shipped" ? "Mark as returned …" : "Cancel order …";
+  return ["cancel", label, "quiet away", cancel];
+}
+
+function cancel(order, done, options) {
+  const name = `order ${orderName(order)}`;
+  const [title, confirmLabel, outcome] =
+    order.delivery === "shipped"
+      ? [`Mark ${name} as returned?`, "Mark as returned", "marked as returned"]
+      : [`Cancel ${name}?`, "Cancel order", "cancelled"];
   openFormDialog({
     title,
+    notice: exchangeNotices(order, options.original),
     description: `This cannot be undone. ${describeCancellationRefund(order)}`,
     fields: [
-      restockField("Restock items", order),
+      new RestockField("Restock items", order),
       new TextField("reason", "Reason", {
         hint: "Visible to the customer.",
         maxlength: NOTE_CHARACTERS_MAX,
@@ -290,8 +346,8 @@ function cancel(order, done, { title, confirmLabel, outcome }) {
     confirmLabel,
     danger: true,
     cancelLabel: "Go back",
-    send: (body, options) => updateOrder(order, "cancel", body, options),
-    done: onSuccess(order, outcome, done),
+    send: (body, submission) => updateOrder(order, "cancel", body, submission),
+    done: onSuccess(order, outcome, thenSettle(order, done, options)),
   });
 }
 

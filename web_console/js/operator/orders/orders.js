@@ -10,6 +10,7 @@ import { icon } from "../widgets/icons.js";
 import { attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { searchField } from "../widgets/sections.js";
 import { findOrders } from "./order_api.js";
+import { UnsettledExchanges } from "./order_copies.js";
 import { exportOrders } from "./order_export.js";
 import { FILTERS } from "./order_labels.js";
 import { OrderPages } from "./order_pages.js";
@@ -81,6 +82,7 @@ export class Orders {
     this.heldBack = heldBackNotice(shop);
     this.backlog = backlogNotice();
     this.withdrawals = openWithdrawalsNotice();
+    this.exchanges = new UnsettledExchanges();
     this.selection = new OrderSelection(slips, this.withdrawals, () => this.#load());
     this.#makeTable();
     this.withdrawalsLink = h("a", { class: "button", href: "#withdrawals" }, "Withdrawals");
@@ -111,6 +113,7 @@ export class Orders {
       this.problem,
       this.incomplete,
       this.withdrawals.element,
+      this.exchanges.element,
       this.backlog.element,
       this.heldBack.element,
       this.selection.errors,
@@ -211,9 +214,15 @@ export class Orders {
       this.pages = new OrderPages();
     }
     this.#draw();
-    this.#load();
+    this.#refresh();
     clearInterval(this.#timer);
-    this.#timer = setInterval(() => this.#load(), REFRESH_MS);
+    this.#timer = setInterval(() => this.#refresh(), REFRESH_MS);
+  }
+
+  /** Reload the orders, and also the exchanges, which are too costly to reload after each sale. */
+  #refresh() {
+    this.#load();
+    if (!document.hidden) this.exchanges.load();
   }
 
   /** The URL of the current filter and search. */

@@ -6,7 +6,7 @@ import { parseAmount, parseInteger } from "../../lib/input.js";
 import { fieldRow } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { updateOrder } from "./order_api.js";
-import { restockField } from "./order_copies.js";
+import { exchangeNotices, RestockField } from "./order_copies.js";
 import { orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 
@@ -32,11 +32,13 @@ export function refundRoute({ total, payment, disputes = [] }) {
  * @param notes the fields for the message to the customer and the internal note
  * @param done called with the updated order
  * @param units the `{ item, quantity }` that are selected at first
+ * @param original the order for which this one is an exchange, if that has been loaded
  */
-export function openRefundDialog(order, notes, done, units = []) {
+export function openRefundDialog(order, notes, done, { units = [], original }) {
   const form = new RefundForm(order, units);
   openFormDialog({
     title: `Refund order ${orderName(order)}`,
+    notice: exchangeNotices(order, original),
     fields: [...form.fields, ...notes],
     content: [form.element, notes.map(({ element }) => element), form.summary],
     confirmLabel: "Refund",
@@ -56,7 +58,7 @@ class RefundForm {
       this.quantities[order.lines.findIndex((line) => line.item === item)].showValue(quantity);
     this.shipping = new CheckboxField("shipping", `Shipping (${this.#money(this.left.shipping)})`);
     this.shipping.element.hidden = this.left.shipping === 0;
-    this.restock = restockField("Restock these items", order);
+    this.restock = new RestockField("Restock these items", order);
     this.extra = new TextField("amount", "Extra amount", {
       hint: "Optional. Money on top of the items and shipping, for example for a flaw.",
       inputmode: "decimal",
@@ -166,7 +168,9 @@ class RefundForm {
   #draw() {
     setText(this.total, this.#money(this.#amount()));
     setText(this.error, "");
-    this.restock.element.hidden = !this.#counts().some(Boolean);
+    const counts = this.#counts();
+    this.restock.element.hidden = !counts.some(Boolean);
+    this.restock.suggestFor(this.left.lines.filter((_, index) => counts[index]));
     // Reading a field shows its error.
     for (const field of [...this.quantities, this.extra, this.fee]) field.read();
   }

@@ -46,6 +46,7 @@ function reasonLeftOut(order) {
   if (delivery !== "shipped") {
     if (isBlocked(order) || isDisputed(order)) return "On hold";
     if (order.payment?.test) return "Test payment";
+    if (order.exchange_problem) return "Unsettled exchange";
     const refunded = refunds.reduce((sum, { amount }) => sum + amount, 0);
     if (total > 0 && refunded >= total) return "Refunded";
   }

@@ -52,7 +52,7 @@ export class LineTexts extends FieldList {
       [...text].length > TEXT_CHARACTERS_MAX && `Enter at most ${TEXT_CHARACTERS_MAX} characters.`;
     const checkUnits = () =>
       this.texts.reduce((sum, { quantity }) => sum + quantity, 0) > units.value &&
-      "There are more texts than units. Remove a text, or raise the quantity.";
+      "There are more texts than units. Remove a text, or change the numbers.";
     const createRow = (/** @type {HTMLElement} */ removeButton) => {
       const text = new ExactTextField("text", field?.label ?? "Personal text", {
         lines: 2,

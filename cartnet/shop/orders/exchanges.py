@@ -1,0 +1,185 @@
+"""Finds the exchanges whose two orders no longer agree.
+
+An even exchange has an original, which holds the money, and a free order, which has the
+new goods. Each can be cancelled or refunded without the other. The problem that results
+is not stored. It is derived from both orders, which are always on the same shard.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from msgspec.structs import replace
+
+from cartnet.base import versions
+from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.orders import events
+from cartnet.shop.orders.copies import find_copies
+from cartnet.shop.orders.responses import to_response
+from cartnet.shop.orders.results import ExchangeProblem
+from cartnet.shop.orders.tables import OrderEventRow, OrderRow
+from cartnet.shop.sessions.users import GUEST_PREFIX
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.results import Order
+    from cartnet.shop.refunds.results import RefundedLine
+
+SETTLED_KEY: Final = "exchange_settled"
+"""The key of a free order's metadata that holds the reason of an accepted problem."""
+
+_MAY_HAVE_PROBLEM: Final = """log_index IN (
+  SELECT free.log_index FROM orders AS free
+  JOIN orders AS paid ON paid.log_index = free.copied_from
+  WHERE free.copied_from IS NOT NULL AND free.is_follow_up = 1 AND free.total = 0
+  AND CASE WHEN free.status = 'cancelled' THEN paid.status IS NULL
+    ELSE free.refunds > 0 OR free.delivery = 'returned' OR paid.refunds > 0
+      OR paid.status = 'cancelled' OR paid.is_follow_up = 1
+      OR paid.log_index IN (SELECT order_index FROM disputes WHERE status = 'lost')
+    END)"""
+
+
+def candidates_sql(version: int) -> str:
+    """Return a cheap SQL condition that every free order with a problem meets."""
+    has_exchanges = versions.LISTED_COPIES.is_available(version)
+    return _MAY_HAVE_PROBLEM if has_exchanges else "FALSE"
+
+
+def with_problem(tables: Tables, row: OrderRow, order: Order) -> Order:
+    """Add the problem of a free order, or of its listed copies, to a response."""
+    if any(copy.returned for copy in order.copies):
+        found = _Exchanges(tables, row).find_problems()
+        copies = [replace(c, exchange_problem=found.get(c.id)) for c in order.copies]
+        order = replace(order, copies=tuple(copies))
+    if _returned_for(order):
+        found = _Exchanges(tables, _original_of(tables, row)).find_problems()
+        order = replace(order, exchange_problem=found.get(order.id))
+    return order
+
+
+def _original_of(tables: Tables, free: OrderRow) -> OrderRow:
+    original = tables.get(OrderRow, free.copied_from)
+    assert original is not None, "a shipped order is never deleted"
+    return original
+
+
+def _count(lines: Iterable[RequestedLine | RefundedLine]) -> Counter[str]:
+    return Counter({line.item: line.quantity for line in lines})
+
+
+def _returned_for(order: Order) -> Counter[str]:
+    """Return the units for which an order is an exchange, if it is one."""
+    return _count(order.staff_entry.returned if order.staff_entry else ())
+
+
+def _is_undone(free: Order) -> bool:
+    """Return whether the customer gets or keeps nothing of a free order."""
+    is_gone = free.status == "cancelled" or free.delivery == "returned"
+    return is_gone or not free.unrefunded_units()
+
+
+def _is_paid_back(order: Order) -> bool:
+    """Return whether an order is cancelled, or all its money has gone back."""
+    refunded = sum([each.amount + each.fee for each in order.refunds])
+    lost = sum([each.amount for each in order.disputes if each.status == "lost"])
+    return order.status == "cancelled" or 0 < (order.total or 0) <= max(refunded, lost)
+
+
+class _Step(NamedTuple):
+    """An event after which the shop owes units, or has made up for them.
+
+    :ivar undone: The id of the free order that the event undid, so that the units are
+        owed. It is None for a refund or a new exchange.
+    """
+
+    event: int
+    units: Counter[str]
+    undone: str | None = None
+
+
+class _Exchanges:
+    """An order and the free orders that were given for its units."""
+
+    def __init__(self, tables: Tables, row: OrderRow) -> None:
+        self._tables, self._row = tables, row
+        self._original = to_response(tables, row)
+        self._free = [
+            (copy, order)
+            for copy in find_copies(tables, row)
+            if copy.is_follow_up and copy.placed_at is not None
+            if _returned_for(order := to_response(tables, copy))
+        ]
+        # The units that are neither refunded nor exchanged. Negative if some are both.
+        self._kept = Counter(
+            {ln.item: n for ln, n in self._original.unrefunded_units()}
+        )
+        for _, free in self._free:
+            if not _is_undone(free):
+                self._kept.subtract(_returned_for(free))
+
+    def find_problems(self) -> dict[str, ExchangeProblem]:
+        """Return the problems that staff have not accepted, by the free order's id."""
+        is_paid_back = self._is_purchase_undone()
+        owed = {} if is_paid_back else self._find_owed_units()
+        problems = {}
+        for _, free in self._free:
+            units = _returned_for(free)
+            if _is_undone(free):
+                reason, units = "refund_missing", owed.get(free.id, Counter())
+            elif is_paid_back or any(self._kept[item] < 0 for item in units):
+                reason = "original_refunded"
+            else:
+                continue
+            is_accepted = (free.meta or {}).get(SETTLED_KEY) == f'"{reason}"'
+            # An erased order has lost its metadata, and has no customer to settle with.
+            if units and not is_accepted and free.user != GUEST_PREFIX:
+                lines = tuple([RequestedLine(*each) for each in units.items()])
+                problems[free.id] = ExchangeProblem(reason, lines)
+        return problems
+
+    def _is_purchase_undone(self) -> bool:
+        """Return whether the original is paid back, or any order that it came from."""
+        row, order = self._row, self._original
+        while not _is_paid_back(order):
+            if not (returned := _returned_for(order)):
+                return False
+            row = _original_of(self._tables, row)
+            order = to_response(self._tables, row)
+            if not any(line.item in returned for line, _ in order.unrefunded_units()):
+                break
+        return True
+
+    def _find_owed_units(self) -> dict[str, Counter[str]]:
+        """Return the units that nothing has made up for, by undone free order.
+
+        An earlier refund counts as one of other units, as long as there are any.
+        """
+        if not any(_is_undone(free) for _, free in self._free):
+            return {}
+        owed: dict[str, Counter[str]] = {}
+        for _, units, undone in sorted(self._list_steps(), key=lambda step: step.event):
+            if undone is not None:
+                owed[undone] = units
+                continue
+            rest = units
+            for name, debt in owed.items():
+                owed[name], rest = debt - rest, rest - debt
+        return {name: units & self._kept for name, units in owed.items()}
+
+    def _list_steps(self) -> Iterator[_Step]:
+        history = events.history(self._tables, self._row)
+        refunds = {each.id: _count(each.lines) for each in self._original.refunds}
+        for event, change in zip(history, self._original.changes or (), strict=False):
+            if change.refund in refunds:
+                yield _Step(event.number, refunds.pop(change.refund))
+        for row, free in self._free:
+            own = self._tables.select(OrderEventRow, events.BY_ORDER, row.log_index)
+            yield _Step(own[0].number, _returned_for(free))
+            if _is_undone(free):
+                ends = [e for e in own if e.what in ("cancelled", "returned")]
+                refunded = [e for e in own if e.what == "refund_done"]
+                end = ends[0] if ends else (refunded or own)[-1]
+                yield _Step(end.number, _returned_for(free), free.id)

@@ -1,0 +1,150 @@
+"""An exchange is marked for as long as its two orders disagree."""
+
+from __future__ import annotations
+
+import pytest
+
+from cartnet.shop.orders.search import finder
+from tests.shop.staff_orders.entries import MUG, cancel, enter, link, reread
+
+CUP = {"item": "cup", "quantity": 1}
+
+
+@pytest.fixture(autouse=True)
+def cup(shop):
+    shop.staff("put_item", item="cup", name="Cup", price=1990, stock=99)
+
+
+def ship(shop, order):
+    return shop.staff("mark_order", order=order["id"], delivery="shipped")
+
+
+def sell(shop, mugs=1):
+    return ship(shop, shop.pay(shop.buy(units={"mug": mugs})))
+
+
+def exchange(shop, order, old=MUG, new=CUP):
+    quote = shop.staff("quote_exchange", order=order["id"], returned=[old], lines=[new])
+    return enter(shop, quote["arguments"])
+
+
+def problems(shop):
+    """Return the reasons by order number, once all calls agree about them."""
+    everything = shop.staff("find_orders")["orders"]
+    found = shop.staff("find_orders", exchange_problem=True)["orders"]
+    assert found == [each for each in everything if "exchange_problem" in each]
+    for order in found:
+        original = reread(shop, {"id": order["staff_entry"]["copied_from"]})
+        [copy] = [each for each in original["copies"] if each["id"] == order["id"]]
+        for shown in copy, reread(shop, order):
+            assert shown["exchange_problem"] == order["exchange_problem"]
+    return {each["number"]: each["exchange_problem"]["reason"] for each in found}
+
+
+@pytest.mark.parametrize("way", ["cancellation", "units", "money"])
+def test_free_order_outlives_its_original(shop, way):
+    original = sell(shop)
+    free = exchange(shop, original)
+    shop.refund(original, amount=100)
+    assert problems(shop) == {}
+
+    if way == "cancellation":
+        cancel(shop, original)
+    elif way == "units":
+        shop.refund(original, lines=[MUG])
+    else:
+        shop.refund(original, amount=original["total"] - 100)
+
+    assert problems(shop) == {free["number"]: "original_refunded"}
+    assert "exchange_problem" not in shop.ask("view_order", **link(shop, free))
+    ship(shop, free)
+    assert problems(shop) == {free["number"]: "original_refunded"}
+    cancel(shop, free)
+    assert problems(shop) == {}
+
+
+@pytest.mark.parametrize("remedy", ["refund", "cancellation", "exchange"])
+@pytest.mark.parametrize("way", ["cancellation", "units", "return"])
+def test_customer_has_neither_goods_nor_a_refund(shop, way, remedy):
+    original = sell(shop, 3)
+    shop.refund(original, lines=[MUG])
+    free = exchange(shop, original)
+
+    if way == "cancellation":
+        cancel(shop, free)
+    elif way == "units":
+        shop.refund(free, lines=[CUP])
+    else:
+        shop.staff("mark_order", order=free["id"], delivery="returned")
+
+    assert problems(shop) == {free["number"]: "refund_missing"}
+    assert reread(shop, free)["exchange_problem"]["units"] == [MUG]
+    if remedy == "refund":
+        shop.refund(original, lines=[MUG])
+    elif remedy == "cancellation":
+        cancel(shop, original)
+    else:
+        exchange(shop, original)
+    assert problems(shop) == {}
+
+
+def test_each_refund_settles_one_of_two_exchanges(shop):
+    original = sell(shop, 3)
+    first, second = exchange(shop, original), exchange(shop, original)
+    cancel(shop, first)
+    assert problems(shop) == {first["number"]: "refund_missing"}
+    cancel(shop, second)
+
+    shop.refund(original, lines=[MUG])
+    assert problems(shop) == {second["number"]: "refund_missing"}
+    shop.refund(original, lines=[MUG])
+    assert problems(shop) == {}
+
+
+def test_refund_of_a_kept_unit_is_no_problem(shop):
+    original = sell(shop, 2)
+    exchange(shop, original)
+    shop.refund(original, lines=[MUG])
+
+    assert problems(shop) == {}
+
+
+def test_refund_reaches_the_exchange_of_an_exchange(shop):
+    original = sell(shop)
+    first = ship(shop, exchange(shop, original))
+    second = exchange(shop, first, CUP, MUG)
+    assert problems(shop) == {}
+
+    shop.refund(original, lines=[MUG])
+
+    assert problems(shop).keys() == {first["number"], second["number"]}
+
+
+def test_accepting_one_problem_does_not_hide_the_other(shop):
+    def accept(reason):
+        meta = [["exchange_settled", f'"{reason}"']]
+        shop.staff("annotate_order", order=free["id"], meta=meta)
+
+    free = cancel(shop, exchange(shop, sell(shop)))
+    accept("original_refunded")
+    assert problems(shop) == {free["number"]: "refund_missing"}
+    accept("refund_missing")
+    assert problems(shop) == {}
+
+
+def test_search_continues_past_settled_exchanges(shop, monkeypatch):
+    monkeypatch.setattr(finder, "_EXCHANGES_PER_SLICE", 2)
+    expected = []
+    for is_settled in False, False, True, True, True, False:
+        original = sell(shop)
+        free = cancel(shop, exchange(shop, original))
+        if is_settled:
+            shop.refund(original, lines=[MUG])
+        else:
+            expected.insert(0, free["id"])
+
+    first = shop.staff("find_orders", exchange_problem=True, limit=2)
+    rest = shop.staff("find_orders", exchange_problem=True, before=first["next"])
+
+    assert [each["id"] for each in first["orders"] + rest["orders"]] == expected
+    assert rest["next"] is None
