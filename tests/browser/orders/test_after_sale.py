@@ -20,6 +20,7 @@ from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 
 RIGHTS = ("orders", "payments", "catalogue", "customers")
+ADDRESSES = "/api/v1/shipments.csv"
 
 
 @pytest.fixture(scope="module")
@@ -391,3 +392,155 @@ def test_an_order_without_an_email_address_offers_its_data(visit, shop):
     for rights, count in (RIGHTS, 2), (["orders"], 0):
         customer = card(visit(order, rights), "Customer")
         expect(customer.get_by_role("button", name=" data")).to_have_count(count)
+
+
+def exchange_by_api(shop, original):
+    returned, lines = ([{"item": item, "quantity": 2}] for item in ("RED", "BLUE"))
+    arguments = {"order": original["id"], "returned": returned, "lines": lines}
+    quote = shop.operator.call("quote_exchange", arguments)
+    return shop.operator.call("create_order", quote["arguments"])
+
+
+def test_refunding_an_original_offers_to_cancel_its_exchange(visit, shop):
+    original = ship(shop)
+    free = exchange_by_api(shop, original)
+    page = visit(original)
+    refund = open_refund_dialog(page, original)
+    expect(refund).to_contain_text(f"an exchange: order {free['number']}")
+    refund.get_by_role("button", name="Select everything").click()
+    page.screenshot(path="/tmp/exch/1.png")
+    confirm(refund, "Refund")
+
+    offer = dialog(page, f"Cancel order {free['number']}")
+    expect(offer).to_contain_text("both goods and a refund")
+    check_accessibility(page)
+    page.screenshot(path="/tmp/exch/2.png")
+    confirm(offer, "Cancel order")
+
+    expect(related(page)).to_contain_text("(cancelled)")
+    expect(page.get_by_text("both goods and a refund")).to_have_count(0)
+    assert stocks(shop) == (18, 20)
+
+
+def test_cancelling_an_exchange_offers_to_refund_its_original(visit, shop):
+    original = ship(shop)
+    free = exchange_by_api(shop, original)
+    page = visit(free)
+    expect(related(page)).to_contain_text(f"order {original['number']}")
+    click_action(page, "Cancel order")
+    modal = dialog(page, "Cancel order")
+    expect(modal).to_contain_text(f"free exchange for order {original['number']}")
+    confirm(modal, "Cancel order")
+    offer = dialog(page, f"Refund order {original['number']}")
+    expect(offer.get_by_label("Red cap")).to_have_value("2")
+    confirm(offer, "Cancel")
+
+    page.goto("/operator#orders")
+    link = page.get_by_role("link", name=f"Order {free['number']}", exact=True)
+    expect(link).to_be_visible()
+    page.screenshot(path="/tmp/exch/3.png")
+    link.click()
+    expect(related(page)).to_contain_text(f"order {original['number']}")
+    check_accessibility(page)
+    page.screenshot(path="/tmp/exch/4.png")
+    page.get_by_role("button", name=f"Refund order {original['number']}").click()
+    confirm(offer, "Refund")
+
+    expect(page.get_by_text("Unsettled exchange")).to_have_count(0)
+    assert [each["amount"] for each in fetch_order(shop, original)["refunds"]] == [3600]
+
+
+def test_staff_can_leave_an_exchange_as_it_is(visit, shop):
+    original = ship(shop)
+    free = exchange_by_api(shop, original)
+    shop.operator.call("cancel_order", {"order": original["id"]})
+    page = visit(free, ["orders"])
+    expect(page.get_by_text("Unsettled exchange")).to_be_visible()
+    row = f'\n"{free["number"]}",'
+    assert row not in page.request.get(ADDRESSES).text()
+
+    page.get_by_role("button", name="Leave as it is").click()
+    modal = dialog(page, "Leave this exchange")
+    modal.get_by_label("Reason").fill("Goodwill")
+    confirm(modal, "Remove the warning")
+
+    expect(card(page, "Staff notes")).to_contain_text("Goodwill")
+    expect(page.get_by_text("Unsettled exchange")).to_have_count(0)
+    assert row in page.request.get(ADDRESSES).text()
+
+
+def test_a_text_is_corrected_and_then_exchanged(visit, shop, smtp):
+    field = {"label": "Engraving", "required": True}
+    shop.put_item("RING", "Gold ring", 9000, 5)
+    shop.operator.call("change_item", {"item": "RING", "text_field": field})
+    line = {"item": "RING", "quantity": 1, "texts": [{"text": "1905", "quantity": 1}]}
+    order = copy_order(shop, place(shop), lines=[line])
+    payment = {"order": order["id"], "amount": order["total"], "reference": "bank"}
+    shop.operator.call("confirm_payment", payment)
+    page = visit(order)
+    page.get_by_role("button", name="Correct text").click()
+    modal = dialog(page, "Correct the text")
+    modal.get_by_label("Engraving").fill("1590")
+    check_accessibility(page)
+    page.screenshot(path="/tmp/exch/5.png")
+    confirm(modal, "Save")
+    expect(card(page, "History")).to_contain_text("Personal text corrected")
+    assert "1590" in mail_with(smtp, order["contact"]["email"], "they are correct")
+
+    shop.operator.call("ship_order", {"order": order["id"]})
+    page.reload()
+    click_action(page, "Exchange")
+    modal = dialog(page, "Exchange items")
+    card(modal, "The customer returns").get_by_label("Gold ring").fill("1")
+    modal.get_by_role("combobox").click()
+    page.keyboard.type("RING\n")
+    expect(modal.get_by_label("Engraving")).to_have_value("")
+    modal.get_by_role("button", name="Continue").click()
+    expect(modal).to_contain_text("Enter a text for each")
+    modal.get_by_role("button", name="Use the returned text").click()
+    expect(modal.get_by_label("Engraving")).to_have_value("1590")
+    modal.get_by_label("Engraving").fill("1950")
+    check_accessibility(page)
+    page.screenshot(path="/tmp/exch/6.png")
+    confirm(modal, "Continue")
+    modal = dialog(page, "even exchange")
+    expect(modal.get_by_label("Restock")).not_to_be_checked()
+    page.screenshot(path="/tmp/exch/7.png")
+    confirm(modal, "Create free order")
+
+    expect(related(page)).to_contain_text("Exchange for")
+    expect(card(page, "1 item")).to_contain_text("1950")
+    assert stored(shop, "RING")["stock"] == 3
+
+
+def test_an_unpaid_delivery_explains_an_uneven_exchange_in_advance(visit, shop):
+    order = copy_order(shop, place(shop), payment_method="on_delivery")
+    page = visit(order)
+    expect(card(page, "Payment")).to_contain_text("Copy to new order")
+    shop.operator.call("ship_order", {"order": order["id"]})
+    page.reload()
+
+    confirm(pick(page, "Felt hat"), "Continue")
+
+    modal = dialog(page, "not paid yet")
+    expect(modal).to_contain_text("Copy to new order")
+    page.screenshot(path="/tmp/exch/8.png")
+    confirm(modal, "Close")
+    expect(quote_even(page)).to_contain_text("were sold for €18.00")
+    page.screenshot(path="/tmp/exch/9.png")
+
+
+def test_a_copy_offers_to_leave_out_refunded_units(visit, shop):
+    original = ship(shop)
+    refund = {"order": original["id"], "lines": [{"item": "RED", "quantity": 1}]}
+    shop.operator.call("refund_order", refund)
+    page = visit(original)
+    click_action(page, "Copy to new order")
+    quantity = page.get_by_label("Quantity", exact=True)
+    expect(quantity).to_have_value("2")
+    page.screenshot(path="/tmp/exch/10.png")
+
+    page.get_by_role("button", name="Leave them out").click()
+
+    expect(quantity).to_have_value("1")
+    expect(page.get_by_label("Line discount")).to_have_value("2.00")

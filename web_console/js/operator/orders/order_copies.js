@@ -164,7 +164,7 @@ export class RestockField extends CheckboxField {
     this.input.addEventListener("input", () => {
       this.#isChosen = true;
     });
-    this.suggestFor(new Refundable(order).lines.filter(({ left }) => left > 0));
+    this.suggestFor(new Refundable(order).lines.filter((/** @type {any} */ { left }) => left > 0));
   }
 
   /** Set the hint for some of the order's items, and the tick unless staff have chosen. */

@@ -16,7 +16,14 @@ import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog
 import { attempt } from "../widgets/requests.js";
 import { openExchangeDialog } from "./exchange_dialog.js";
 import { findOrders, getOrder, updateOrder } from "./order_api.js";
-import { exchangeName, exchangeNotices, exchangeProblems, isInExchange, orderLink, RestockField } from "./order_copies.js";
+import {
+  exchangeName,
+  exchangeNotices,
+  exchangeProblems,
+  isInExchange,
+  orderLink,
+  RestockField,
+} from "./order_copies.js";
 import {
   awaitedLine,
   awaitsPaymentOnDelivery,
@@ -196,7 +203,12 @@ const ANOTHER_PAYMENT = [
   (order, _, { account }) => openAnotherPaymentDialog(order, account),
 ];
 const EXTEND = ["extend", "Extend deadline …", "", extendPayment];
-const REFUND = ["refund", "Refund …", "", (order, done, options) => refundUnits(order, thenSettle(order, done, options), options)];
+const REFUND = [
+  "refund",
+  "Refund …",
+  "",
+  (order, done, options) => refundUnits(order, thenSettle(order, done, options), options),
+];
 const EXCHANGE = ["exchange", "Exchange …", "", exchange];
 const PRINT = ["print", "Print packing slip", "", () => print()];
 const COPY = [
