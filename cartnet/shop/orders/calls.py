@@ -377,8 +377,7 @@ FIND_ORDERS: Final = Call(
     " to be paid on delivery, and `on_hold` the unshipped ones that an app, a dispute"
     " or a pending refund has put on hold."
     " `uninvoiced` selects the paid pre-orders that have no invoice."
-    " or a pending refund has put on hold. `exchange_problem` selects the orders that"
-    " have that field."
+    " `exchange_problem` selects the orders that have that field."
     " `any_refund` selects the orders for which a refund is due, and `refund` those"
     " whose whole payment is due to be refunded. With `partial`, shards that do not"
     " respond are left out, and named in `missing_shards`",

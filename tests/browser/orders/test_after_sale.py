@@ -408,13 +408,11 @@ def test_refunding_an_original_offers_to_cancel_its_exchange(visit, shop):
     refund = open_refund_dialog(page, original)
     expect(refund).to_contain_text(f"an exchange: order {free['number']}")
     refund.get_by_role("button", name="Select everything").click()
-    page.screenshot(path="/tmp/exch/1.png")
     confirm(refund, "Refund")
 
     offer = dialog(page, f"Cancel order {free['number']}")
     expect(offer).to_contain_text("both goods and a refund")
     check_accessibility(page)
-    page.screenshot(path="/tmp/exch/2.png")
     confirm(offer, "Cancel order")
 
     expect(related(page)).to_contain_text("(cancelled)")
@@ -438,11 +436,9 @@ def test_cancelling_an_exchange_offers_to_refund_its_original(visit, shop):
     page.goto("/operator#orders")
     link = page.get_by_role("link", name=f"Order {free['number']}", exact=True)
     expect(link).to_be_visible()
-    page.screenshot(path="/tmp/exch/3.png")
     link.click()
     expect(related(page)).to_contain_text(f"order {original['number']}")
     check_accessibility(page)
-    page.screenshot(path="/tmp/exch/4.png")
     page.get_by_role("button", name=f"Refund order {original['number']}").click()
     confirm(offer, "Refund")
 
@@ -482,7 +478,6 @@ def test_a_text_is_corrected_and_then_exchanged(visit, shop, smtp):
     modal = dialog(page, "Correct the text")
     modal.get_by_label("Engraving").fill("1590")
     check_accessibility(page)
-    page.screenshot(path="/tmp/exch/5.png")
     confirm(modal, "Save")
     expect(card(page, "History")).to_contain_text("Personal text corrected")
     assert "1590" in mail_with(smtp, order["contact"]["email"], "they are correct")
@@ -501,11 +496,9 @@ def test_a_text_is_corrected_and_then_exchanged(visit, shop, smtp):
     expect(modal.get_by_label("Engraving")).to_have_value("1590")
     modal.get_by_label("Engraving").fill("1950")
     check_accessibility(page)
-    page.screenshot(path="/tmp/exch/6.png")
     confirm(modal, "Continue")
     modal = dialog(page, "even exchange")
     expect(modal.get_by_label("Restock")).not_to_be_checked()
-    page.screenshot(path="/tmp/exch/7.png")
     confirm(modal, "Create free order")
 
     expect(related(page)).to_contain_text("Exchange for")
@@ -524,10 +517,8 @@ def test_an_unpaid_delivery_explains_an_uneven_exchange_in_advance(visit, shop):
 
     modal = dialog(page, "not paid yet")
     expect(modal).to_contain_text("Copy to new order")
-    page.screenshot(path="/tmp/exch/8.png")
     confirm(modal, "Close")
     expect(quote_even(page)).to_contain_text("were sold for €18.00")
-    page.screenshot(path="/tmp/exch/9.png")
 
 
 def test_a_copy_offers_to_leave_out_refunded_units(visit, shop):
@@ -538,7 +529,6 @@ def test_a_copy_offers_to_leave_out_refunded_units(visit, shop):
     click_action(page, "Copy to new order")
     quantity = page.get_by_label("Quantity", exact=True)
     expect(quantity).to_have_value("2")
-    page.screenshot(path="/tmp/exch/10.png")
 
     page.get_by_role("button", name="Leave them out").click()
 

@@ -146,3 +146,24 @@ class CopyTests(DatabaseTestCase):
         self.assertEqual(method["received"], 3 * total)
         (sales,) = (await staff("get_overview"))["sales"]
         self.assertEqual(sum(day["amount"] for day in sales["days"]), 2 * total)
+
+    async def test_exchange_of_a_corrected_order_is_marked_until_it_is_settled(self):
+        await self.open()
+        staff, other = (each.staff for each in self.processes)
+        order = (await self.shop.pay(await self.shop.buy()))["id"]
+        texts = [{"text": "1950", "quantity": 3}]
+        await staff("correct_order", order=order, lines=[{"item": "A", "texts": texts}])
+        shipped = await other("ship_order", order=order)
+        self.assertEqual(shipped["lines"][0]["texts"], texts)
+        units = [{"item": "A", "quantity": 1}]
+        quote = await staff("quote_exchange", order=order, returned=units, lines=units)
+        free = (await staff("create_order", **quote["arguments"]))["id"]
+
+        async def unsettled():
+            page = await other("find_orders", exchange_problem=True)
+            return [each["id"] for each in page["orders"]]
+
+        await staff("cancel_order", order=free)
+        self.assertEqual(await unsettled(), [free])
+        await staff("refund_order", order=order, lines=units)
+        self.assertEqual(await unsettled(), [])

@@ -55,6 +55,7 @@ def test_clerks_amid_faults(kind: str) -> None:
         "a successor was entered as paid",
         "a copy was refused with already_replaced",
         "an exchange was even",
+        "a text was corrected",
         "crash leader",
         minutes=0.2,
         former=source(BEFORE_V11) if kind == "upgrade" else None,
