@@ -216,6 +216,8 @@ def test_postgresql_goes_back_until_it_is_finished(tmp_path, server, release):
             assert "ends the way back" in reply
             assert_nothing_to_do(cluster)
             assert_is_shut_out(cluster, port)
+            cluster.environment = {"PYTHONPATH": str(source(release))}
+            assert cluster.tool("backup", "incomplete").returncode == 1
             crowd.wait_for_progress()
             crowd.verify()
         cluster.stop()

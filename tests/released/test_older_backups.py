@@ -130,7 +130,7 @@ def test_older_upload_of_a_database_warns_too(tmp_path, server):
         eventually(warns, "the warning about the older release's upload", pause=1)
 
 
-@pytest.mark.parametrize("release", releases_from(BEFORE_V10))
+@pytest.mark.parametrize("release", [BEFORE_V10, BEFORE_V11])
 def test_database_refuses_the_backups_of_a_shut_out_release(tmp_path, server, release):
     engine = server.database(f"refused_backup_{release.replace('.', '_')}")
     with temporary_cluster(

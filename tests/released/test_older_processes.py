@@ -421,6 +421,9 @@ def test_postgresql_after_a_move(way: str, tmp_path: Path, server: Server) -> No
     with temporary_cluster(
         tmp_path / "before", groups, engine=origin, extra=SETTINGS
     ) as cluster:
+        if origin:  # The release could not even start on a shop that today's code made.
+            start_gateway(cluster, "lb0", release=True)
+            cluster.stop("lb0")
         start_replicas(cluster, "replicas", *cluster.addresses)
         with operator_at(cluster.balancers[0]) as operator:
             operator.call("put_discount", CODE)

@@ -19,6 +19,7 @@ from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import ConfirmPayment
 from cartnet.tools.backup.copy import into_files
+from tests.postgres.server import Server
 from tests.postgres.server_pair import Sale, ServerPairTestCase, sell
 from tests.postgres.shop import DatabaseShop
 from tests.postgres.whole_process import draw_numbers, write_invoices
@@ -32,6 +33,13 @@ async def next_invoice_number(shop: DatabaseShop) -> str:
     finish = await draw_numbers(shop)
     await shop.groups["s1"].propose(finish)
     return finish.numbers[-1].number
+
+
+def move_heartbeat(server: Server, seconds: int) -> None:
+    declare = f"SET cartnet.format_version = {versions.NEWEST}"
+    server.sql(
+        f"{declare}; UPDATE it.heartbeat SET seen_at = seen_at + {seconds}", "shop"
+    )
 
 
 class RestoreTests(ServerPairTestCase):
@@ -93,7 +101,7 @@ class RestoreTests(ServerPairTestCase):
 
     async def test_an_older_dump_skips_more_numbers(self) -> None:
         shop = await self.shop()
-        self.first.sql("UPDATE it.heartbeat SET seen_at = seen_at - 86400", "shop")
+        move_heartbeat(self.first, -86400)
         self.dump()
         self.restore_dump()
         self.assertGreater((await sell(shop)).order.number, ORDERS_PER_DAY_MAX)
@@ -162,14 +170,14 @@ class RestoreTests(ServerPairTestCase):
         """Only the age of its heartbeat distinguishes such a copy from a restart."""
         shop = await self.shop()
         await sell(shop)
-        self.first.sql("UPDATE it.heartbeat SET seen_at = seen_at - 3600", "shop")
+        move_heartbeat(self.first, -3600)
         self.first.control("stop")
         copy = shutil.which("cp")
         assert copy is not None
         self.first.run(copy, "-a", self.first.node, self.second.node)
         self.second.configure(f"port = {self.second.port}\n")
         self.first.control("start")
-        self.first.sql("UPDATE it.heartbeat SET seen_at = seen_at + 3600", "shop")
+        move_heartbeat(self.first, 3600)
         lost = await sell(shop)
         self.first.control("stop")
         self.second.control("start")
@@ -241,7 +249,7 @@ class InvoiceSeriesTests(ServerPairTestCase):
 
     async def test_an_old_heartbeat_is_no_lossless_failover(self) -> None:
         shop = await self.shop_with_invoice(lossless_failover=True)
-        self.first.sql("UPDATE it.heartbeat SET seen_at = seen_at - 601", "shop")
+        move_heartbeat(self.first, -601)
         self.crash()
         self.assertRegex(await next_invoice_number(shop), self.NEW_SERIES)
 
