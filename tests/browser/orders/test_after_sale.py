@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import partial
 
 import pytest
 from playwright.sync_api import expect
@@ -444,6 +445,28 @@ def test_cancelling_an_exchange_offers_to_refund_its_original(visit, shop):
 
     expect(page.get_by_text("Unsettled exchange")).to_have_count(0)
     assert [each["amount"] for each in fetch_order(shop, original)["refunds"]] == [3600]
+
+
+def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(visit, shop):
+    call, original = shop.operator.call, ship(shop)
+    free = exchange_by_api(shop, original)
+    version = call("get_settings")["version"]
+    call("change_settings", {"expected_version": version, "withdrawal": True})
+    statement = {
+        "email": original["contact"]["email"],
+        "contract": str(original["number"]),
+    }
+    call("withdraw", {"name": "A", **statement})
+    listed = partial(call, "list_withdrawals", {"order": original["id"]})
+    eventually(lambda: listed()["withdrawals"], "the withdrawal is matched")
+    page = visit(free)
+    expect(card(page, "Withdrawal")).to_be_visible()
+
+    click_action(page, "Mark as shipped")
+
+    warning = f"an open withdrawal for order {free['number']}."
+    expect(page.get_by_text(warning)).to_be_visible()
+    call("resolve_withdrawal", {"withdrawal": listed()["withdrawals"][0]["id"]})
 
 
 def test_staff_can_leave_an_exchange_as_it_is(visit, shop):

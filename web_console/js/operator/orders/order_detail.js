@@ -23,6 +23,7 @@ import {
   buyerUrl,
   customerUrl,
   displayName,
+  followedId,
   hadServerError,
   isGuest,
   mayNotBeOwed,
@@ -100,8 +101,21 @@ export class OrderDetail {
       const order = await getOrder(this.id);
       // The response to an action may have brought a newer order in the meantime.
       if (!this.#submission.isBusy && this.order === before) this.#show(order);
-      await Promise.all([this.withdrawals.load(), this.mail.load(), this.#loadOriginal(order)]);
+      await Promise.all([
+        this.#loadWithdrawals(order),
+        this.mail.load(),
+        this.#loadOriginal(order),
+      ]);
     }, showError);
+  }
+
+  /** Load the order's own withdrawals, and those of the order that it follows. */
+  #loadWithdrawals(order) {
+    if (followedId(order) && !this.earlierWithdrawals) {
+      this.earlierWithdrawals = orderWithdrawals(this.shop, followedId(order));
+      this.withdrawals.element.after(this.earlierWithdrawals.element);
+    }
+    return Promise.all([this.withdrawals.load(), this.earlierWithdrawals?.load()]);
   }
 
   async #loadOriginal({ staff_entry: entry }) {
@@ -178,7 +192,8 @@ export class OrderDetail {
     if (this.#submission.isBusy) return;
     this.problem.replaceChildren();
     const { shop, account, original } = this;
-    const { withdrawn } = this.withdrawals;
+    const earlier = this.earlierWithdrawals?.withdrawn ?? [];
+    const withdrawn = new Set([...this.withdrawals.withdrawn, ...earlier]);
     let [failed, order] = [false, null];
     const done = (updated) => {
       order = updated;

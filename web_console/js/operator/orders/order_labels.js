@@ -140,13 +140,24 @@ function disputeBadge(order) {
   return h("span", { class: "badge bad" }, isOpen ? "Disputed" : "Dispute lost");
 }
 
+/** Return the id of the order that an order replaces, or is an exchange for, if there is one. */
+export function followedId({ staff_entry: entry }) {
+  return entry?.replaces || entry?.returned ? entry.copied_from : undefined;
+}
+
+/** Return whether a purchase is withdrawn. The customer may know only its first order's number. */
+export function isWithdrawn(order, withdrawn) {
+  const followed = followedId(order);
+  return withdrawn.has(order.id) || (followed !== undefined && withdrawn.has(followed));
+}
+
 /**
  * Create the warnings against handing over orders.
  *
  * @param withdrawn the ids of the orders that have an open withdrawal
  */
 export function handOverWarnings(orders, withdrawn) {
-  const found = orders.filter(({ id }) => withdrawn.has(id));
+  const found = orders.filter((each) => isWithdrawn(each, withdrawn));
   const unsettled = orders.filter((each) => each.exchange_problem?.reason === "original_refunded");
   return [
     paymentWarning(orders),

@@ -3,7 +3,7 @@
 import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
 import { thumbnail } from "../items/thumbnails.js";
-import { displayName, orderName, statusBadges } from "./order_labels.js";
+import { displayName, isWithdrawn, orderName, statusBadges } from "./order_labels.js";
 
 const THUMBNAILS_MAX = 3;
 
@@ -44,8 +44,8 @@ export class OrderRow {
 
   update(order) {
     this.order = order;
-    const isWithdrawn = this.withdrawals.withdrawn.has(order.id);
-    const signature = JSON.stringify([order, isWithdrawn]);
+    const withdrawn = isWithdrawn(order, this.withdrawals.withdrawn);
+    const signature = JSON.stringify([order, withdrawn]);
     if (signature === this.#shownSignature) return;
     this.#shownSignature = signature;
     const { contact, lines, total, user } = order;
@@ -61,7 +61,7 @@ export class OrderRow {
       lines.map(({ quantity, name }) => `${quantity} × ${name}`).join("\n"),
     );
     setText(this.total, formatMoney(total, order));
-    setChildren(this.state, statusBadges(order), isWithdrawn && this.withdrawal);
+    setChildren(this.state, statusBadges(order), withdrawn && this.withdrawal);
   }
 
   select(selected) {
