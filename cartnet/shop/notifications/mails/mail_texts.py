@@ -88,7 +88,8 @@ def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
             form += f"&key={order.access_key}"
         # Anyone can order with a stranger's address, and type a message as a text.
         is_paid = order.paid_at() and not (order.payment and order.payment.test)
-        with_texts = bool(is_paid or order.first_shipped_at())
+        is_exchange = order.staff_entry and order.staff_entry.returned
+        with_texts = bool(is_paid or is_exchange or order.first_shipped_at())
         blocks: list[Block] = [
             *announcement.blocks,
             *_origin(order),
