@@ -69,6 +69,8 @@ class Audit:
     async def call_and_log(
         self, handler: Handler, context: RequestContext[Any]
     ) -> object:
+        if context.call.is_audited and not context.call.is_audited(context.args):
+            return await handler(context)
         token = context.request.session
         user_lookup = None
         if context.call.audit == "username":

@@ -118,6 +118,8 @@ class Call(Generic[A, R, P]):
         field is a function that returns the version to require, or 0.
     :ivar audit: How the audit log records the call, or None if it does not. The default
         for a command by staff is ``staff``.
+    :ivar is_audited: Selects by their arguments the requests that ``audit`` applies to.
+        By default, it applies to all.
     :ivar is_export: Whether it only reads, although it is audited and is not a GET.
     :ivar count_nested_keys: See :class:`~cartnet.shop.api.decoder.ArgumentDecoder`.
     """
@@ -141,6 +143,7 @@ class Call(Generic[A, R, P]):
     too_early: Callable[[], ApiError] | None = None
     shuts_out_older: bool | Callable[[A], int] = False
     audit: AuditKind | None = None
+    is_audited: Callable[[A], bool] | None = None
     is_export: bool = False
     count_nested_keys: Callable[[A], int] | None = None
 

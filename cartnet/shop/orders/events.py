@@ -41,6 +41,8 @@ def record(
     internal_note: str | None = None,
     *,
     another_parcel: bool = False,
+    item: str | None = None,
+    preorder_date: str | None = None,
 ) -> OrderEventRow:
     """Store the changed row of an order, and append an event for the change."""
     last = tables.get(ShardCountersRow, 1)
@@ -61,6 +63,8 @@ def record(
         internal_note,
         int(another_parcel),
         order.held_by,
+        item=item,
+        preorder_date=preorder_date,
     )
     tables.put(replace(last, events=event.number))
     tables.add(event)
@@ -133,6 +137,8 @@ def to_change(event: OrderEventRow) -> Change:
         event.note,
         event.internal_note,
         another_parcel=bool(event.another_parcel),
+        item=event.item,
+        preorder_date=event.preorder_date,
     )
 
 

@@ -26,6 +26,9 @@ NOTED: Final = "noted"
 HELD: Final = "held"
 RELEASED: Final = "released"
 
+DELAYED: Final = "delayed"
+"""The kind of change that tells the customer the new date of a pre-ordered item."""
+
 DELETED_META: Final = " null"
 """The stored value of a deleted key of ``Order.meta`` that keeps its place in
 ``Order.meta_keys``. It is JSON for null, but ``"null"`` would remove the key.
@@ -72,13 +75,15 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
         ``refunding``, ``refunding_ended``, ``refund_not_owed``, and ``tracked`` for a
         new tracking number alone. Version 10 adds ``held`` and ``released``, which
         customers never see, and ``refund_moved`` for ``move_payment``. Version 12 adds
-        ``text_corrected`` for a correction of personal texts alone.
+        ``text_corrected`` for a correction of personal texts alone, and ``delayed`` for
+        ``announce_preorder_delay``.
     :ivar by: The user who made the change; null if the order expired. Customers see
         ``staff`` for all staff and API tokens.
     :ivar note: Text that the customer sees.
     :ivar internal_note: Text that only staff see.
     :ivar refund: The id of the refund that the change created or completed.
     :ivar another_parcel: Whether this entry is for an additional parcel.
+    :ivar item: For ``delayed``, the item that has the new ``preorder_date``.
     """
 
     at: int
@@ -88,6 +93,8 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
     internal_note: str | None = None
     refund: str | None = None
     another_parcel: bool = False
+    item: str | None = None
+    preorder_date: str | None = None
 
 
 class Paid(msgspec.Struct, frozen=True, omit_defaults=True):

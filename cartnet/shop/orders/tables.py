@@ -32,6 +32,11 @@ PAYMENT_METHOD: Final = "json_extract(breakdown, '$.payment_method.id')"
 SHIPPING_METHOD: Final = "json_extract(breakdown, '$.shipping_method.id')"
 """The SQL expression for the id of an order's shipping method; null if it has none."""
 
+HELD_NUMBER: Final = "(number + 0)"
+"""The number by which held orders are paged. Only their own index has this expression,
+so neither engine walks the index of all order numbers.
+"""
+
 PREORDER_HOLDER: Final = "preorder:"
 """Followed by an item's id, the holder of an order that waits for that item.
 
@@ -66,6 +71,11 @@ class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
         (
             "orders_held ON orders (log_index) WHERE held_by IS NOT NULL",
             Since(versions.V10),
+        ),
+        (
+            f"orders_held_by_number ON orders ({HELD_NUMBER})"
+            " WHERE held_by IS NOT NULL",
+            Since(versions.V12),
         ),
         (
             f"orders_to_index ON orders ({NOT_INDEXED_TIME}, log_index)"
@@ -226,6 +236,7 @@ class OrderEventRow(msgspec.Struct, frozen=True, gc=False):
     :ivar by: The user who made the change; null for the checkout and for an expiry.
     :ivar another_parcel: 1 if ``tracking`` is the tracking number of an additional
         parcel. Otherwise it replaces the order's latest tracking number.
+    :ivar item: If it announces a delay, the item that has the new ``preorder_date``.
     """
 
     number: int
@@ -240,6 +251,8 @@ class OrderEventRow(msgspec.Struct, frozen=True, gc=False):
     internal_note: Annotated[str | None, Since(7)] = None
     another_parcel: Annotated[int, Since(8)] = 0
     held_by: Annotated[str | None, Since(versions.V10)] = None
+    item: Annotated[str | None, Since(versions.V12)] = None
+    preorder_date: Annotated[str | None, Since(versions.V12)] = None
 
 
 @stored("holds", "log_index", kept=lambda hold: hold is not None)

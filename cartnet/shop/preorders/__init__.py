@@ -1,8 +1,12 @@
-"""Lists and releases the orders that wait for pre-ordered goods.
+"""Lists, informs and releases the orders that wait for pre-ordered goods.
 
 The hold itself is part of ``orders``. Read in this order::
 
     calls.py       the API calls, their arguments and their responses
+    delays.py      records in an order that its customer is told a new date
     queries.py     finds a shard's waiting orders
-    routes.py      adds up all shards' waiting orders, and releases them
+    totals.py      adds up a shard's waiting and unpacked units
+    reads.py       a balancer's reads of the shards and the inventory
+    listing.py     the route that lists all shards' waiting orders
+    routes.py      the routes that release those orders, or announce a delay
 """

@@ -2,27 +2,67 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Annotated, Final
 
 import msgspec
 
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.field_types import ItemId
+from cartnet.shop.api.field_types import ItemId, Note, OrderId, SingleLine, Stock
 from cartnet.shop.api.marks import Logged
-from cartnet.shop.preorders.queries import WaitingOrder, WaitingPart, find_waiting
+from cartnet.shop.catalogue.details import PreorderDate
+from cartnet.shop.preorders import queries
+from cartnet.shop.preorders.delays import AnnounceDelay
+from cartnet.shop.preorders.queries import WaitingOrder, WaitingPart
+from cartnet.shop.preorders.totals import ShardTotals, add_up
 
 
 class ListPreordersArgs(Arguments, frozen=True):
     """``after`` is the value of ``next`` in the previous response."""
 
-    item: ItemId | None = None
+    item: Logged[ItemId] | None = None
     after: Index = 0
 
 
-class ReleasePreordersArgs(Arguments, frozen=True):
+class ReleasePreordersArgs(Arguments, frozen=True, omit_defaults=True):
+    """``on_hand`` is the number of the item's unpacked units on the shelf."""
+
     item: Logged[ItemId]
+    on_hand: Annotated[Stock | None, Since(versions.V12)] = None
+
+
+class AnnouncePreorderDelayArgs(Arguments, frozen=True):
+    """``note`` is added to each mail, and customers see it in their order's history."""
+
+    item: Logged[ItemId]
+    note: Note | None = None
+
+
+class AnnounceDelayArgs(Arguments, frozen=True):
+    order: OrderId
+    item: ItemId
+    preorder_date: PreorderDate
+    staff: SingleLine
+    note: Note | None = None
+
+
+class FindUninformedArgs(Arguments, frozen=True):
+    item: ItemId
+    preorder_date: PreorderDate
+    after: Index
+
+
+class PageWaitingArgs(Arguments, frozen=True):
+    item: ItemId
+    after: Index
+
+
+class AddUpPreordersArgs(Arguments, frozen=True):
+    item: ItemId | None = None
+    after: ItemId | None = None
 
 
 class AwaitedItem(msgspec.Struct):
@@ -47,6 +87,12 @@ class Preorders(msgspec.Struct, omit_defaults=True):
     :ivar next: The value of ``after`` for the next page, if there is one.
     :ivar expected: The requested item's stock plus its waiting units. It is absent
         unless the item has a date, and both are known exactly.
+    :ivar expected_on_hand: Its stock plus its unrefunded units in all orders that are
+        neither cancelled, packed nor shipped. It is absent whenever ``expected`` is,
+        after the first page, and while a shard runs release 0.10.0.
+    :ivar lost_shards: The shards that were declared lost. Their orders are left out,
+        so the expected numbers may be too low.
+    :ivar truncated: Whether ``items`` leaves out some items.
     """
 
     items: list[AwaitedItem]
@@ -55,12 +101,27 @@ class Preorders(msgspec.Struct, omit_defaults=True):
     orders: list[WaitingOrder] | None = None
     next: int | None = None
     expected: int | None = None
+    expected_on_hand: int | None = None
+    lost_shards: tuple[str, ...] = ()
+    truncated: bool = False
 
 
 class ReleasedPreorders(msgspec.Struct, frozen=True):
     """The number of orders that were waiting for the item, and no longer are."""
 
     released: int
+
+
+class AnnouncedDelay(msgspec.Struct, frozen=True):
+    """The numbers of waiting orders that did not know the item's date.
+
+    :ivar announced: The orders that get a mail now.
+    :ivar unreachable: The orders that get none, because they have no email address or
+        have been changed too often.
+    """
+
+    announced: int
+    unreachable: int
 
 
 LIST_PREORDERS: Final = Call(
@@ -72,14 +133,18 @@ LIST_PREORDERS: Final = Call(
     right="orders",
     http="GET /preorders",
     group="router",
+    audit="staff",
+    is_audited=lambda args: args.item is not None,  # Only then are customers named.
 )
 
 RELEASE_PREORDERS: Final = Call(
     "release_preorders",
     ReleasePreordersArgs,
     "staff",
-    "Release the orders that wait for an item, once its `preorder_date` is cleared. A"
-    " call that fails may have released some, and is safe to repeat",
+    "Release the orders that wait for an item, once its `preorder_date` is cleared."
+    " With `on_hand`, the item may keep its date, and only the oldest placed orders"
+    " that those units fill are released. A call that fails may have released some,"
+    " and is safe to repeat",
     ReleasedPreorders,
     right="orders",
     http="POST /preorders/release",
@@ -88,13 +153,71 @@ RELEASE_PREORDERS: Final = Call(
     audit="staff",
 )
 
+ANNOUNCE_PREORDER_DELAY: Final = Call(
+    "announce_preorder_delay",
+    AnnouncePreorderDelayArgs,
+    "staff",
+    "Email an item's `preorder_date` to the waiting customers who do not know it yet. A"
+    " call that fails may have reached some, and is safe to repeat",
+    AnnouncedDelay,
+    right="orders",
+    http="POST /preorders/announce-delay",
+    errors=("conflict",),
+    group="router",
+    since=versions.V12,
+    audit="staff",
+)
+
+ANNOUNCE_DELAY: Final = Call(
+    "announce_delay", AnnounceDelayArgs, "replica", group="shard", command=AnnounceDelay
+)
+
 FIND_WAITING_ORDERS: Final = Call(
     "find_waiting_orders",
     ListPreordersArgs,
     "replica",
     response=WaitingPart,
     group="shard",
-    query=lambda tables, args: find_waiting(tables, args.item, args.after),
+    query=lambda tables, args: queries.find_waiting(tables, args.item, args.after),
 )
 
-CALLS: Final = (LIST_PREORDERS, RELEASE_PREORDERS, FIND_WAITING_ORDERS)
+FIND_UNINFORMED_ORDERS: Final = Call(
+    "find_uninformed_orders",
+    FindUninformedArgs,
+    "replica",
+    response=WaitingPart,
+    group="shard",
+    query=lambda tables, args: queries.find_uninformed(
+        tables, args.item, args.preorder_date, args.after
+    ),
+    since=versions.V12,
+)
+
+PAGE_WAITING_ORDERS: Final = Call(
+    "page_waiting_orders",
+    PageWaitingArgs,
+    "replica",
+    response=WaitingPart,
+    group="shard",
+    query=lambda tables, args: queries.find_page(tables, args.item, args.after),
+)
+
+ADD_UP_PREORDERS: Final = Call(
+    "add_up_preorders",
+    AddUpPreordersArgs,
+    "replica",
+    response=ShardTotals,
+    group="shard",
+    query=lambda tables, args: add_up(tables, args.item, args.after or ""),
+)
+
+CALLS: Final = (
+    LIST_PREORDERS,
+    RELEASE_PREORDERS,
+    ANNOUNCE_PREORDER_DELAY,
+    ANNOUNCE_DELAY,
+    FIND_WAITING_ORDERS,
+    FIND_UNINFORMED_ORDERS,
+    PAGE_WAITING_ORDERS,
+    ADD_UP_PREORDERS,
+)

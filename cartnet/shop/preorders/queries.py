@@ -2,20 +2,32 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from collections import defaultdict
+from typing import TYPE_CHECKING, Final, TypeVar
 
 import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
-from cartnet.shop.orders import contacts
-from cartnet.shop.orders.tables import OrderRow
+from cartnet.replication.objects.tables import padded
+from cartnet.shop.orders import contacts, events
+from cartnet.shop.orders.results import DELAYED
+from cartnet.shop.orders.tables import (
+    HELD_NUMBER,
+    PREORDER_HOLDER,
+    OrderEventRow,
+    OrderRow,
+)
+from cartnet.shop.preorders.delays import is_news, is_reachable
 from cartnet.shop.refunds import history
+from cartnet.shop.refunds.tables import RefundRow
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from cartnet.replication.objects.tables import Tables
+
+R = TypeVar("R", OrderEventRow, RefundRow)
 
 PREORDERS_PER_PAGE_MAX: Final = 200
 """The limit in `list_preorders` on each of orders, ordered items and due items."""
@@ -32,12 +44,13 @@ SELECT log_index FROM order_lines WHERE item = ? AND log_index IN (
   UNION ALL SELECT order_index FROM refunds WHERE restock = 'pending')"""
 
 
-class WaitingOrder(msgspec.Struct, frozen=True):
+class WaitingOrder(msgspec.Struct, frozen=True, omit_defaults=True):
     """An order that waits for one item.
 
     :ivar name: The customer's name.
     :ivar units: The ordered units of the item, less the refunded ones.
     :ivar preorder_date: The date that the customer was promised.
+    :ivar announced_date: The date in the order's latest mail about a delay.
     """
 
     id: str
@@ -49,19 +62,38 @@ class WaitingOrder(msgspec.Struct, frozen=True):
     item_name: str | None
     units: int
     preorder_date: str | None
+    announced_date: str | None = None
 
 
-class WaitingPart(msgspec.Struct):
+class WaitingPart(msgspec.Struct, omit_defaults=True):
     """A part of a shard's waiting orders.
 
     :ivar unsettled: The log indexes of the orders whose checkout or restock of the
         requested item is in progress.
     :ivar next: The log index after which to continue, or null at the end.
+    :ivar unreachable: The ids of the orders that are left out of ``orders`` because
+        their customers cannot be told a new date.
     """
 
     orders: list[WaitingOrder]
     unsettled: list[int]
     next: int | None = None
+    unreachable: list[str] = []
+
+
+def waits_for(item: str) -> str:
+    """Return ``OrderRow.waits_for`` as SQL, given an SQL expression for the item."""
+    # LIKE would ignore case, and would take an id's "%" and "_" for wildcards.
+    holders = "('\n' || held_by || '\n')"
+    return (
+        f"REPLACE({holders}, '\n{PREORDER_HOLDER}' || {item} || '\n', '') <> {holders}"
+    )
+
+
+def find_unsettled(tables: Tables, item: str) -> list[int]:
+    """Return the log indexes of the orders that are taking or restocking an item."""
+    tables.cursor.execute(_UNSETTLED, (item,))
+    return [index for (index,) in tables.cursor.fetchall()]
 
 
 def find_waiting(tables: Tables, item: str | None, after: int) -> WaitingPart:
@@ -70,33 +102,92 @@ def find_waiting(tables: Tables, item: str | None, after: int) -> WaitingPart:
     if not versions.PREORDERS.is_available(group.version(tables)):
         return part
     if item is not None:
-        tables.cursor.execute(_UNSETTLED, (item,))
-        part.unsettled = [index for (index,) in tables.cursor.fetchall()]
+        part.unsettled = find_unsettled(tables, item)
     rows = tables.select(OrderRow, _HELD, after, item, PREORDERS_PER_PAGE_MAX)
+    details = _Details(tables, rows)
     for count, order in enumerate(rows, 1):
-        part.orders += _describe(tables, order, item)
+        part.orders += details.describe(order, item)
         if max(count, len(part.orders)) >= PREORDERS_PER_PAGE_MAX:
             part.next = order.log_index
             break
     return part
 
 
-def _describe(
-    tables: Tables, order: OrderRow, item: str | None
-) -> Iterator[WaitingOrder]:
-    contact = contacts.decode_stored(order.contact)
-    refunds = history.rows_of(tables, order)
-    left = history.refundable(order, refunds).units if refunds else {}
-    for line in order.lines:
-        if item in (None, line.item) and order.waits_for(line.item):
-            yield WaitingOrder(
-                order.order_id,
-                order.number or 0,
-                order.shown_status,
-                contact.name,
-                contact.email,
-                line.item,
-                line.name,
-                left.get(line.item, line.quantity),
-                line.preorder_date,
-            )
+def find_uninformed(tables: Tables, item: str, date: str, after: int) -> WaitingPart:
+    """Return the next orders that wait for ``item``, and do not know its ``date``."""
+    part = WaitingPart([], find_unsettled(tables, item))
+    rows = tables.select(OrderRow, _HELD, after, item, PREORDERS_PER_PAGE_MAX)
+    details = _Details(tables, rows)
+    for order in rows:
+        if not is_news(order, details.delays[order.log_index], item, date):
+            continue
+        if is_reachable(order):
+            part.orders += details.describe(order, item)
+        else:
+            part.unreachable.append(order.order_id)
+    if len(rows) == PREORDERS_PER_PAGE_MAX:
+        part.next = rows[-1].log_index
+    return part
+
+
+def find_page(tables: Tables, item: str, after: int) -> WaitingPart:
+    """Return the orders that wait for ``item`` and follow the order number ``after``.
+
+    If another page follows, the result has one order more than fits on a page.
+    """
+    if not versions.PREORDERS.is_available(group.version(tables)):
+        return WaitingPart([], [])
+    condition = (
+        f"held_by IS NOT NULL AND {HELD_NUMBER} > ? AND {waits_for('?')}"
+        f" ORDER BY {HELD_NUMBER} LIMIT ?"
+    )
+    rows = tables.select(OrderRow, condition, after, item, PREORDERS_PER_PAGE_MAX + 1)
+    details = _Details(tables, rows)
+    return WaitingPart([it for row in rows for it in details.describe(row, item)], [])
+
+
+class _Details:
+    """The refunds and the announced delays of some orders, read in two queries."""
+
+    def __init__(self, tables: Tables, orders: list[OrderRow]) -> None:
+        self._refunds = _by_order(
+            tables, RefundRow, history.BY_ORDER, [it for it in orders if it.refunds]
+        )
+        self.delays = _by_order(
+            tables,
+            OrderEventRow,
+            f"what = '{DELAYED}' AND {events.BY_ORDER}",
+            [it for it in orders if it.changes],
+        )
+
+    def describe(self, order: OrderRow, item: str | None) -> Iterator[WaitingOrder]:
+        contact = contacts.decode_stored(order.contact)
+        refunds, delays = self._refunds[order.log_index], self.delays[order.log_index]
+        left = history.refundable(order, refunds).units if refunds else {}
+        for line in order.lines:
+            if item in (None, line.item) and order.waits_for(line.item):
+                yield WaitingOrder(
+                    order.order_id,
+                    order.number or 0,
+                    order.shown_status,
+                    contact.name,
+                    contact.email,
+                    line.item,
+                    line.name,
+                    left.get(line.item, line.quantity),
+                    line.preorder_date,
+                    delays[-1].preorder_date if delays else None,
+                )
+
+
+def _by_order(
+    tables: Tables, kind: type[R], of_one_order: str, orders: list[OrderRow]
+) -> defaultdict[int, list[R]]:
+    """Select the rows of several orders, given the SQL condition for those of one."""
+    rows: defaultdict[int, list[R]] = defaultdict(list)
+    if orders:
+        indexes = padded([order.log_index for order in orders])
+        condition = of_one_order.replace("= ?", f"IN ({', '.join('?' * len(indexes))})")
+        for row in tables.select(kind, condition, *indexes):
+            rows[row.order_index].append(row)
+    return rows

@@ -1,204 +1,224 @@
-"""A balancer's routes, which list and release the pre-orders of all shards."""
+"""A balancer's routes, which release the waiting orders or announce a delay to them."""
 
 from __future__ import annotations
 
-from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Final
+from functools import partial
+from typing import TYPE_CHECKING, Final, TypeVar
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import ITEM_IDS_MAX
 from cartnet.base.timeouts import gather, pause
-from cartnet.shop.api.sender import send, send_raw
-from cartnet.shop.catalogue.calls import GET_ITEMS
-from cartnet.shop.catalogue.fields import line_name
+from cartnet.shop.api.sender import send_raw
+from cartnet.shop.documents.days import date_at
 from cartnet.shop.orders.calls import RELEASE_ORDER
 from cartnet.shop.orders.tables import PREORDER_HOLDER
 from cartnet.shop.preorders import calls
-from cartnet.shop.preorders.calls import AwaitedItem, Preorders, ReleasedPreorders
-from cartnet.shop.preorders.queries import PREORDERS_PER_PAGE_MAX, WaitingPart
+from cartnet.shop.preorders.calls import AnnouncedDelay, ReleasedPreorders
+from cartnet.shop.preorders.reads import (
+    read_items,
+    read_totals,
+    read_uninformed,
+    read_waiting,
+)
 
 if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Coroutine, Iterable
+    from typing import Any
+
     from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.catalogue.cache import CatalogueCache
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.preorders.queries import WaitingOrder
+    from cartnet.shop.preorders.queries import WaitingOrder, WaitingPart
     from cartnet.shop.routing.routes import Routes
+    from cartnet.shop.settings.cache import SettingsCache
 
-_RELEASES_AT_ONCE: Final = 16
+    CallFor = Callable[[str], BoundCall[object]]
+    """Builds the call that changes the order with a given id."""
+
+T = TypeVar("T")
+
+_CALLS_AT_ONCE: Final = 16
 _POLL_SECONDS: Final = 0.1
 
 
 class PreorderRoutes:
-    """Reads each shard's waiting orders, and adds them up or releases them."""
+    """Sends one command for each waiting order, so that each records its own event."""
 
     def __init__(
-        self, routes: Routes, catalogue: CatalogueCache, environment: Environment
+        self, routes: Routes, settings: SettingsCache, environment: Environment
     ) -> None:
         self._routes = routes
         self._forwarder = routes.forwarder
-        self._catalogue = catalogue
+        self._settings = settings
         self._environment = environment
-        routes.add(calls.LIST_PREORDERS, self._list)
         routes.add(calls.RELEASE_PREORDERS, self._release)
-
-    async def _list(
-        self, context: RequestContext[calls.ListPreordersArgs]
-    ) -> Preorders:
-        await self._routes.require_right(context)
-        item, deadline = context.args.item, context.deadline
-        result = await self._read_shop(item, deadline)
-        if result.expected is not None:
-            # No read spans the inventory and the shards, so two rounds have to agree.
-            first, result = result, await self._read_shop(item, deadline)
-            if result != first:
-                result.unsettled, result.expected = True, None
-        if result.orders:
-            later = [each for each in result.orders if each.number > context.args.after]
-            result.orders = later[:PREORDERS_PER_PAGE_MAX]
-            if len(later) > PREORDERS_PER_PAGE_MAX:
-                result.next = result.orders[-1].number
-        return result
-
-    async def _read_shop(self, item: str | None, deadline: float) -> Preorders:
-        result = Preorders([], unsettled=False, missing_shards=[])
-        orders: list[WaitingOrder] = []
-        # A silent shard must leave time for reading the items.
-        halfway = (self._environment.clock.seconds() + deadline) / 2
-
-        async def add(shard: Client) -> None:
-            try:
-                part = await _read_shard(shard, item, halfway)
-            except ApiError:
-                result.missing_shards.append(shard.group.name)
-            else:
-                orders.extend(part.orders)
-                result.unsettled |= bool(part.unsettled)
-
-        await gather(map(add, await self._forwarder.shards.all(deadline)))
-        ids = {each.item for each in orders}.union([item] if item else self._due_ids())
-        items = await self._get_items(sorted(ids), deadline)
-        result.items = _most_urgent(_sum_by_item(orders, items))
-        if item is not None:
-            result.orders = sorted(orders, key=lambda each: each.number)
-            is_exact = not (result.unsettled or result.missing_shards)
-            if is_exact and items and items[0].track_stock and items[0].preorder_date:
-                result.expected = items[0].stock + sum([each.units for each in orders])
-        return result
-
-    def _due_ids(self) -> list[str]:
-        """Return the cached items whose date has come, even if nobody has ordered."""
-        today = datetime.fromtimestamp(self._environment.wall(), UTC).date().isoformat()
-        items = self._catalogue.items.values()
-        due = [it.id for it in items if it.preorder_date and it.preorder_date <= today]
-        return due[:PREORDERS_PER_PAGE_MAX]
-
-    async def _get_items(self, ids: list[str], deadline: float) -> list[Item]:
-        items: list[Item] = []
-        inventory = self._forwarder.inventory
-        for at in range(0, len(ids), ITEM_IDS_MAX):
-            call = GET_ITEMS(ids=tuple(ids[at : at + ITEM_IDS_MAX]), all=True)
-            found = await send(inventory.call, call, resend=True, deadline=deadline)
-            items += found.items
-        return items
+        routes.add(calls.ANNOUNCE_PREORDER_DELAY, self._announce)
 
     async def _release(
         self, context: RequestContext[calls.ReleasePreordersArgs]
     ) -> ReleasedPreorders:
         staff = await self._routes.require_right(context)
         by = str(self._forwarder.identify(context.request, staff.user))
-        item, deadline = context.args.item, context.deadline
-        await self._require_no_date(item, deadline)
+        args, deadline = context.args, context.deadline
+        release = partial(RELEASE_ORDER, holder=PREORDER_HOLDER + args.item, by=by)
+        if args.on_hand is not None:
+            return await self._release_filled(
+                args.item, args.on_hand, release, deadline
+            )
+        require_no_date = partial(self._require_no_date, args.item, deadline)
+        await require_no_date()
+        read = partial(read_waiting, item=args.item, deadline=deadline)
+        changed = await _finish_all(
+            self._change_all(shard, read, require_no_date, release, deadline)
+            for shard in await self._forwarder.shards.all(deadline)
+        )
+        return ReleasedPreorders(sum([len(each.orders) for each in changed]))
+
+    async def _release_filled(
+        self, item: str, on_hand: int, release: CallFor, deadline: float
+    ) -> ReleasedPreorders:
+        """Release the oldest placed orders for which there are units on the shelf.
+
+        Released orders keep their units until they are packed, so a repeat releases no
+        further orders.
+        """
         shards = await self._forwarder.shards.all(deadline)
         try:
-            counts = await gather(
-                self._release_in(shard, item, by, deadline) for shard in shards
-            )
+            reserved = await _count_reserved(shards, item, deadline)
+            parts = await gather(read_waiting(each, item, deadline) for each in shards)
+            is_settled = reserved == await _count_reserved(shards, item, deadline)
         except ApiError:
-            raise _unfinished() from None
-        return ReleasedPreorders(sum(counts))
+            is_settled = False
+        if not is_settled:
+            message = "The waiting orders cannot be counted just now. Try again."
+            raise ApiError("unavailable", message)
+        waiting = [order for part in parts for order in part.orders]
+        filled = _fill_oldest(waiting, on_hand - reserved)
+        await _finish_all(
+            self._send_each(
+                shard, [it for it in part.orders if it.id in filled], release, deadline
+            )
+            for shard, part in zip(shards, parts, strict=True)
+        )
+        return ReleasedPreorders(len(filled))
 
-    async def _release_in(
-        self, shard: Client, item: str, by: str, deadline: float
-    ) -> int:
-        """Release a shard's orders, including those whose checkout is pending."""
+    async def _announce(
+        self, context: RequestContext[calls.AnnouncePreorderDelayArgs]
+    ) -> AnnouncedDelay:
+        staff = await self._routes.require_right(context)
+        item, note, deadline = context.args.item, context.args.note, context.deadline
+        date = await self._read_date(item, deadline)
+        today = date_at(int(self._environment.wall()), self._settings.current.timezone)
+        if date is None or date < today:
+            message = "This item has no pre-order date in the future. Enter one first."
+            raise ApiError("conflict", message, {"reason": "no_new_date"})
+
+        async def require_same_date() -> None:
+            if await self._read_date(item, deadline) != date:
+                raise _unfinished()
+
+        def announce(order: str) -> BoundCall[object]:
+            return calls.ANNOUNCE_DELAY(order, item, date, staff.user, note)
+
+        read = partial(read_uninformed, item=item, date=date, deadline=deadline)
+        changed = await _finish_all(
+            self._change_all(shard, read, require_same_date, announce, deadline)
+            for shard in await self._forwarder.shards.all(deadline)
+        )
+        return AnnouncedDelay(
+            sum([len(each.orders) for each in changed]),
+            sum([len(each.unreachable) for each in changed]),
+        )
+
+    async def _change_all(
+        self,
+        shard: Client,
+        read: Callable[[Client], Awaitable[WaitingPart]],
+        check_date: Callable[[], Awaitable[None]],
+        call_for: CallFor,
+        deadline: float,
+    ) -> WaitingPart:
+        """Change a shard's orders, including those whose checkout is pending.
+
+        :param read: Finds the orders that are still to be changed.
+        :param check_date: Raises if the item's date has changed, because some of the
+            orders may then wait for the new date.
+        :return: The result of the last read, but with all the changed orders.
+        """
         clock = self._environment.clock
-        found = await _read_shard(shard, item, deadline)
-        # A checkout that is pending now may have been decided with the date.
+        changed: list[WaitingOrder] = []
+        found = await read(shard)
+        # A checkout that is pending now may have been decided with the old date.
         unsettled = set(found.unsettled)
-        count = await self._release_found(shard, found.orders, by, deadline)
-        while unsettled.intersection(found.unsettled):
+        while True:
+            if found.orders:
+                await check_date()
+                await self._send_each(shard, found.orders, call_for, deadline)
+                changed += found.orders
+            if unsettled.isdisjoint(found.unsettled):
+                found.orders = changed
+                return found
             if clock.seconds() + _POLL_SECONDS >= deadline:
                 raise _unfinished()
             await pause(clock, _POLL_SECONDS)
-            found = await _read_shard(shard, item, deadline)
-            count += await self._release_found(shard, found.orders, by, deadline)
-        return count
+            found = await read(shard)
 
-    async def _release_found(
-        self, shard: Client, orders: list[WaitingOrder], by: str, deadline: float
-    ) -> int:
-        """Release one item's orders. Each needs a command, to record its own event."""
-        if not orders:
-            return 0
-        # If the item has a new date by now, some of these orders may wait for that.
-        await self._require_no_date(orders[0].item, deadline)
-        queue, holder = iter(orders), PREORDER_HOLDER + orders[0].item
+    async def _send_each(
+        self,
+        shard: Client,
+        orders: list[WaitingOrder],
+        call_for: CallFor,
+        deadline: float,
+    ) -> None:
+        queue = iter(orders)
 
-        async def release_queued() -> None:
+        async def send_queued() -> None:
             for order in queue:
                 # PostgreSQL's client ignores deadlines, so repeats would pile up.
                 if self._environment.clock.seconds() >= deadline:
                     raise _unfinished()
-                call = RELEASE_ORDER(order=order.id, holder=holder, by=by)
+                call = call_for(order.id)
                 await send_raw(shard.call, call, resend=True, deadline=deadline)
 
-        await gather(release_queued() for _ in range(_RELEASES_AT_ONCE))
-        return len(orders)
+        await gather(send_queued() for _ in range(_CALLS_AT_ONCE))
+
+    async def _read_date(self, item: str, deadline: float) -> str | None:
+        items = await read_items(self._forwarder.inventory, [item], deadline)
+        return items[0].preorder_date if items else None
 
     async def _require_no_date(self, item: str, deadline: float) -> None:
-        if any(each.preorder_date for each in await self._get_items([item], deadline)):
+        if await self._read_date(item, deadline):
             message = "This item is still a pre-order. Clear its date first."
             raise ApiError("conflict", message, {"reason": "still_preorder"})
 
 
-async def _read_shard(shard: Client, item: str | None, deadline: float) -> WaitingPart:
-    """Read all of a shard's waiting orders, in parts."""
-    found = WaitingPart([], [], next=0)
-    while found.next is not None:
-        call = calls.FIND_WAITING_ORDERS(item, found.next)
-        try:
-            part = await send(shard.call, call, resend=True, deadline=deadline)
-        except ApiError as error:
-            if error.is_from_older_release and not found.next:
-                break  # An older release does not know the call, and has no pre-orders.
-            raise
-        found.orders += part.orders
-        found.unsettled += part.unsettled
-        found.next = part.next
-    return found
+async def _count_reserved(shards: list[Client], item: str, deadline: float) -> int:
+    """Count an item's unpacked units in the orders that do not wait for it."""
+    reserved = 0
+    for totals in await gather(read_totals(each, item, deadline) for each in shards):
+        assert totals.unpacked is not None, "the call has shut out older releases"
+        reserved += sum([each.units for each in totals.unpacked])
+        reserved -= sum([each.units for each in totals.waiting])
+    return reserved
 
 
-def _sum_by_item(orders: list[WaitingOrder], items: list[Item]) -> list[AwaitedItem]:
-    totals = {each.item: AwaitedItem(each.item, each.item_name) for each in orders}
-    for item in items:
-        if item.preorder_date or item.id in totals:
-            name = line_name(item.name, item.option, item.options)
-            totals[item.id] = AwaitedItem(item.id, name, item.preorder_date)
-    for order in orders:
-        totals[order.item].units += order.units
-        totals[order.item].orders += 1
-    return sorted(totals.values(), key=lambda it: (it.preorder_date or "", it.item))
+def _fill_oldest(waiting: list[WaitingOrder], units: int) -> set[str]:
+    """Return the ids of the oldest placed orders that some units fill completely."""
+    filled = set()
+    for order in sorted(waiting, key=lambda each: each.number):
+        if order.status == "placed" and order.units <= units:
+            filled.add(order.id)
+            units -= order.units
+    return filled
 
 
-def _most_urgent(items: list[AwaitedItem]) -> list[AwaitedItem]:
-    """Shorten a sorted list. Due items that nobody has ordered have their own limit."""
-    ordered = [each.item for each in items if each.orders]
-    left_out = set(ordered[PREORDERS_PER_PAGE_MAX:])
-    return [each for each in items if each.item not in left_out]
+async def _finish_all(steps: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
+    try:
+        return await gather(steps)
+    except ApiError:
+        raise _unfinished() from None
 
 
 def _unfinished() -> ApiError:
-    # Any other code would promise that nothing was released (guarantee S10).
-    return ApiError("timeout", "Some orders may still be on hold. Try again.")
+    # Any other code would promise that no order has changed (guarantee S10).
+    return ApiError("timeout", "Some orders may not have been reached yet. Try again.")

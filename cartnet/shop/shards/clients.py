@@ -84,6 +84,14 @@ class ShardClients(Mapping[str, Client]):
     def __len__(self) -> int:
         return len(self._names)
 
+    @property
+    def lost(self) -> tuple[str, ...]:
+        """The shards that are left out, because they are lost or still rejoining."""
+        rows = self._map.rows.values() if self._map else ()
+        return tuple(
+            [it.name for it in rows if it.is_suspended and it.name not in self]
+        )
+
     def _is_serving(self, name: str) -> bool:
         return name in self._names and not (self._map and self._map.is_suspended(name))
 

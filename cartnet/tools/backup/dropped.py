@@ -56,6 +56,7 @@ _KINDS: Final = {
     "corrected": "address correction",
     "text_corrected": "text correction",
     "held": "hold",
+    "delayed": "delay notice",
 }
 """The kind of loss that an order event stands for. Any other is an ``other change``."""
 

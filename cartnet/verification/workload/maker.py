@@ -30,9 +30,14 @@ class Maker(Clerk):
 
     @override
     async def _enter_order(self) -> None:
-        """Begin a batch, sell from it, or let its goods arrive."""
-        if self._date == self._released_date or self.random.random() < 0.1:
+        """Begin or delay a batch, sell from it, or let its goods arrive."""
+        if self._date == self._released_date:
             await self.offer()
+        elif self.random.random() < 0.2:
+            await self.offer()
+            await gather(self.announce() for _ in range(2))
+        elif self.random.random() < 0.1:
+            await self.release_some()
         elif self.random.random() < 0.6:
             await super()._enter_order()
         else:
@@ -52,6 +57,19 @@ class Maker(Clerk):
         done = await self.call(NAME, "change_item", args, key=key, keep_retrying=True)
         if done.outcome == "ok":
             self._date = day
+
+    async def announce(self) -> None:
+        args = {"item": ITEM, "note": "The kiln broke."}
+        done = await self.call(NAME, "announce_preorder_delay", args)
+        if done.outcome == "ok":
+            self.tally.reached["a delay was announced"] += done.response["announced"]
+
+    async def release_some(self) -> None:
+        """Release the orders that a small delivery fills."""
+        args = {"item": ITEM, "on_hand": self.random.randrange(12)}
+        done = await self.call(NAME, "release_preorders", args)
+        if done.outcome == "ok":
+            self.tally.reached["a part of a batch arrived"] += done.response["released"]
 
     async def receive(self) -> None:
         """Record that one more unit has arrived than was expected."""

@@ -27,7 +27,9 @@ from tests.browser.shops import (
     shown_order,
 )
 from tests.browser.storefront.steps import item
+from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
 from tests.web.woocommerce.app_fixture import basic
 
 DATE = "2099-03-05"
@@ -35,12 +37,21 @@ TEXTS = [" Zoe\u0308  <b>& 李", "שלום! 👩\u200d👧"]
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory):
+def smtp():
+    server = SmtpServer()
+    yield server
+    server.stop()
+
+
+@pytest.fixture(scope="module")
+def shop(tmp_path_factory, smtp):
     """Run a shop that takes the test for its proxy, because apps need HTTPS."""
     folder = tmp_path_factory.mktemp("preorders") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         with (cluster.folder / "cartnet.ini").open("a") as file:
             file.write("proxies = 127.0.0.1\n")
+            file.write(f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\n")
+            file.write("from = shop@example.org\n")
         cluster.start_all()
         cluster.wait_until_upgraded()
         with cluster.operator() as operator:
@@ -71,7 +82,7 @@ def preorder(shop, sku, quantity):
 
 def enter_arrival(page, units):
     click(page, "Goods have arrived")
-    page.get_by_label("Units that arrived").fill(str(units))
+    page.get_by_label("Unpacked units on the shelf now").fill(str(units))
     return dialog(page, "has arrived")
 
 
@@ -234,6 +245,7 @@ def test_short_delivery_and_lost_response(browsers, shop):
     first, second = preorder(shop, "VASE", 2), preorder(shop, "VASE", 3)
     form = open_page(browsers, shop, "items/VASE")
     arrival = enter_arrival(form, 2)
+    expect(arrival).to_contain_text("Open orders need 5 units, so 3 more must come")
     click(arrival, "Record arrival")
     expect(arrival).to_contain_text("5 units are ordered, so nothing was changed")
     expect(arrival.get_by_role("link")).to_have_count(2)
@@ -247,13 +259,41 @@ def test_short_delivery_and_lost_response(browsers, shop):
     expect(order_row(page, second)).to_contain_text("Awaiting goods")
 
     form.route("**/api/v1/inventory", lose_response, times=1)
-    arrival.get_by_label("Units that arrived").fill("7")
+    arrival.get_by_label("Unpacked units on the shelf now").fill("7")
     click(arrival, "Record arrival")
     expect(arrival).to_contain_text("did not respond")
     preorder(shop, "VASE", 1)
     confirm(arrival, "Record arrival")
-    assert shop.stock("VASE") == 3
+    assert shop.stock("VASE") == 1
     assert "held_by" not in fetch_order(shop, second)
+
+
+def test_arrival_counts_the_shelf_and_fills_the_oldest_orders(browsers, shop):
+    browsers.allow_error("409")
+    shop.put_item("BOWL", "Bowl", stock=50, preorder_date=DATE)
+    first, second = preorder(shop, "BOWL", 5), preorder(shop, "BOWL", 7)
+    form = open_page(browsers, shop, "items/BOWL")
+    arrival = enter_arrival(form, 6)
+    click(arrival, "Record arrival")
+    click(arrival, "Release the oldest paid orders")
+    expect(arrival).to_contain_text("1 order is released")
+    expect(arrival.get_by_role("link")).to_have_count(1)
+    assert "held_by" not in fetch_order(shop, first)
+    assert fetch_order(shop, second)["held_by"]
+    assert (shop.stock("BOWL"), stored(shop, "BOWL")["preorder_date"]) == (38, DATE)
+
+    count = arrival.get_by_label("Unpacked units on the shelf now")
+    count.fill("50")
+    expect(arrival).to_contain_text("need 12 units, so the stock will be 38")
+    sale = {"lines": [{"item": "BOWL", "quantity": 3}], "handed_over": True}
+    sale["expected_total"] = shop.operator.call("quote_order", sale)["total"]
+    shop.operator.call("create_order", {**sale, "paid": {"by": "cash"}})
+    click(arrival, "Record arrival")
+    expect(arrival).to_contain_text("Check your count")
+    count.fill("47")
+    expect(arrival).to_contain_text("the stock will be 35")
+    confirm(arrival, "Record arrival")
+    assert shop.stock("BOWL") == 35
 
 
 def test_arrival_refuses_other_edits(browsers, shop):
@@ -272,7 +312,7 @@ def test_arrival_refuses_other_edits(browsers, shop):
     shop.operator.call("release_preorders", {"item": "JUG"})
 
 
-def test_variants_share_their_date_and_arrival(browsers, shop):
+def test_variants_share_their_date_and_arrival(browsers, shop, smtp):
     page = open_page(browsers, shop, "add-item")
     for label, text in {"Title": "Cap", "Price": "5", "Pre-order date": DATE}.items():
         page.get_by_label(label, exact=True).fill(text)
@@ -297,8 +337,24 @@ def test_variants_share_their_date_and_arrival(browsers, shop):
     page.get_by_label("New pre-order date").fill("2099-04-06")
     click(page, "Apply")
     click(page, "Save")
-    confirm(dialog(page, "Waiting customers"), "Close")
-    expect(customer.locator(".receipt")).to_contain_text("April 6, 2099")
+    customers = dialog(page, "Waiting customers")
+    expect(customers).to_contain_text("promised March 5, 2099")
+    click(customers, "Email these customers")
+    announcement = dialog(page, "Email the new date?")
+    announcement.get_by_label("Message").fill("The <b>loom</b> broke.")
+    check_accessibility(page)
+    confirm(announcement, "Send emails")
+    expect(customers.get_by_text("told to expect April 6, 2099")).to_have_count(2)
+    confirm(customers, "Close")
+    eventually(
+        lambda: sum("<b>loom</b>" in mail.body() for mail in smtp.received) == 2,
+        "both customers have the notice",
+    )
+    receipt = customer.locator(".receipt")
+    expect(receipt).to_contain_text("Expected to ship on April 6, 2099")
+    expect(receipt).to_contain_text("Originally expected on March 5, 2099")
+    customer.reload()
+    expect(customer.locator(".history")).to_contain_text("The <b>loom</b> broke.")
 
     rows = card(page, "Pre-orders").get_by_role("group")
     expect(rows).to_contain_text(["3 variants"])

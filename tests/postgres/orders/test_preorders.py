@@ -10,14 +10,17 @@ from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.carts.texts import LineText
 from cartnet.shop.catalogue.commands import ChangeItems, SharedChange
 from cartnet.shop.catalogue.details import TextField
-from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.checkout.commands import BeginCheckout, RequestedLine
 from cartnet.shop.customers.deletion import open_orders
 from cartnet.shop.orders.commands import HoldOrder, ReleaseOrder
 from cartnet.shop.orders.statuses import status_sql
-from cartnet.shop.preorders.queries import find_waiting
+from cartnet.shop.orders.tables import OrderEventRow
+from cartnet.shop.preorders.delays import AnnounceDelay
+from cartnet.shop.preorders.queries import find_page, find_uninformed, find_waiting
+from cartnet.shop.preorders.totals import add_up
 from cartnet.shop.refunds.commands import RefundOrder
 from tests.postgres.two_processes import TwoProcessTestCase, check_out
-from tests.shop.preorders.workshop import DATE
+from tests.shop.preorders.workshop import DATE, LATER
 
 
 class RaceTests(TwoProcessTestCase):
@@ -84,6 +87,45 @@ class RaceTests(TwoProcessTestCase):
                 RefundOrder(None, f"k{number}", order.id, lines=lines, by="operator"),
             )
         self.assertEqual(await self.waiting(None), [])
+
+    async def test_two_announcements_record_one_delay(self):
+        await self.open()
+        await self.change(preorder_date=DATE)
+        shopper = await self.shop.new_customer("s1")
+        for _ in range(3):
+            await shopper.add("A")
+            contact = '{"email":"a@example.org"}'
+            checkout = BeginCheckout(shopper.session, None, None, contact=contact)
+            order = await shopper.store.propose(checkout)
+            await self.race(*[AnnounceDelay(order.id, "A", LATER, "operator")] * 2)
+        events = await self.shard.read(
+            lambda t: t.select(OrderEventRow, "what = 'delayed' ORDER BY number")
+        )
+        self.assertEqual([each.preorder_date for each in events], [LATER] * 3)
+        found = await self.shard.read(lambda t: find_uninformed(t, "A", LATER, 0))
+        self.assertEqual(found.orders, [])
+
+    async def test_totals_and_pages(self):
+        await self.open()
+        await self.change(preorder_date=DATE)
+        shopper = await self.shop.new_customer("s1")
+        orders = []
+        for _ in range(3):
+            await shopper.add("A")
+            await shopper.add("B")
+            orders.append(await shopper.order("A"))
+        lines = (RequestedLine("A", 1),)
+        await self.race(
+            ReleaseOrder(None, None, orders[0].id, "preorder:A", by="operator"),
+            RefundOrder(None, "k", orders[1].id, lines=lines, by="operator"),
+        )
+        every = await self.shard.read(lambda t: add_up(t, None, ""))
+        found = [(each.item, each.units, each.orders) for each in every.waiting]
+        self.assertEqual(found, [("A", 3, 2), ("B", 3, 3)])
+        one = await self.shard.read(lambda t: add_up(t, "A", ""))
+        self.assertEqual(sum(each.units for each in one.unpacked), 5)
+        page = await self.shard.read(lambda t: find_page(t, "A", 0))
+        self.assertEqual([each.units for each in page.orders], [1, 2])
 
     async def test_order_has_exactly_the_accepted_texts(self):
         await self.open()

@@ -81,6 +81,14 @@ ORDERS = [
     changed(UNPAID, "payment_failed"),
     changed(PAID, "payment_failed"),
     changed(PAID, "paid"),
+    replace(
+        PAID,
+        changes=(
+            Change(
+                1, "operator", "delayed", "Sorry", item="A", preorder_date="2099-04-06"
+            ),
+        ),
+    ),
     changed(PAID, "paid", status="cancelled"),
     changed(
         PAID,

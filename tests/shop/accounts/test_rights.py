@@ -64,6 +64,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "ship_order": {"order": "s1-1"},
     "hold_order": {"order": "s1-1"},
     "release_preorders": {"item": "A"},
+    "announce_preorder_delay": {"item": "A"},
     "release_order": {"order": "s1-1"},
     "change_app": {"name": "erp", "holds": False},
     "annotate_order": {"order": "s1-1"},

@@ -6,7 +6,7 @@ import pytest
 
 from cartnet.shop.customers.deletion import OPEN_ORDER_SECONDS_MAX, open_orders
 from cartnet.shop.orders import fulfilment
-from cartnet.shop.preorders import queries, routes
+from cartnet.shop.preorders import listing, queries, routes
 from tests.shop.market import TIMEOUT
 from tests.shop.preorders.workshop import DATE, refusal
 
@@ -63,7 +63,7 @@ def test_each_item_has_its_own_hold(shop, monkeypatch):
 
 
 def test_list_is_paged(shop, monkeypatch):
-    for module in queries, routes:
+    for module in queries, listing:
         monkeypatch.setattr(module, "PREORDERS_PER_PAGE_MAX", 2)
     ids = [shop.buy(each, vase=2) for each in (shop.ann, shop.bob, shop.ann, shop.ann)]
     first = shop.staff("list_preorders", item="vase")
@@ -81,7 +81,7 @@ def test_overdue_item_is_listed_without_orders(shop):
 
 
 def test_full_list_starts_with_the_orders_that_need_the_owner(shop, monkeypatch):
-    monkeypatch.setattr(routes, "PREORDERS_PER_PAGE_MAX", 2)
+    monkeypatch.setattr(listing, "PREORDERS_PER_PAGE_MAX", 2)
     for item in "unsold1", "unsold2", "withdrawn":
         shop.put(item, preorder_date="2000-01-01")
     shop.put("wreath", preorder_date="2000-01-02")
@@ -178,7 +178,7 @@ def test_slow_release_spares_the_next_batch(shop):
 
 
 def test_release_stops_at_its_deadline(shop, monkeypatch):
-    monkeypatch.setattr(routes, "_RELEASES_AT_ONCE", 1)
+    monkeypatch.setattr(routes, "_CALLS_AT_ONCE", 1)
     for _ in range(3):
         shop.buy(shop.ann, vase=1)
     shop.change("vase", preorder_date="")

@@ -12,6 +12,7 @@ from cartnet.replication.rpc.requests import Request
 from tests.shop.market import Market
 
 DATE = "2099-03-01"
+LATER = "2099-04-06"
 FIELD = {"label": "Engraving", "max_length": 10, "required": True}
 TRANSFER = {"id": "bank_transfer", "instructions": "Pay us.", "days": 7}
 
@@ -61,6 +62,12 @@ class Workshop(Market):
         items = [{"item": item, "quantity": each} for item, each in units.items()]
         self.ask("merge_cart", session, items=items)
         return self.ask("checkout", session)["id"]
+
+    def enter(self, email="ann@example.org", **units):
+        """Enter an order as staff, and return its id."""
+        lines = [{"item": item, "quantity": each} for item, each in units.items()]
+        contact = {"contact": {"email": email}} if email else {}
+        return self.staff("create_order", lines=lines, **contact)["id"]
 
     def holders(self, order):
         return self.staff("get_order", order=order).get("held_by", [])

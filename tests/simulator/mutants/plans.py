@@ -433,4 +433,5 @@ PLANS = {
     "M465": Plan("accountant", "S7"),
     "M466": Plan("waiting pre-order", "expected"),
     "M467": Plan("accountant", "unpacked"),
+    "M490": Plan("waiting pre-order", "hand"),
 }

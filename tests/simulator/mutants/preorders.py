@@ -9,7 +9,7 @@ from msgspec.structs import replace as changed
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.catalogue import bulk_changes
 from cartnet.shop.orders import app_holds, fulfilment
-from cartnet.shop.preorders import routes
+from cartnet.shop.preorders import listing, routes
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
@@ -28,19 +28,18 @@ def _(replace: Replace) -> None:
 
 @mutant("M462", "a release skips the shards")
 def _(replace: Replace) -> None:
-    async def skip(*_: Any) -> int:
-        return 0
+    async def skip(*_: Any) -> None:
+        pass
 
-    replace(routes.PreorderRoutes, "_release_in", skip)
+    replace(routes.PreorderRoutes, "_send_each", skip)
 
 
 @mutant("M463", "the list of pre-orders lacks the newest order")
 def _(replace: Replace) -> None:
-    async def read_shop(*args: Any) -> Any:
-        found = await original(*args)
-        return changed(found, orders=found.orders[:-1])
+    async def read_page(*args: Any) -> Any:
+        return (await original(*args))[:-1]
 
-    original = replace(routes.PreorderRoutes, "_read_shop", read_shop)
+    original = replace(listing, "read_page", read_page)
 
 
 @mutant("M464", "a cart trims personal texts")
@@ -58,11 +57,11 @@ def _(replace: Replace) -> None:
 
 @mutant("M466", "the expected units are one too few, so an arrival oversells")
 def _(replace: Replace) -> None:
-    async def read_shop(*args: Any) -> Any:
+    async def count(*args: Any) -> Any:
         found = await original(*args)
         return changed(found, expected=found.expected and found.expected - 1)
 
-    original = replace(routes.PreorderRoutes, "_read_shop", read_shop)
+    original = replace(listing.PreorderListing, "_count", count)
 
 
 @mutant("M467", "a waiting pre-order can be packed")
@@ -74,3 +73,11 @@ def _(replace: Replace) -> None:
         return original(tables, now, order, command)
 
     original = replace(fulfilment, "mark", mark)
+
+
+@mutant("M490", "the units on hand leave out the open orders, so an arrival oversells")
+def _(replace: Replace) -> None:
+    async def read_totals(*args: Any) -> Any:
+        return changed(await original(*args), unpacked=[])
+
+    original = replace(listing, "read_totals", read_totals)

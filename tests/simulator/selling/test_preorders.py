@@ -5,20 +5,23 @@ from __future__ import annotations
 import pytest
 from twisted.internet.defer import Deferred
 
-from tests.released import BEFORE_V11, source
+from tests.released import BEFORE_V11, BEFORE_V12, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.mutants.staff_scripts import ask, open_market
 from tests.simulator.profiles import BUSY_SHOP, ScriptedRun, scripted
 
+UPGRADES = {"upgrade": BEFORE_V11, "upgrade with pre-orders": BEFORE_V12}
 
-@pytest.mark.parametrize("kind", ["saved settings", "flat terms", "upgrade"])
+
+@pytest.mark.parametrize("kind", ["saved settings", "flat terms", *UPGRADES])
 def test_batches_amid_faults(kind: str) -> None:
     assert_reached(
         "a shopper pre-ordered with a text",
         "a pre-order was released",
+        "a delay was announced",
         "crash leader",
         minutes=0.2,
-        former=source(BEFORE_V11) if kind == "upgrade" else None,
+        former=source(UPGRADES[kind]) if kind in UPGRADES else None,
         sizes={"lb": 1, "s1": 3, "s2": 1, "it": 1},
         faults=("crash leader", "reset"),
         pause_seconds=2.0,
@@ -28,6 +31,33 @@ def test_batches_amid_faults(kind: str) -> None:
         starved=False,
         **{**BUSY_SHOP, "settings": kind == "saved settings"},
     )
+
+
+def test_delay_is_announced_once_although_the_leader_crashes() -> None:
+    def script(run: ScriptedRun) -> None:
+        open_market(run)
+        staff, log = run.workload.operator, run.checks.committed_logs["s1"].committed
+        ask(run, "change_item", item="A", preorder_date="2030-01-01")
+        sale = {"lines": [{"item": "A", "quantity": 2}], "contact": {"email": "a@b.de"}}
+        orders = [ask(run, "create_order", f"sale{n}", **sale)["id"] for n in range(4)]
+        ask(run, "change_item", item="A", preorder_date="2030-02-01")
+        args = {"item": "A"}
+        call = staff.history.begin(
+            "operator", "announce_preorder_delay", args, None, "t"
+        )
+        Deferred.fromCoroutine(staff.send_with_retries(call, once=True))
+        run.wait("a notice", lambda: b"announce_delay" in log[max(log)][1])
+        run.cluster.kill(dead := run.cluster.leader("s1"))
+
+        ask(run, "announce_preorder_delay", item="A")
+        for order in orders:
+            changes = ask(run, "get_order", order=order)["changes"]
+            assert [each["what"] for each in changes] == ["delayed"]
+        assert ask(run, "release_preorders", item="A", on_hand=5) == {"released": 2}
+        run.cluster.start(dead)
+
+    outcome = scripted(script, users=0).run(1)
+    assert outcome.status == 0, outcome.error
 
 
 def test_goods_arrive_while_a_decided_order_has_lost_its_leader() -> None:

@@ -58,6 +58,20 @@ class LostShardTests(LostShardTestCase):
         response = self.shop.run_until_complete(call)
         return msgspec.json.decode(response, type=UsernameList).usernames
 
+    def test_preorders_name_the_shard_whose_orders_they_lack(self) -> None:
+        def listed() -> tuple[Any, ...]:
+            found = self.call("list_preorders", self.operator, item="A")
+            return found.get("lost_shards"), found["expected_on_hand"]
+
+        self.call("change_item", self.operator, item="A", preorder_date="2099-01-01")
+        self.buy(self.ann)
+        lost, on_hand = listed()
+        self.assertIsNone(lost)
+        self.lose()
+        self.assertEqual(listed(), (["s2"], on_hand - 1))
+        self.reopen()
+        self.assertEqual(listed(), (None, on_hand))
+
     def test_new_account_inherits_nothing_and_old_orders_are_kept(self) -> None:
         self.patch(guest_orders, "ORDERS_MAX", 2)
         self.patch(release_handlers, "NAMES_PER_PAGE_MAX", 1)

@@ -54,6 +54,7 @@ BODIES: dict[str, Any] = {
     "set_quantity": {"quantity": 2},
     "set_cart_texts": {"texts": []},
     "release_preorders": {"item": "A"},
+    "announce_preorder_delay": {"item": "A"},
     "checkout": {},
     "quote": {},
     "send_test_mail": {},

@@ -298,6 +298,9 @@ def pay_by_card(call: Client, shop: RecoveredShop) -> None:
     assert call("get_takings")["methods"]
     call("list_preorders", item="mug")
     call("release_preorders", item="mug")
+    shop.staff("change_item", item="A", preorder_date="2099-01-01")
+    call("announce_preorder_delay", item="A")
+    shop.staff("change_item", item="A", preorder_date="")
 
     with pytest.raises(ApiError):
         shop.staff("confirm_payment", order=order, amount=1, reference="twice")

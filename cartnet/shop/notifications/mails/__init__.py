@@ -4,6 +4,7 @@ Read in this order::
 
     mail_texts.py    the subjects and texts of mails
     payment_mails.py the owner's mails about disputes and failed payments
+    delay_mail.py    the notice of a pre-order's new date
     mail_parts.py    the letterheads, links and dates that mails share
     mail_tables.py   the amounts of an order or a refund
     mail_layout.py   lays out a mail as plain text and as HTML

@@ -20,6 +20,7 @@ from cartnet.base.i18n import (
 )
 from cartnet.base.translations import N_
 from cartnet.shop.documents.days import date_at
+from cartnet.shop.notifications.mails.delay_mail import delay_notice
 from cartnet.shop.notifications.mails.mail_layout import (
     Link,
     MailMessage,
@@ -221,6 +222,10 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
             )
         case ("shipped" | "tracked", _) if not is_pickup:
             return _shipping_notice(shop, order)
+        case ("delayed", _):
+            title = _("A new date for your order %(number)s")
+            together = _preorder_notice(order) if len(order.lines) > 1 else ()
+            return _Announcement(title, [*delay_notice(shop, order), *together])
         case ("corrected" | "text_corrected", _):
             # Repeat the request to pay, which may have gone to a mistyped address.
             reminder = _payment_request(shop, order)

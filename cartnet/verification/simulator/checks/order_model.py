@@ -95,6 +95,7 @@ class OrderModel:
     :ivar is_reduced: whether staff gave it a discount without a code.
     :ivar refunded: the lines of all its refunds.
     :ivar texts: the units that get each personal text, by item.
+    :ivar known_dates: for each pre-ordered item, the dates that need no announcement.
     """
 
     user: str
@@ -121,6 +122,7 @@ class OrderModel:
     currency: str | None = None
     refunded: list[dict[str, Any]] = field(default_factory=list)
     texts: dict[str, Counter[str]] = field(default_factory=dict)
+    known_dates: dict[str, set[str]] = field(default_factory=dict)
 
     def unrefunded_units(self, item: str) -> int:
         gone: int = sum(ln["quantity"] for ln in self.refunded if ln["item"] == item)
@@ -349,6 +351,26 @@ class ShardOrdersModel:
         assert order.held_until is not None, "an unpaid order must have a stock hold"
         if time >= order.held_until:
             self._cancel(name, order, date, None, "not paid in time", restock=True)
+
+    def announce_delay(
+        self,
+        date: int,
+        order: str,
+        item: str,
+        preorder_date: str,
+        staff: str,
+        note: str | None = None,
+    ) -> None:
+        """Record one event for each date that a waiting customer does not know."""
+        model = self.known[order]
+        is_waiting = f"preorder:{item}" in model.holders
+        has_email = bool(json.loads(model.contact or "{}").get("email"))
+        may_record = is_waiting and has_email and model.changes < APP_CHANGES_MAX
+        if may_record and preorder_date not in model.known_dates[item]:
+            model.known_dates[item].clear()
+            for dates in model.known_dates.values():
+                dates.add(preorder_date)
+            self._record(order, date, "delayed", staff, note)
 
     def finish_restock(self, name: str) -> None:
         """Clear a cancelled order's stock hold, once its items are back in stock."""

@@ -43,20 +43,33 @@ def check_list(
     """Check an idle shop's waiting units, and the number that is expected to arrive."""
     if listed["missing_shards"] or "next" in listed:
         return
+    orders = {name: it for model in shards for name, it in model.orders.known.items()}
     waiting = {
         name: order.unrefunded_units(ITEM)
-        for model in shards
-        for name, order in model.orders.known.items()
+        for name, order in orders.items()
         if f"preorder:{ITEM}" in order.holders
     }
-    expected = None
+    unpacked = [
+        order.unrefunded_units(ITEM)
+        for order in orders.values()
+        if ITEM in dict(order.lines)
+        and order.status in ("unpaid", "placed")
+        and order.delivery is None
+    ]
+    expected = on_hand = None
     if inventory.offers.items.get(ITEM, {}).get("preorder_date"):
         expected = inventory.table[ITEM][1] + sum(waiting.values())
+        on_hand = inventory.table[ITEM][1] + sum(unpacked)
     found = {each["id"]: each["units"] for each in listed["orders"]}
     tally.require(
         "P11 the expected units are the stock and all waiting units",
         (found, listed.get("expected")) == (waiting, expected),
         *(listed, " != ", waiting, " and ", expected),
+    )
+    tally.require(
+        "P11 the units on hand are the stock and all unpacked units",
+        listed.get("expected_on_hand", on_hand) == on_hand,  # Release 0.10.0 lacks it.
+        *(listed, " != ", on_hand),
     )
 
 

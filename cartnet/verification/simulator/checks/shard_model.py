@@ -92,6 +92,8 @@ class ShardModel(LogModel):
                     self._erase(self.orders.known[command["order"]])
             case "finish_checkout":
                 self._finish_checkout(**command)
+            case "announce_delay":
+                self.orders.announce_delay(self.date, **command)
             case "expire_order":
                 self.orders.expire(command["order"], self.time, self.date)
             case "finish_return":
@@ -218,8 +220,9 @@ class ShardModel(LogModel):
         purchase = None
         if decision["type"] == "taken":
             purchase = Purchase.from_decision(decision)
-            awaited = [ln["item"] for ln in decision["lines"] if "preorder_date" in ln]
-            model.holders = [f"preorder:{item}" for item in awaited]
+            awaited = [ln for ln in decision["lines"] if "preorder_date" in ln]
+            model.known_dates = {ln["item"]: {ln["preorder_date"]} for ln in awaited}
+            model.holders = [f"preorder:{item}" for item in model.known_dates]
             cart.lines.clear()
             cart.texts.clear()
             cart.version += 1

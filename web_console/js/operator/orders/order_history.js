@@ -2,7 +2,7 @@
 // The history on the page of an order: who placed and changed the order, and when.
 
 import { h } from "../../lib/dom.js";
-import { formatMoney, isolateText } from "../../lib/format.js";
+import { formatIsoDate, formatMoney, isolateText } from "../../lib/format.js";
 import {
   awaitedLine,
   changeLabels,
@@ -27,6 +27,7 @@ export function historyList(order, shop, original) {
   const labelOf = (/** @type {any} */ change) => {
     const { what, refund: id, another_parcel: isAnotherParcel } = change;
     if (isAnotherParcel && furtherShipments.includes(change)) return "Another parcel shipped";
+    if (what === "delayed") return `${labels.delayed}: ${formatIsoDate(change.preorder_date)}`;
     const refund = what.startsWith("refund_") && refunds.find((each) => each.id === id);
     const label = (refund?.disputed && DISPUTED_REFUND_LABELS[what]) || (labels[what] ?? what);
     return refund ? `${label}: ${formatMoney(refund.amount, order)}` : label;

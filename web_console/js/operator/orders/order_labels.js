@@ -317,6 +317,7 @@ export const CHANGE_LABELS = {
   dispute_lost: "Dispute lost",
   held: "Put on hold",
   released: "Hold released",
+  delayed: "New date announced",
   tracked: "Tracking number added",
   corrected: "Details corrected",
   text_corrected: "Personal text corrected",

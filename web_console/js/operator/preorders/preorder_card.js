@@ -7,14 +7,11 @@ import { formatIsoDate, plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { itemUrl } from "../items/item_api.js";
 import { Poller } from "../widgets/poller.js";
-import {
-  openArrival,
-  openRelease,
-  openWaitingCustomers,
-  SILENT_SHARD,
-} from "./preorder_dialogs.js";
+import { openArrival, openRelease } from "./arrival_dialog.js";
+import { openWaitingCustomers, SILENT_SHARD } from "./waiting_customers.js";
 
 const REFRESH_MS = 30_000;
+const TRUNCATED = "Too many items are awaited to count them all. The latest dates are left out.";
 const NO_PERMISSION = "Recording the arrival needs the Products and Orders permissions.";
 
 /** Lists the items that are awaited, in one row for each date, with buttons for the next step. */
@@ -29,15 +26,17 @@ export class PreorderCard {
   onRelease = () => {};
   hasUnsavedEdits = () => false;
   #isPartial = false;
+  #isTruncated = false;
   #shownSignature = "";
 
   /** @param {any} shop @param {any} account @param {() => void} onLoad */
   constructor(shop, account, onLoad) {
     this.shop = shop;
     this.account = account;
-    const store = (/** @type {any} */ { items, missing_shards: missing }) => {
+    const store = (/** @type {any} */ { items, missing_shards: missing, truncated }) => {
       this.awaited = new Map(items.map((/** @type {any} */ each) => [each.item, each]));
       this.#isPartial = missing.length > 0;
+      this.#isTruncated = Boolean(truncated);
       onLoad();
     };
     const warn = (/** @type {any} */ { isTransient }) => {
@@ -76,8 +75,11 @@ export class PreorderCard {
   #needsAttention = (/** @type {any} */ { preorder_date: date }) =>
     !date || date <= this.shop.formatDay(new Date());
 
+  #mayHaveOrders = (/** @type {string} */ item) =>
+    this.awaited.has(item) ? this.awaited.get(item).orders > 0 : this.#isTruncated;
+
   #show(/** @type {any[]} */ entries, /** @type {boolean} */ isOverview) {
-    const signature = JSON.stringify([entries, this.#isPartial]);
+    const signature = JSON.stringify([entries, this.#isPartial, this.#isTruncated]);
     if (signature === this.#shownSignature) return;
     this.#shownSignature = signature;
     this.element.hidden = entries.length === 0 && !(isOverview && this.#isPartial);
@@ -89,6 +91,7 @@ export class PreorderCard {
       this.element,
       h("h2", { class: "card-title" }, "Pre-orders"),
       this.#isPartial && h("p", { class: "hint warning" }, SILENT_SHARD),
+      this.#isTruncated && h("p", { class: "hint warning" }, TRUNCATED),
       rows.map((row) => this.#row(row, isOverview)),
     );
   }
@@ -98,8 +101,8 @@ export class PreorderCard {
     const { preorder_date: date, orders } = entry;
     const isAlone = entries.length === 1;
     const name = isAlone ? entry.name : plural(entries.length, isOverview ? "item" : "variant");
-    const ordered = entries.filter((each) => each.orders > 0);
-    const units = ordered.reduce((sum, each) => sum + each.units, 0);
+    const ordered = entries.map(({ item }) => item).filter(this.#mayHaveOrders);
+    const units = entries.reduce((sum, each) => sum + (each.units ?? 0), 0);
     // One order can wait for several items, so their numbers of orders do not add up.
     const where = isAlone ? plural(orders ?? 0, "order") : "orders";
     const state = date ? `Expected ${formatIsoDate(date)}` : "No longer a pre-order";
@@ -128,7 +131,7 @@ export class PreorderCard {
         : button("Release orders …", () =>
             openRelease(entry, () => this.load().then(this.onRelease)),
           ),
-      units > 0 && button("Customers", () => openWaitingCustomers(ordered.map(({ item }) => item))),
+      ordered.length > 0 && button("Customers", () => openWaitingCustomers(ordered)),
     ];
     return h(
       "div",
@@ -147,7 +150,7 @@ export class PreorderCard {
     // Saving an edited stock afterwards would correct it a second time.
     if (this.hasUnsavedEdits())
       toast("Save your changes first, or reload the page to discard them.");
-    else openArrival(entries, this.#afterArrival);
+    else openArrival(entries, this.#afterArrival, this.load);
   }
 
   /** Focus the page's heading, because reloading redraws or hides the whole card. */
@@ -160,9 +163,7 @@ export class PreorderCard {
   async reportNewDates(/** @type {[string, any][]} */ changes) {
     const dated = changes.filter(([, fields]) => "preorder_date" in fields);
     if (dated.length > 0) await this.load();
-    const moved = dated.filter(
-      ([id, fields]) => fields.preorder_date && this.awaited.get(id)?.orders,
-    );
+    const moved = dated.filter(([id, fields]) => fields.preorder_date && this.#mayHaveOrders(id));
     if (moved.length > 0) openWaitingCustomers(moved.map(([id]) => id));
   }
 }

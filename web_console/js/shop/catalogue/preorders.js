@@ -34,10 +34,15 @@ export function showPreorderDate(container, day) {
  * Create the note for a line of a cart or an order.
  *
  * @param {string} day
+ * @param {string} [promised] the date at the time of the order
  */
-export function preorderNote(day) {
+export function preorderNote(day, promised = day) {
   const badge = h("span", { class: "badge accent" }, gettext("Pre-order"));
-  return h("p", { class: "line-note small muted" }, badge, " ", expectedText(day));
+  const original = promised !== day && [
+    h("br"),
+    interpolate(gettext("Originally expected on %(date)s"), { date: formatIsoDate(promised) }),
+  ];
+  return h("p", { class: "line-note small muted" }, badge, " ", expectedText(day), original);
 }
 
 /** Create the notice that an order waits for its pre-ordered items. */

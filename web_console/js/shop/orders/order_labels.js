@@ -1,7 +1,7 @@
 // The labels that customers see for an order's status and history.
 
 import { h } from "../../lib/dom.js";
-import { formatInteger } from "../../lib/format.js";
+import { formatInteger, formatIsoDate } from "../../lib/format.js";
 import { gettext, interpolate, ngettext, pgettext } from "../../lib/i18n.js";
 import { isMovedToCart } from "./unpaid_order.js";
 
@@ -85,7 +85,11 @@ export function movedPaymentText({ changes = [] }) {
 /** Return an order's history, oldest first, as `{ at, label, note }` entries. */
 export function orderHistory(order) {
   const placement = { at: order.placed_at, label: pgettext("order status", "Ordered"), note: null };
-  const changes = (order.changes ?? []).map(({ at, by, what, note }) => {
+  const changes = (order.changes ?? []).map(({ at, by, what, note, preorder_date: day }) => {
+    if (what === "delayed") {
+      const label = interpolate(gettext("New date: %(date)s"), { date: formatIsoDate(day) });
+      return { at, label, note };
+    }
     if (what === "cancelled" && by === null)
       return { at, label: gettext("Cancelled: not paid in time"), note: null };
     if (what === "cancelled" && isMovedToCart(order))

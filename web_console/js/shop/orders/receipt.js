@@ -120,7 +120,7 @@ function description(line, date) {
     "div",
     { class: "line-notes" },
     line.name ?? line.item,
-    date && preorderNote(date),
+    date && preorderNote(date, line.preorder_date),
     texts?.length > 0 && h("div", { class: "line-texts" }, texts),
   );
 }

@@ -90,7 +90,10 @@ export function orderView(shop) {
 
   /** Return the date that each line waits for. The owner may have changed it since the order. */
   function awaitedDates() {
-    const dateOf = (line) => inventory.items.get(line.item)?.preorder_date || line.preorder_date;
+    const dateOf = ({ item, preorder_date: promised }) =>
+      inventory.items.get(item)?.preorder_date ||
+      order.changes?.findLast((change) => change.item === item)?.preorder_date ||
+      promised;
     return order.lines.map((line) => line.waiting && dateOf(line));
   }
 

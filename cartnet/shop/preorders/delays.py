@@ -1,0 +1,82 @@
+"""Records a pre-ordered item's new date in the history of an order that waits for it.
+
+The event causes the customer's mail, so a repeated command must not record another.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base import versions
+from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines.locks import Lock
+from cartnet.shop.machines.machine import Part
+from cartnet.shop.orders import contacts, events
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
+from cartnet.shop.orders.results import DELAYED
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.shop.orders.tables import OrderEventRow, OrderRow
+
+
+class AnnounceDelay(Command, frozen=True, tag="announce_delay"):
+    """Tell an order's customer the new date of an item, unless they know it."""
+
+    since = versions.V12
+    locks = (Lock.ORDER,)
+
+    order: str
+    item: str
+    preorder_date: str
+    staff: str
+    note: str | None = None
+
+
+def is_news(
+    order: OrderRow, delays: Sequence[OrderEventRow], item: str, date: str
+) -> bool:
+    """Return whether an order waits for an item, and its customer lacks its date.
+
+    The customer knows the item's latest promised or announced date. A date that was
+    announced for another item since then is no news either, because the order ships as
+    a whole. Variants that are delayed together therefore cause one mail.
+
+    :param delays: The order's events of the kind ``delayed``, oldest first.
+    """
+    known = [line.preorder_date for line in order.lines if line.item == item]
+    for event in delays:
+        if event.item == item:
+            known.clear()
+        known.append(event.preorder_date)
+    return order.waits_for(item) and date not in known
+
+
+def is_reachable(order: OrderRow) -> bool:
+    """Return whether an order has an email address, and room for another change."""
+    has_email = bool(contacts.decode_stored(order.contact).email)
+    return has_email and order.counted_changes < APP_CHANGES_MAX
+
+
+def _announce(tables: Tables, index: int, now: int, command: AnnounceDelay) -> None:
+    order = orders.by_id(tables, command.order)
+    if order is None or not is_reachable(order):
+        return
+    delays = [each for each in events.history(tables, order) if each.what == DELAYED]
+    if is_news(order, delays, command.item, command.preorder_date):
+        events.record(
+            tables,
+            now,
+            order,
+            DELAYED,
+            command.staff,
+            command.note,
+            item=command.item,
+            preorder_date=command.preorder_date,
+        )
+
+
+SHARD: Final = Part(rules=(_announce,))

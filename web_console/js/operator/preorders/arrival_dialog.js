@@ -1,0 +1,231 @@
+// @ts-check
+// The dialogs that end a pre-order, and release its orders.
+
+import { STOCK_MAX } from "../../../generated/constants.js";
+import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { formatInteger, plural } from "../../lib/format.js";
+import { toast } from "../../lib/toast.js";
+import { isTracked } from "../items/item_api.js";
+import { errorNotice } from "../widgets/error_notice.js";
+import { fieldRow, integerField } from "../widgets/fields.js";
+import { CheckboxField, openFormDialog } from "../widgets/form_dialog.js";
+import { Submission } from "../widgets/requests.js";
+import { listWaiting, releaseOrders } from "./preorder_api.js";
+import { LOST_SHARD, showWaiting } from "./waiting_customers.js";
+
+const NOT_COUNTED = "The open orders cannot be counted just now. Try again in a moment.";
+const CHANGED = "The pre-order was changed elsewhere. Close this dialog, and check the stock.";
+const COUNT_AGAIN =
+  "The stock or the packed orders may have changed meanwhile. Check your count and the resulting " +
+  "stock, and save again.";
+const TOO_FEW =
+  "You can release the oldest paid orders that these units fill. The others keep waiting, and " +
+  "neither the date nor the stock changes. If no more will come, cancel the others, and then " +
+  "record the arrival.";
+const HOW_TO_COUNT =
+  "Count all unpacked units that are on the shelf now, including those for orders. Leave out " +
+  "those that you have packed, shipped or handed over.";
+
+/** Read an item's date, and the units that are expected on the shelf and needed for orders. */
+async function readShelf(/** @type {string} */ item) {
+  const listed = await listWaiting(item);
+  const { preorder_date: date, units: waiting } = listed.items[0] ?? {};
+  const { expected_on_hand: expected, lost_shards: lost } = listed;
+  const stock = listed.expected - waiting;
+  return { date, expected, ordered: expected - stock, isPartial: Boolean(lost) };
+}
+
+/** One item in the arrival dialog. It has a count, or a checkbox if its stock is not tracked. */
+class Arrival {
+  isSent = false; // Whether a call that records it may have taken effect.
+  /** @type {Awaited<ReturnType<typeof readShelf>> | null} The basis of the stock that is shown. */
+  #shelf = null;
+  /** @type {Promise<void> | null} */
+  #loading = null;
+  #result = h("p", { class: "small", role: "status" });
+
+  /** @param {any} awaited @param {boolean} isAlone @param {HTMLElement} lostWarning */
+  constructor(awaited, isAlone, lostWarning) {
+    this.awaited = awaited;
+    this.lostWarning = lostWarning;
+    const { item, name, units } = awaited;
+    const hint = units ? `${plural(units, "unit waits", "units wait")} in orders.` : null;
+    if (!isTracked(awaited)) {
+      const options = { hint, checked: isAlone };
+      this.field = new CheckboxField(`arrived-${item}`, `${name} has arrived`, options);
+      return;
+    }
+    const label = isAlone ? "Unpacked units on the shelf now" : name;
+    this.field = integerField(`arrived-${item}`, label, { min: 0, max: STOCK_MAX });
+    setText(this.#result, hint ?? "");
+    this.field.element.append(this.#result);
+    this.field.input.addEventListener("input", () => this.#load());
+    if (isAlone) this.#load();
+  }
+
+  get isEntered() {
+    return this.field.value !== undefined && this.field.value !== false;
+  }
+
+  /** Lock the field, because a retry would ignore a different count. */
+  markSent() {
+    this.isSent = this.field.input.disabled = true;
+  }
+
+  /** Show the resulting stock, after reading the open orders if they are not known yet. */
+  async #load() {
+    if (!this.#shelf) {
+      this.#loading ??= readShelf(this.awaited.item)
+        .then((shelf) => this.#show(shelf))
+        .catch(() => setText(this.#result, NOT_COUNTED));
+      await this.#loading;
+      this.#loading = null;
+    }
+    if (this.#shelf) this.#show(this.#shelf);
+  }
+
+  #show(/** @type {Awaited<ReturnType<typeof readShelf>>} */ shelf) {
+    if (shelf.isPartial) this.lostWarning.hidden = false;
+    if (shelf.expected === undefined) return setText(this.#result, NOT_COUNTED);
+    this.#shelf = shelf;
+    const stock = this.field.value - shelf.ordered;
+    const need = `Open orders need ${plural(shelf.ordered, "unit")}`;
+    const outcome =
+      stock < 0
+        ? `${formatInteger(-stock)} more must come`
+        : `the stock will be ${formatInteger(stock)}`;
+    setText(
+      this.#result,
+      Number.isInteger(this.field.value) ? `${need}, so ${outcome}.` : `${need}.`,
+    );
+  }
+
+  /** Resolve to the change that corrects the stock and clears the date, or to null if it is made. */
+  async readChange() {
+    const { item, preorder_date: date } = this.awaited;
+    await this.#loading;
+    const shown = this.#shelf;
+    const shelf = await readShelf(item);
+    if (!shelf.date && this.isSent) return null;
+    if (shelf.date !== date) throw new ApiError("conflict", CHANGED);
+    const change = { ids: [item], preorder_date: "", expected_preorder_date: date };
+    if (!isTracked(this.awaited)) return change;
+    if (shelf.expected === undefined) throw new ApiError("unavailable", NOT_COUNTED);
+    this.#show(shelf);
+    const details = { item, field: this.field.name };
+    // New and cancelled orders leave this number alone, but packing or a sale changes the shelf.
+    if (shelf.expected !== shown?.expected)
+      throw new ApiError("conflict", COUNT_AGAIN, { details });
+    if (this.field.value < shelf.ordered) {
+      const ordered = plural(shelf.ordered, "unit is", "units are");
+      throw new ApiError("conflict", `${ordered} ordered, so nothing was changed.`, {
+        details: { ...details, reason: "too_few_units" },
+      });
+    }
+    return { ...change, quantity_change: this.field.value - shelf.expected };
+  }
+}
+
+/** Record arrivals in one call, which the server accepts only while each item has its date. */
+async function recordArrivals(/** @type {Arrival[]} */ arrivals) {
+  const items = (await Promise.all(arrivals.map((each) => each.readChange()))).filter(Boolean);
+  if (items.length === 0) return;
+  await api("PATCH", "/inventory", { body: { items }, key: newIdempotencyKey() }).catch((error) => {
+    if (error.outcomeUnknown) for (const each of arrivals) each.markSent();
+    throw error;
+  });
+  for (const each of arrivals) each.markSent();
+}
+
+/**
+ * Create the offer to release the orders that too small a delivery fills, above those orders.
+ * @param {Arrival} arrival @param {() => void} onRelease
+ */
+async function offerPartialRelease({ awaited: { item }, field }, onRelease) {
+  const onHand = field.value;
+  const outcome = h("div", { role: "status" });
+  const orders = h("div", { class: "stack-s" });
+  const submission = new Submission();
+  const release = async () => {
+    const { released } = await releaseOrders(item, onHand);
+    field.showError(null);
+    const text = released
+      ? `${plural(released, "order is", "orders are")} released.`
+      : "These units fill no further paid order.";
+    setChildren(outcome, h("strong", {}, text));
+    onRelease();
+    await showWaiting(orders, [item]);
+  };
+  const onclick = () =>
+    submission.run(button, release, (/** @type {any} */ error) =>
+      setChildren(outcome, errorNotice(error)),
+    );
+  const button = h(
+    "button",
+    { type: "button", class: "button", onclick },
+    "Release the oldest paid orders",
+  );
+  await showWaiting(orders, [item]);
+  return [h("p", {}, TOO_FEW), h("div", {}, button), outcome, orders];
+}
+
+/**
+ * @param {any[]} entries the awaited variants of one product
+ * @param {() => void} done
+ * @param {() => void} onRelease called when some orders are released while the dialog stays open
+ */
+export function openArrival(entries, done, onRelease) {
+  const isAlone = entries.length === 1;
+  const lostWarning = h("p", { class: "hint warning", hidden: true }, LOST_SHARD);
+  const arrivals = entries.map((each) => new Arrival(each, isAlone, lostWarning));
+  const fields = arrivals.map(({ field }) => field);
+  const offer = h("div", { class: "stack-s" });
+  // The offer is for the count that was refused.
+  for (const { input } of fields) input.addEventListener("input", () => offer.replaceChildren());
+  openFormDialog({
+    title: isAlone ? `“${entries[0].name}” has arrived` : "What has arrived?",
+    description: [
+      "This ends the pre-order, and releases its orders for packing. ",
+      entries.some(isTracked) && HOW_TO_COUNT,
+      !isAlone && " A variant that you leave empty keeps waiting, but 0 ends its pre-order.",
+    ],
+    fields,
+    content: [lostWarning, fieldRow(...fields), offer],
+    confirmLabel: "Record arrival",
+    send: async () => {
+      const entered = arrivals.filter(({ isEntered }) => isEntered);
+      const details = { field: fields[0].name };
+      if (entered.length === 0)
+        throw new ApiError("bad_request", "Enter what has arrived.", { details });
+      offer.replaceChildren();
+      await recordArrivals(entered).catch(async (error) => {
+        const short = entered.find(({ awaited }) => awaited.item === error.details?.item);
+        if (short && error.details.reason === "too_few_units")
+          setChildren(offer, await offerPartialRelease(short, onRelease));
+        throw error;
+      });
+      for (const { awaited } of entered) await releaseOrders(awaited.item);
+      return entered.length;
+    },
+    done: (count) => {
+      const goods = isAlone ? `“${entries[0].name}”` : `${count} of ${entries.length} variants`;
+      toast(`The arrival of ${goods} is recorded. No orders wait for these goods any more.`);
+      done();
+    },
+  });
+}
+
+/** @param {{ item: string, name: string }} awaited @param {() => void} done */
+export function openRelease({ item, name }, done) {
+  openFormDialog({
+    title: `Release the orders for “${name}”?`,
+    description: "Do this if you have the goods for all of them. The stock does not change.",
+    confirmLabel: "Release",
+    send: () => releaseOrders(item),
+    done: () => {
+      toast("No orders wait for this item any more.");
+      done();
+    },
+  });
+}

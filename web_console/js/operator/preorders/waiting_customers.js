@@ -1,0 +1,132 @@
+// @ts-check
+// The list of the customers who wait for goods, and the dialog that emails them a new date.
+
+import { NOTE_CHARACTERS_MAX } from "../../../generated/constants.js";
+import { copyButton } from "../../lib/clipboard.js";
+import { openDialog } from "../../lib/dialog.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { formatInteger, formatIsoDate, plural } from "../../lib/format.js";
+import { toast } from "../../lib/toast.js";
+import { showReadErrorIn } from "../widgets/error_notice.js";
+import { openFormDialog, TextField } from "../widgets/form_dialog.js";
+import { announceDelay, listWaiting, sendsMail } from "./preorder_api.js";
+
+const ORDERS_SHOWN_AT_FIRST = 200;
+export const SILENT_SHARD = "Part of the shop is not responding, so waiting orders may be missing.";
+export const LOST_SHARD =
+  "Part of the shop's data was lost, so some waiting orders may be missing. Keep the units for " +
+  "those orders aside, and leave them out when you count.";
+const WITH_MAIL = "The shop tells customers about a new date only when you email them here.";
+const WITHOUT_MAIL =
+  "The shop sends no email. Tell customers about a new date yourself, using Bcc.";
+
+/** List the customers who wait for any of these items. @param {string[]} ids */
+export function openWaitingCustomers(ids) {
+  const advice = h("p", { class: "muted" });
+  const list = h("div", { class: "stack-s" }, "Loading …");
+  const email = h("button", { class: "button primary", hidden: true }, "Email these customers …");
+  const load = async () => {
+    const [items, hasMail] = await Promise.all([showWaiting(list, ids), sendsMail()]);
+    const dated = items.filter((each) => each.preorder_date && each.orders).map(({ item }) => item);
+    setText(advice, hasMail ? WITH_MAIL : WITHOUT_MAIL);
+    email.hidden = !hasMail || dated.length === 0;
+    email.onclick = () => openAnnouncement(dated, show);
+  };
+  const show = () => load().catch(showReadErrorIn(list));
+  const dialog = openDialog({
+    title: "Waiting customers",
+    body: [advice, list],
+    actions: [h("button", { class: "button", onclick: () => dialog.close() }, "Close"), email],
+  });
+  show();
+}
+
+/** @param {string[]} ids @param {() => void} done */
+function openAnnouncement(ids, done) {
+  const note = new TextField("note", "Message (optional)", {
+    lines: 3,
+    maxlength: NOTE_CHARACTERS_MAX,
+    hint: "For example, the reason for the delay.",
+  });
+  openFormDialog({
+    title: "Email the new date?",
+    description:
+      "Each customer who does not know the date yet gets one email. It says that they can reply " +
+      "to cancel their order for a full refund.",
+    fields: [note],
+    confirmLabel: "Send emails",
+    send: async (values) => {
+      const results = [];
+      for (const id of ids) results.push(await announceDelay(id, values.note));
+      return results;
+    },
+    done: (/** @type {{ announced: number, unreachable: number }[]} */ results) => {
+      const reached = results.some((each) => each.announced)
+        ? "The emails are on their way."
+        : "No further emails were needed.";
+      const isIncomplete = results.some((each) => each.unreachable);
+      toast(isIncomplete ? `${reached} Some customers cannot be emailed: see the list.` : reached);
+      done();
+    },
+  });
+}
+
+/**
+ * Fill an element with the orders that wait for some items, each item's oldest first.
+ * @param {HTMLElement} element @param {string[]} ids
+ * @returns {Promise<any[]>} the items' entries in `list_preorders`
+ */
+export async function showWaiting(element, ids) {
+  /** @type {any[]} */
+  const pages = [];
+  const items = [];
+  for (const id of ids) {
+    do pages.push(await listWaiting(id, pages.at(-1)?.next));
+    while (pages.at(-1).next);
+    items.push(...pages.at(-1).items);
+  }
+  const orders = pages.flatMap((page) => page.orders);
+  const emails = new Set(orders.flatMap(({ email }) => email ?? []));
+  setChildren(
+    element,
+    pages.some((page) => page.missing_shards.length) &&
+      h("p", { class: "field-error" }, SILENT_SHARD),
+    pages.some((page) => page.lost_shards) && h("p", { class: "hint warning" }, LOST_SHARD),
+    emails.size > 0 && h("div", {}, copyButton([...emails].join(", "), "Copy email addresses")),
+    orders.length === 0 && h("p", {}, "No orders are waiting."),
+    orders.slice(0, ORDERS_SHOWN_AT_FIRST).map(waitingOrder),
+    orders.length > ORDERS_SHOWN_AT_FIRST && furtherOrders(orders),
+  );
+  return items;
+}
+
+/** Say that the list is cut, with a button that shows the rest. @param {any[]} orders */
+function furtherOrders(orders) {
+  const showRest = () => {
+    const rest = orders.slice(ORDERS_SHOWN_AT_FIRST).map(waitingOrder);
+    setChildren(element, rest);
+    rest[0].querySelector("a")?.focus();
+  };
+  const total = formatInteger(orders.length);
+  const element = h(
+    "div",
+    { class: "stack-s" },
+    h("p", { class: "muted" }, `These are the first ${ORDERS_SHOWN_AT_FIRST} of ${total} orders.`),
+    h("div", {}, h("button", { type: "button", class: "button", onclick: showRest }, "Show all")),
+  );
+  return element;
+}
+
+function waitingOrder(/** @type {any} */ order) {
+  const { id, number, status, name, email, units, announced_date: announced } = order;
+  const link = h("a", { href: `#orders/${id}`, target: "_blank" }, `Order ${number}`);
+  const facts = [
+    plural(units, "unit"),
+    `promised ${formatIsoDate(order.preorder_date)}`,
+    announced && `told to expect ${formatIsoDate(announced)}`,
+    status === "unpaid" && status,
+    email ?? "no email address",
+  ];
+  const details = h("p", { class: "muted small" }, facts.filter(Boolean).join(" · "));
+  return h("div", { class: "wrap-anywhere" }, link, " ", h("bdi", {}, name), details);
+}
