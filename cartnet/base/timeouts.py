@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from cartnet.base.errors import ApiError
 
 T = TypeVar("T")
+U = TypeVar("U")
 
 
 def with_timeout(
@@ -60,6 +61,14 @@ async def gather(coroutines: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
         return await gatherResults(running, consumeErrors=True)
     except FirstError as first:
         first.subFailure.raiseException()
+
+
+async def gather_pair(
+    first: Coroutine[Any, Any, T], second: Coroutine[Any, Any, U]
+) -> tuple[T, U]:
+    """Act like :func:`gather`, for two coroutines with different types of result."""
+    results: list[Any] = await gather((first, second))
+    return results[0], results[1]
 
 
 def observe(deferred: Deferred[T]) -> Deferred[T]:

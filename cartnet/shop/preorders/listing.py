@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from datetime import UTC, datetime
+from functools import partial
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
-from cartnet.base.timeouts import gather
+from cartnet.base.timeouts import gather, gather_pair
 from cartnet.shop.catalogue.fields import line_name
 from cartnet.shop.preorders import calls
 from cartnet.shop.preorders.calls import AwaitedItem, Preorders
@@ -36,7 +37,8 @@ class PreorderListing:
     """Adds up the shards' waiting orders, and merges their pages.
 
     Adding up visits every open order. To keep a whole listing linear, a page that is
-    requested soon after the one before it repeats that page's totals.
+    requested soon after the one before it repeats that page's totals. Independent reads
+    run side by side, so that a call can meet its deadline on overloaded hosts.
     """
 
     def __init__(
@@ -55,16 +57,18 @@ class PreorderListing:
     ) -> Preorders:
         await self._routes.require_right(context)
         item, after, deadline = context.args.item, context.args.after, context.deadline
+        shards = await self._forwarder.shards.all(deadline)
         if item is None:
-            return (await self._read_shop(None, deadline))[0]
+            return (await self._read_shop(shards, None, deadline))[0]
         clock = self._environment.clock
-        totals, expires_at = self._next_pages.pop((item, after), (None, 0.0))
-        if totals is None or clock.seconds() >= expires_at:
-            totals = await self._count(item, deadline)
-        missing = list(totals.missing_shards)
-        pages = await self._ask_shards(
-            lambda shard, until: read_page(shard, item, after, until), missing, deadline
+        missing: list[str] = []
+        totals, pages = await gather_pair(
+            self._find_totals(shards, item, after, deadline),
+            self._ask_shards(
+                shards, partial(read_page, item=item, after=after), missing, deadline
+            ),
         )
+        missing = sorted({*totals.missing_shards, *missing})
         orders = sorted([it for page in pages for it in page], key=lambda it: it.number)
         result = replace(totals, orders=orders[:PREORDERS_PER_PAGE_MAX])
         if len(orders) > PREORDERS_PER_PAGE_MAX:
@@ -81,29 +85,39 @@ class PreorderListing:
             self._next_pages[item, result.next] = totals, expires_at
         return result
 
-    async def _count(self, item: str, deadline: float) -> Preorders:
-        """Return an item's totals, without its orders."""
-        first = result, _ = await self._read_shop(item, deadline)
+    async def _find_totals(
+        self, shards: list[Client], item: str, after: int, deadline: float
+    ) -> Preorders:
+        """Return an item's totals, without its orders. They may be the last page's."""
+        totals, expires_at = self._next_pages.pop((item, after), (None, 0.0))
+        if totals is not None and self._environment.clock.seconds() < expires_at:
+            return totals
+        first = result, _ = await self._read_shop(shards, item, deadline)
         if result.expected is not None:
             # No read spans the inventory and the shards, so two rounds have to agree.
-            second = result, _ = await self._read_shop(item, deadline)
+            second = result, _ = await self._read_shop(shards, item, deadline)
             if second != first:
                 result.unsettled = True
                 result.expected = result.expected_on_hand = None
         return result
 
     async def _read_shop(
-        self, item: str | None, deadline: float
+        self, clients: list[Client], item: str | None, deadline: float
     ) -> tuple[Preorders, list[ShardTotals]]:
         """Return the shop's totals, and the shards' totals from which they come."""
         missing: list[str] = []
-        shards = await self._ask_shards(
-            lambda shard, until: read_totals(shard, item, until), missing, deadline
+        inventory, read = self._forwarder.inventory, partial(read_totals, item=item)
+        due = [item] if item else self._due_ids()
+        first_due = due[:PREORDERS_PER_PAGE_MAX]
+        shards, items = await gather_pair(
+            self._ask_shards(clients, read, missing, deadline),
+            read_items(inventory, first_due, deadline),
         )
         waiting = [total for shard in shards for total in shard.waiting]
-        due = [item] if item else self._due_ids()
-        ids = {each.item for each in waiting}.union(due[:PREORDERS_PER_PAGE_MAX])
-        items = await read_items(self._forwarder.inventory, sorted(ids), deadline)
+        ids = {each.item for each in waiting}.union(first_due)
+        items += await read_items(
+            inventory, sorted(ids.difference(first_due)), deadline
+        )
         awaited = _sum_by_item(waiting, items)
         listed = _most_urgent(awaited)
         result = Preorders(
@@ -123,26 +137,23 @@ class PreorderListing:
 
     async def _ask_shards(
         self,
-        read: Callable[[Client, float], Awaitable[T]],
+        shards: list[Client],
+        read: Callable[..., Awaitable[T]],
         missing: list[str],
         deadline: float,
     ) -> list[T]:
-        """Read the shards that are not in ``missing``, and add silent ones to it."""
+        """Read each shard with ``read``, and add the silent ones to ``missing``."""
         # A silent shard must leave time for the reads that follow.
         halfway = (self._environment.clock.seconds() + deadline) / 2
 
         async def ask(shard: Client) -> T | None:
             try:
-                return await read(shard, halfway)
+                return await read(shard, deadline=halfway)
             except ApiError:
                 missing.append(shard.group.name)
                 return None
 
-        shards = await self._forwarder.shards.all(deadline)
-        results = await gather(
-            [ask(it) for it in shards if it.group.name not in missing]
-        )
-        return [each for each in results if each is not None]
+        return [each for each in await gather(map(ask, shards)) if each is not None]
 
     def _due_ids(self) -> list[str]:
         """Return the cached items whose date has come, even if nobody has ordered."""

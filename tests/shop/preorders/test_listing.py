@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from twisted.internet.task import deferLater
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.preorders import calls, listing, queries, totals
@@ -97,6 +98,26 @@ def test_late_or_repeated_page_is_counted_afresh(shop, small_pages):
     shop.buy(shop.bob, vase=1)
     shop.run(10)
     assert second_page() == 5
+
+
+def test_a_list_waits_for_only_three_replies_in_a_row(shop, monkeypatch):
+    """With more, every attempt would outlast its deadline on overloaded hosts."""
+    shop.buy(shop.ann, vase=1)
+
+    def slow_down(client):
+        call = client.call
+
+        def delayed(*args, **options):
+            return deferLater(shop.clock, 0.5, call, *args, **options)
+
+        monkeypatch.setattr(client, "call", delayed)
+
+    for name in "it", "s1", "s2":
+        slow_down(shop.clients[name])
+    began = shop.clock.seconds()
+
+    assert shop.staff("list_preorders", item="vase")["expected_on_hand"] == 50
+    assert shop.clock.seconds() - began < 2
 
 
 def test_shard_falls_silent_between_pages(shop, small_pages):
