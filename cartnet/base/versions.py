@@ -262,9 +262,6 @@ POSITIONS: Final = Capability(V10)
 HASHED_KEY_ARGUMENTS: Final = Capability(V9)
 """Anonymising an order replaces the arguments in its idempotency keys with a hash."""
 
-ERASED_CART_TEXTS: Final = Capability(V12)
-"""Erasing a guest's order also erases the personal texts in the guest's cart."""
-
 CLIENT_MAIL_LIMIT: Final = Capability(V9)
 """Mails about unpaid orders are also counted for each client address."""
 
@@ -279,9 +276,6 @@ EXEMPT_NOTES: Final = Capability(V9)
 DUTCH_POSTCODES: Final = Capability(V9)
 """An invoice stores the parts of a Dutch seller's address, even without the fields."""
 
-ADVANCE_INVOICES: Final = Capability(V12)
-"""A pre-order is invoiced at payment, and its invoice says that it is in advance."""
-
 OFFER_HISTORY: Final = Capability(V10)
 """The price history follows what customers saw: hidden items have no price, and every
 change of the offer begins a reduction.
@@ -292,9 +286,6 @@ FRESH_GUESTS: Final = Capability(V11)
 
 LISTED_COPIES: Final = Capability(V11)
 """An order lists its copies, which can replace it or exchange some of its units."""
-
-MATCHED_PAYMENTS: Final = Capability(V12)
-"""A replaced order's late payment is compared with the payments of its successors."""
 
 STAFF_DISCOUNTS: Final = Capability(V11)
 """Staff can give a discount without a code."""
@@ -313,3 +304,15 @@ PREORDERS: Final = Capability(V11)
 
 PERSONAL_TEXTS: Final = Capability(V11)
 """The lines of carts and orders can have texts, such as engravings."""
+
+ERASED_CART_TEXTS: Final = Capability(V12)
+"""Erasing a guest's order also erases the personal texts in the guest's cart."""
+
+ADVANCE_INVOICES: Final = Capability(V12)
+"""A pre-order is invoiced at payment, and its invoice says that it is in advance."""
+
+MATCHED_PAYMENTS: Final = Capability(V12)
+"""A replaced order's late payment is compared with the payments of its successors."""
+
+OPEN_EXCHANGES: Final = Capability(V12)
+"""The free order of an unsettled exchange counts as open, and cannot be erased."""

@@ -14,7 +14,7 @@ from cartnet.replication.objects import group
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.customers import deletion, released_names
 from cartnet.shop.customers.results import ErasedOrders
-from cartnet.shop.orders import contacts
+from cartnet.shop.orders import contacts, exchanges
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import is_guest
@@ -46,7 +46,11 @@ def open_ids(tables: Tables, now: int, found: list[OrderRow]) -> list[str]:
 
 
 def _is_open(tables: Tables, now: int, order: OrderRow) -> bool:
-    return bool(deletion.open_orders(tables, now, "log_index", order.log_index))
+    if deletion.open_orders(tables, now, "log_index", order.log_index):
+        return True
+    # Erasure would remove the only sign that the customer is owed goods or money.
+    checks_exchanges = versions.OPEN_EXCHANGES.is_available(group.version(tables))
+    return checks_exchanges and exchanges.has_problem(tables, order)
 
 
 def erase(

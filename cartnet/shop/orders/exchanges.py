@@ -34,7 +34,7 @@ SETTLED_KEY: Final = "exchange_settled"
 _MAY_HAVE_PROBLEM: Final = """log_index IN (
   SELECT free.log_index FROM orders AS free
   JOIN orders AS paid ON paid.log_index = free.copied_from
-  WHERE free.copied_from IS NOT NULL AND free.is_follow_up = 1 AND free.total = 0
+  WHERE free.copied_from IS NOT NULL AND free.is_follow_up = 1
   AND CASE WHEN free.status = 'cancelled' THEN paid.status IS NULL
     ELSE free.refunds > 0 OR free.delivery = 'returned' OR paid.refunds > 0
       OR paid.status = 'cancelled' OR paid.is_follow_up = 1
@@ -58,6 +58,13 @@ def with_problem(tables: Tables, row: OrderRow, order: Order) -> Order:
         found = _Exchanges(tables, _original_of(tables, row)).find_problems()
         order = replace(order, exchange_problem=found.get(order.id))
     return order
+
+
+def has_problem(tables: Tables, row: OrderRow) -> bool:
+    """Return whether an order is the free order of an exchange that is not settled."""
+    if not row.is_follow_up:
+        return False
+    return row.order_id in _Exchanges(tables, _original_of(tables, row)).find_problems()
 
 
 def _original_of(tables: Tables, free: OrderRow) -> OrderRow:
@@ -91,13 +98,13 @@ def _is_paid_back(order: Order) -> bool:
 class _Step(NamedTuple):
     """An event after which the shop owes units, or has made up for them.
 
-    :ivar undone: The id of the free order that the event undid, so that the units are
-        owed. It is None for a refund or a new exchange.
+    :ivar undone_id: The id of the free order that the event undid, so that the units
+        are owed. It is None for a refund or a new exchange.
     """
 
     event: int
     units: Counter[str]
-    undone: str | None = None
+    undone_id: str | None = None
 
 
 class _Exchanges:
@@ -160,9 +167,9 @@ class _Exchanges:
         if not any(_is_undone(free) for _, free in self._free):
             return {}
         owed: dict[str, Counter[str]] = {}
-        for _, units, undone in sorted(self._list_steps(), key=lambda step: step.event):
-            if undone is not None:
-                owed[undone] = units
+        for _, units, undone_id in sorted(self._list_steps(), key=lambda it: it.event):
+            if undone_id is not None:
+                owed[undone_id] = units
                 continue
             rest = units
             for name, debt in owed.items():

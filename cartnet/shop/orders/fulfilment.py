@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.config.shop import PAYMENT_MINUTES_MAX
 from cartnet.replication.objects import group
@@ -314,7 +315,7 @@ def confirm_payment(
     if paid is not None:
         if paid.reference != command.reference:
             return OTHER_PAYMENT
-        if command.another_payment and paid.matched_by == "reference":
+        if command.another_payment and _has_moved(tables, order, paid):
             return moves.ALREADY_MOVED  # The balancer records this one as unmatched.
         return orders.order_at_event(tables, _confirming_event(tables, order, paid))
     if (rejection := _check_late_payment(tables, order, command)) is not None:
@@ -347,6 +348,20 @@ def confirm_payment(
     tables.put(replace(payment, event=event.number))
     refunds.update_due_flag(tables, order)
     return orders.order_at_event(tables, event)
+
+
+def _has_moved(tables: Tables, order: OrderRow, payment: PaymentRow) -> bool:
+    """Return whether a successor has an order's first payment, or is promised it.
+
+    A payment that was itself declared as another one is never matched, so a retry of
+    that call does not count as a further payment.
+    """
+    if not versions.MATCHED_PAYMENTS.is_available(group.version(tables)):
+        return False
+    if payment.moves_to is not None:
+        return True
+    is_matched = payment.matched_by is not None
+    return is_matched and any(each.what == MOVED for each in history(tables, order))
 
 
 def _confirming_event(

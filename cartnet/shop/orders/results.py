@@ -108,7 +108,8 @@ class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar matched_order: The number of a successor that had already been paid the same
         amount when this payment arrived for the cancelled order.
     :ivar matched_by: ``reference`` if that is the same payment, which is therefore
-        moved and must not be refunded. ``amount`` if staff have to decide that.
+        moved and must not be refunded. ``amount`` if staff have to decide that. Only
+        staff see these two fields.
     """
 
     reference: str

@@ -29,6 +29,9 @@ def for_customer(order: Order) -> Order:
         order = replace(order, staff_entry=masked)
     if order.copies or order.held_by:
         order = replace(order, copies=(), held_by=())
+    if order.payment and order.payment.matched_by:
+        payment = replace(order.payment, matched_by=None, matched_order=None)
+        order = replace(order, payment=payment)
     if not order.changes:
         return order
     order = remove_disputes(order)

@@ -43,16 +43,21 @@ def is_news(
 
     The customer knows the item's latest promised or announced date. A date that was
     announced for another item since then is no news either, because the order ships as
-    a whole. Variants that are delayed together therefore cause one mail.
+    a whole. Variants that are delayed together therefore cause one mail. Such a date
+    becomes news again once the customer has been told an earlier one.
 
     :param delays: The order's events of the kind ``delayed``, oldest first.
     """
-    known = [line.preorder_date for line in order.lines if line.item == item]
+    own = next((ln.preorder_date for ln in order.lines if ln.item == item), None)
+    others: list[str] = []
     for event in delays:
+        assert event.preorder_date is not None, "a delay has a date"
         if event.item == item:
-            known.clear()
-        known.append(event.preorder_date)
-    return order.waits_for(item) and date not in known
+            own, others = event.preorder_date, []
+        else:
+            others = [each for each in others if each < event.preorder_date]
+            others.append(event.preorder_date)
+    return order.waits_for(item) and date not in (own, *others)
 
 
 def is_reachable(order: OrderRow) -> bool:

@@ -76,6 +76,14 @@ def test_variants_that_are_delayed_together_cause_one_mail(shop):
     assert told(shop, order) == [LATER, LATEST]
 
 
+def test_a_date_that_was_brought_forward_is_news_again(shop):
+    shop.put("jug", preorder_date=DATE)
+    order = shop.enter(vase=1, jug=1)
+    for date, item in (LATEST, "vase"), (LATER, "vase"), (LATEST, "jug"):
+        announce(shop, date, item)
+    assert told(shop, order) == [LATEST, LATER, LATEST]
+
+
 def test_simultaneous_calls_mail_once(shop):
     order = shop.enter(vase=1)
     shop.change("vase", preorder_date=LATER)

@@ -158,6 +158,22 @@ def test_second_payment_after_the_move_is_unmatched(shop, original, bank, refere
     assert reread(shop, original)["payment"]["refund"] == "done"
 
 
+@pytest.mark.parametrize("move", ["by the copy", "by hand"])
+def test_second_payment_after_any_other_move_is_unmatched(shop, original, bank, move):
+    if move == "by the copy":
+        report(shop, bank, original)
+        replace(shop, original)
+    else:
+        successor = replace(shop, original, by="transfer")
+        report(shop, bank, original)
+        seen = shop.ask("get_order", shop.ada, order=original["id"])["payment"]
+        assert not seen.keys() & {"matched_by", "matched_order"}
+        shop.staff("move_payment", order=original["id"], to=successor["number"])
+
+    assert code_of(report, shop, bank, original, another_payment=True) == "conflict"
+    assert unmatched(shop) == [("TX 1", "already_paid")]
+
+
 def test_shard_of_an_older_version_keeps_its_result():
     shop = Bookshop(version=versions.V11)
     original = cancel(shop, shop.buy())

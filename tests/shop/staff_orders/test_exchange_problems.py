@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from cartnet.shop.orders.search import finder
+from tests.shop.refusals import code_of
 from tests.shop.staff_orders.entries import MUG, cancel, enter, link, reread
 
 CUP = {"item": "cup", "quantity": 1}
@@ -148,3 +149,25 @@ def test_search_continues_past_settled_exchanges(shop, monkeypatch):
 
     assert [each["id"] for each in first["orders"] + rest["orders"]] == expected
     assert rest["next"] is None
+
+
+def test_exchange_that_charges_shipping_is_listed(shop):
+    original = sell(shop)
+    args = {"order": original["id"], "returned": [MUG], "lines": [CUP]}
+    arguments = shop.staff("quote_exchange", **args)["arguments"]
+    free = shop.pay(enter(shop, arguments, shipping_price=490, expected_total=490))
+
+    cancel(shop, original)
+
+    assert problems(shop) == {free["number"]: "original_refunded"}
+
+
+def test_erasure_waits_until_the_exchange_is_settled(shop):
+    original = sell(shop)
+    free = cancel(shop, exchange(shop, original))
+
+    assert code_of(shop.staff, "erase_order", order=free["id"]) == "conflict"
+    assert problems(shop) == {free["number"]: "refund_missing"}
+
+    shop.refund(original, lines=[MUG])
+    assert shop.staff("erase_order", order=free["id"])["erased"] == 1

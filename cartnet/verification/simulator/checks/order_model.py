@@ -96,6 +96,7 @@ class OrderModel:
     :ivar refunded: the lines of all its refunds.
     :ivar texts: the units that get each personal text, by item.
     :ivar known_dates: for each pre-ordered item, the dates that need no announcement.
+        Its own date comes first.
     """
 
     user: str
@@ -122,7 +123,7 @@ class OrderModel:
     currency: str | None = None
     refunded: list[dict[str, Any]] = field(default_factory=list)
     texts: dict[str, Counter[str]] = field(default_factory=dict)
-    known_dates: dict[str, set[str]] = field(default_factory=dict)
+    known_dates: dict[str, list[str]] = field(default_factory=dict)
 
     def unrefunded_units(self, item: str) -> int:
         gone: int = sum(ln["quantity"] for ln in self.refunded if ln["item"] == item)
@@ -367,9 +368,12 @@ class ShardOrdersModel:
         has_email = bool(json.loads(model.contact or "{}").get("email"))
         may_record = is_waiting and has_email and model.changes < APP_CHANGES_MAX
         if may_record and preorder_date not in model.known_dates[item]:
-            model.known_dates[item].clear()
-            for dates in model.known_dates.values():
-                dates.add(preorder_date)
+            for name, (own, *others) in model.known_dates.items():
+                kept = [own, *(each for each in others if each < preorder_date)]
+                model.known_dates[name] = [
+                    *(() if name == item else kept),
+                    preorder_date,
+                ]
             self._record(order, date, "delayed", staff, note)
 
     def finish_restock(self, name: str) -> None:

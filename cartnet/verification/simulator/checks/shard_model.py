@@ -221,7 +221,7 @@ class ShardModel(LogModel):
         if decision["type"] == "taken":
             purchase = Purchase.from_decision(decision)
             awaited = [ln for ln in decision["lines"] if "preorder_date" in ln]
-            model.known_dates = {ln["item"]: {ln["preorder_date"]} for ln in awaited}
+            model.known_dates = {ln["item"]: [ln["preorder_date"]] for ln in awaited}
             model.holders = [f"preorder:{item}" for item in model.known_dates]
             cart.lines.clear()
             cart.texts.clear()

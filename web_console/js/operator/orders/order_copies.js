@@ -94,8 +94,8 @@ export function problemNotice({ reason, units, free, original }, buttons = null)
   }
   const text =
     `The customer was to get ${given} in exchange for ${items} of ${paid}, but it was cancelled, ` +
-    "returned or refunded. Refund those items or exchange them again, unless the customer has " +
-    "kept them or has been refunded for them.";
+    "returned or refunded. Refund those items, unless the customer has kept them or has been " +
+    "refunded for them. Once the exchange is cancelled, you can also exchange them again.";
   return warningNotice("The customer has neither goods nor a refund", text, buttons);
 }
 
