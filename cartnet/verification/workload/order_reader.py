@@ -34,6 +34,9 @@ CONTACT_FIELDS: Final = frozenset(
 Every event shows their current values, and not those at the time of the event.
 """
 
+TEXT_FIELDS: Final = frozenset({"texts"})
+"""The fields of a line that staff can correct. Events show their current values too."""
+
 VARYING_REFUND_FIELDS: Final = frozenset(
     {"reference", "failure", "disputed", "waiting_reason"}
 )
@@ -117,6 +120,9 @@ class OrderFeedReader(WorkloadClient):
         self.offset = offset
         self._cursors[offset] = event["cursor"]
         order = _without(event["order"] or {}, VARYING_FIELDS | CONTACT_FIELDS)
+        order["lines"] = [
+            _without(each, TEXT_FIELDS) for each in order.get("lines", ())
+        ]
         order["refunds"] = [
             _without(each, VARYING_REFUND_FIELDS)
             for each in order.get("refunds", ())
