@@ -128,7 +128,7 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
         untaxed.
     :ivar fee: The return fee that a credit note deducts, with tax.
     :ivar expected_on: On an invoice for an advance payment, the latest date that the
-        order states for the goods that it still awaits.
+        customer was given for the goods that the order still awaits.
     """
 
     id: str

@@ -86,8 +86,12 @@ class Drafter:
 
     @property
     def _keeps_amounts(self) -> bool:
-        is_comparable = follow_ups.is_in_currency(self.original, self.currency)
-        return self.may_charge and is_comparable
+        original, entry = self.original, self.original.staff_entry
+        # The first order still holds the money for a cancelled exchange, and is marked
+        # as owing a refund. A free copy would give the buyer the goods as well.
+        if original.status == "cancelled" and entry and entry.returned:
+            return False
+        return self.may_charge and follow_ups.is_in_currency(original, self.currency)
 
     def _copy_line(self, old: ShownLine, refunded: int = 0) -> dict[str, Any]:
         """Repeat a line of the original, less some of its units."""

@@ -395,8 +395,8 @@ def test_an_order_without_an_email_address_offers_its_data(visit, shop):
         expect(customer.get_by_role("button", name=" data")).to_have_count(count)
 
 
-def exchange_by_api(shop, original):
-    returned, lines = ([{"item": item, "quantity": 2}] for item in ("RED", "BLUE"))
+def exchange_by_api(shop, original, old="RED", new="BLUE", units=2):
+    returned, lines = ([{"item": item, "quantity": units}] for item in (old, new))
     arguments = {"order": original["id"], "returned": returned, "lines": lines}
     quote = shop.operator.call("quote_exchange", arguments)
     return shop.operator.call("create_order", quote["arguments"])
@@ -449,7 +449,9 @@ def test_cancelling_an_exchange_offers_to_refund_its_original(visit, shop):
 
 def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(visit, shop):
     call, original = shop.operator.call, ship(shop)
-    free = exchange_by_api(shop, original)
+    first = exchange_by_api(shop, original)
+    call("mark_order", {"order": first["id"], "delivery": "shipped"})
+    free = exchange_by_api(shop, first, "BLUE", "RED")
     version = call("get_settings")["version"]
     call("change_settings", {"expected_version": version, "withdrawal": True})
     statement = {
@@ -469,6 +471,18 @@ def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(visit, sho
     call("resolve_withdrawal", {"withdrawal": listed()["withdrawals"][0]["id"]})
 
 
+def test_a_unit_that_was_not_exchanged_is_restocked(visit, shop):
+    original = ship(shop)
+    exchange_by_api(shop, original, units=1)
+    refund = open_refund_dialog(visit(original), original)
+    restock = refund.get_by_label("Restock these items")
+
+    refund.get_by_label("Red cap").fill("1")
+    expect(restock).to_be_checked()
+    refund.get_by_label("Red cap").fill("2")
+    expect(restock).not_to_be_checked()
+
+
 def test_staff_can_leave_an_exchange_as_it_is(visit, shop):
     original = ship(shop)
     free = exchange_by_api(shop, original)
@@ -477,6 +491,7 @@ def test_staff_can_leave_an_exchange_as_it_is(visit, shop):
     expect(page.get_by_text("Unsettled exchange")).to_be_visible()
     row = f'\n"{free["number"]}",'
     assert row not in page.request.get(ADDRESSES).text()
+    expect(page.locator(".slip-stamp")).to_have_text("Refunded: do not ship")
 
     page.get_by_role("button", name="Leave as it is").click()
     modal = dialog(page, "Leave this exchange")

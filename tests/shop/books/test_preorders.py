@@ -69,6 +69,15 @@ def test_only_awaited_goods_that_are_paid_in_advance_get_the_note(shop):
     assert [each.get("expected_on") for each in invoices] == [DATE, None, None]
 
 
+def test_invoice_has_the_date_that_was_announced(shop):
+    order = shop.buy()
+    expect(shop, "mug", LATER)
+    shop.staff("announce_preorder_delay", item="mug")
+    shop.pay(order)
+
+    assert shop.documents(order)[0]["expected_on"] == LATER
+
+
 def test_earlier_preorders_are_listed_until_they_have_an_invoice(shop, monkeypatch):
     with monkeypatch.context() as patch:
         unreleased = versions.Capability(versions.NEWEST + 1)

@@ -71,6 +71,7 @@ def test_refunded_and_exchanged_units_are_gone(shop, shipped):
     assert reason_of(enter, shop, arguments) == "too_many_returned"
     cancel(shop, first)
     assert draft(shop, first)["cannot_replace"]["reason"] == "is_exchange"
+    assert "price" not in draft(shop, first)["arguments"]["lines"][0], "it is not free"
     assert enter(shop, arguments)["total"] == 0
 
 

@@ -291,7 +291,7 @@ function explanation({ replaces, cancellation, invoice }) {
 function advanceNote({ expected_on: day }) {
   if (!day) return null;
   const text = gettext(
-    "This invoice is for an advance payment. Expected date of shipment or collection, as stated in the order: %(date)s.",
+    "This invoice is for an advance payment. Expected date of shipment or collection, as last stated: %(date)s.",
   );
   return interpolate(text, { date: formatDate(day) });
 }

@@ -130,7 +130,7 @@ def advance_note(document: Document) -> str | None:
         return None
     text = _(
         "This invoice is for an advance payment. Expected date of shipment or "
-        "collection, as stated in the order: %(date)s."
+        "collection, as last stated: %(date)s."
     )
     return text % {"date": _format_day(document.expected_on)}
 

@@ -148,6 +148,13 @@ export class UnsettledExchanges {
   }
 }
 
+function countUnits(
+  /** @type {{ item: string, quantity: number }[]} */ units,
+  /** @type {string} */ item,
+) {
+  return units.reduce((sum, each) => sum + (each.item === item ? each.quantity : 0), 0);
+}
+
 /** The checkbox that restocks an order's units. It starts unticked if that is likely to be wrong. */
 export class RestockField extends CheckboxField {
   #isChosen = false;
@@ -164,11 +171,15 @@ export class RestockField extends CheckboxField {
     this.input.addEventListener("input", () => {
       this.#isChosen = true;
     });
-    this.suggestFor(new Refundable(order).lines.filter((/** @type {any} */ { left }) => left > 0));
+    /** @type {{ item: string, quantity: number }[]} The units that are not refunded. */
+    this.left = new Refundable(order).lines
+      .map((/** @type {any} */ { item, left }) => ({ item, quantity: left }))
+      .filter((/** @type {any} */ { quantity }) => quantity > 0);
+    this.suggestFor(this.left);
   }
 
   /** Set the hint for some of the order's items, and the tick unless staff have chosen. */
-  suggestFor(/** @type {{ item: string }[]} */ units) {
+  suggestFor(/** @type {{ item: string, quantity: number }[]} */ units) {
     const doubt = this.#findDoubt(units);
     const hint = doubt
       ? `This starts unticked because ${doubt}.`
@@ -177,10 +188,16 @@ export class RestockField extends CheckboxField {
     if (!this.#isChosen) this.showValue(!doubt);
   }
 
-  #findDoubt(/** @type {{ item: string }[]} */ units) {
+  #findDoubt(/** @type {{ item: string, quantity: number }[]} */ units) {
     const { order, exchanges } = this;
     const returned = exchanges.flatMap((each) => each.returned);
-    if (returned.length > 0) {
+    // After an exchange that was called off, it is probably the same units that come back.
+    const isCalledOff = exchanges.some(({ status }) => status === "cancelled");
+    const includesReturned = units.some(({ item, quantity }) => {
+      const exchanged = countUnits(returned, item);
+      return exchanged > 0 && (isCalledOff || quantity > countUnits(this.left, item) - exchanged);
+    });
+    if (includesReturned) {
       const items = listUnits(returned, order.lines);
       return `${items} came back in an exchange (${listOrders(exchanges)}), and may be in stock already`;
     }

@@ -44,6 +44,8 @@ const REFRESH_MS = 5_000;
 export class OrderDetail {
   title = "Order";
   #shownSignature = "";
+  #earlierIds = null;
+  #earlierWithdrawals = [];
   #timer = 0;
   #submission = new Submission();
 
@@ -109,13 +111,15 @@ export class OrderDetail {
     }, showError);
   }
 
-  /** Load the order's own withdrawals, and those of the order that it follows. */
-  #loadWithdrawals(order) {
-    if (followedId(order) && !this.earlierWithdrawals) {
-      this.earlierWithdrawals = orderWithdrawals(this.shop, followedId(order));
-      this.withdrawals.element.after(this.earlierWithdrawals.element);
+  /** Load the order's own withdrawals, and those of the earlier orders of the same purchase. */
+  async #loadWithdrawals(order) {
+    this.#earlierIds ??= await findEarlierIds(order);
+    for (const id of this.#earlierIds.slice(this.#earlierWithdrawals.length)) {
+      const panel = orderWithdrawals(this.shop, id);
+      this.withdrawals.element.after(panel.element);
+      this.#earlierWithdrawals.push(panel);
     }
-    return Promise.all([this.withdrawals.load(), this.earlierWithdrawals?.load()]);
+    await Promise.all([this.withdrawals, ...this.#earlierWithdrawals].map((each) => each.load()));
   }
 
   async #loadOriginal({ staff_entry: entry }) {
@@ -192,8 +196,8 @@ export class OrderDetail {
     if (this.#submission.isBusy) return;
     this.problem.replaceChildren();
     const { shop, account, original } = this;
-    const earlier = this.earlierWithdrawals?.withdrawn ?? [];
-    const withdrawn = new Set([...this.withdrawals.withdrawn, ...earlier]);
+    const panels = [this.withdrawals, ...this.#earlierWithdrawals];
+    const withdrawn = new Set(panels.some((each) => each.withdrawn.size > 0) ? [this.id] : []);
     let [failed, order] = [false, null];
     const done = (updated) => {
       order = updated;
@@ -565,4 +569,10 @@ export function card(name, title, ...children) {
     h("header", { class: "card-head" }, h("h2", { id, class: "card-title" }, title)),
     children,
   );
+}
+
+/** Return the ids of the orders that an order replaces or is an exchange for, at any remove. */
+async function findEarlierIds(order) {
+  const id = followedId(order);
+  return id ? [id, ...(await findEarlierIds(await getOrder(id)))] : [];
 }

@@ -21,11 +21,15 @@ function linesToPack(order) {
 }
 
 /** Create a large warning for an order that must not be shipped. */
-function warningStamp({ status, delivery, payment, held_by: holders }, lines) {
+function warningStamp(
+  { status, delivery, payment, held_by: holders, exchange_problem: problem },
+  lines,
+) {
+  const isRefunded = lines.length === 0 || problem?.reason === "original_refunded";
   const label =
     (delivery === "returned" && gettext("Returned: do not ship")) ||
     (status === "cancelled" && gettext("Cancelled: do not ship")) ||
-    (lines.length === 0 && gettext("Refunded: do not ship")) ||
+    (isRefunded && gettext("Refunded: do not ship")) ||
     (holders?.some(isPreorderHold) && gettext("Pre-order: do not ship yet")) ||
     (payment?.test && gettext("Test payment: do not ship"));
   return label && h("p", { class: "slip-stamp" }, label);

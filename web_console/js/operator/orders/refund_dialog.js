@@ -170,7 +170,8 @@ class RefundForm {
     setText(this.error, "");
     const counts = this.#counts();
     this.restock.element.hidden = !counts.some(Boolean);
-    this.restock.suggestFor(this.left.lines.filter((_, index) => counts[index]));
+    const units = this.left.lines.map(({ item }, index) => ({ item, quantity: counts[index] }));
+    this.restock.suggestFor(units.filter(({ quantity }) => quantity));
     // Reading a field shows its error.
     for (const field of [...this.quantities, this.extra, this.fee]) field.read();
   }
