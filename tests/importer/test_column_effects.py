@@ -46,9 +46,11 @@ FURTHER = {
     "Magento 2": "tax_class_name=|special_price_from_date=|allow_backorders="
     "|base_image=|additional_images=|weight=",
     "Magento 1": "tax_class_id=2",
-    "BigCommerce, older format": "Product Tax Class=|Product Image URL - 1=",
+    "BigCommerce, older format": "Product Tax Class=|Product Image URL - 1="
+    "|Product Custom Fields=",
     "Wix": "additionalInfoTitle1=Care|additionalInfoDescription1=Dry|weight="
-    "|preOrderEnabled=",
+    "|preOrderEnabled=|modifierName1=Name|modifierType1=|modifierCharLimit1="
+    "|modifierMandatory1=",
     "Squarespace": "Variant ID [Non Editable]=|Product URL=|Weight=",
     "Square": "Tax - State (6%)=N|Tax - City (1%)=N|New Quantity North="
     "|New Quantity South=|Sellable=|Option Name 1=Flour|Option Value 1=Rye",
@@ -61,12 +63,12 @@ FURTHER = {
     "Lightspeed E-Series": "product_taxable=|product_compare_to_price=|product_weight="
     "|product_quantity_out_of_stock_behaviour=|product_category_1="
     "|product_media_main_image_url=|product_media_gallery_image_url_1="
-    "|product_is_shipping_required=",
+    "|product_is_shipping_required=|product_attribute_Origin=",
     "Medusa": "Variant Id=|Variant Inventory Quantity=|Variant Allow Backorder="
     "|Variant Ean=|Product Category 1=",
     "Vendure": "taxCategory=|assets=|variantAssets=|description:de=Lang.",
     "PrestaShop": "Tax rules ID=1|EAN13=|Discount from=|Status=|Available for order="
-    "|Visibility=|Virtual product=|Feature(Name:Value:Position)=",
+    "|Visibility=|Virtual product=|Feature(Name:Value:Position)=|Feature:Height=",
     "Odoo": "Sales Description=Brief.|eCommerce Description=Long.|Compare to Price="
     "|Can be Sold=|Is Published=|Weight=",
     "a feed for Meta": "material=Silk|visibility=|additional_image_link="
@@ -77,6 +79,7 @@ FURTHER = {
 CELLS = (
     *("", "Other: one", "0", "1", "7", "yes", "none", "hidden", "service", "end"),
     *("2001-01-01", "2099-01-01", "https://x.example/z", "4006381333931", "USD"),
+    "TEXT_CHOICES",
 )
 WARNING_ROLES = {"backorders", "gift card", "listing", "currency"}
 """The roles whose only effect may be a warning, or a refusal of the row."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import unicodedata
 from collections.abc import Iterable, Iterator, Mapping
 from decimal import Decimal
@@ -110,6 +111,17 @@ class ProductRow(msgspec.Struct):
         """Return a cell that should hold a number, or an empty string."""
         return as_number(self.texts.get(role, ""))
 
+    def titled(self, role: str, header: Header) -> Iterator[tuple[str, str]]:
+        """Yield the filled cells of a role that takes a list, each with its title."""
+        positions = header.positions.get(role, ())
+        cells = zip(positions, self.lists.get(role, ()), strict=False)
+        return ((header.titles[at], cell) for at, cell in cells if cell)
+
+    def numbered(self, role: str, header: Header) -> dict[str, str]:
+        """Return the same cells by the numbers in their titles, which pair columns."""
+        cells = self.titled(role, header)
+        return {re.sub(r"\D", "", title): cell for title, cell in cells}
+
     def note(self, text: str, *, is_warning: bool = False) -> None:
         self.notes.append(Note(text, is_warning))
 
@@ -207,11 +219,7 @@ def _parse_row(header: Header, number: int, cells: Row) -> ProductRow:
             f" {quoted(next(filter(None, cells[len(columns) :])))} has no column: put"
             " quotation marks around any cell that contains the separator"
         )
-    elif _filled_cells(texts) == 1 and not any(
-        any(found)
-        for role, found in lists.items()
-        if role != "name_suffix" or texts.get("price")
-    ):
+    elif _has_one_cell(row, header):
         row.skip_reason = "only one cell is filled in"
     elif not kind and _is_total(texts):
         row.skip_reason = "it is a total"
@@ -221,6 +229,20 @@ def _parse_row(header: Header, number: int, cells: Row) -> ProductRow:
         positions = header.positions.get("category", ())
         lists["category"] = [cell_text(cells[at]) for at in positions if at < length]
     return row
+
+
+def _has_one_cell(row: ProductRow, header: Header) -> bool:
+    """Return whether a row has only one cell that counts, as a heading does."""
+    texts = row.texts
+    # A remark beside a heading may stand in an optional column.
+    ignored = () if row.own_id else header.optional - {"name"}
+    if ignored and "price" in texts:
+        texts = {role: text for role, text in texts.items() if role not in ignored}
+    return _filled_cells(texts) == 1 and not any(
+        any(found)
+        for role, found in row.lists.items()
+        if role not in ignored and (role != "name_suffix" or texts.get("price"))
+    )
 
 
 def _filled_cells(texts: Mapping[str, str]) -> int:

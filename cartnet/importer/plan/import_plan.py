@@ -266,7 +266,8 @@ class ImportPlan:
             notices[:0] = self._removal_notices()
             notices += self._comparison.notices(has_errors=bool(errors.count))
             header = parsed.header
-            if header.source == "WooCommerce" and "handle" not in header.positions:
+            has_slugs = header.positions.keys() & {"handle", "address"}
+            if header.source == "WooCommerce" and not has_slugs:
                 notices += [NO_SLUGS] if self.summary().counts.added else []
             if self._options.preview or not errors.count:
                 outcomes = self._comparison.outcomes.first

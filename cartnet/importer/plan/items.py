@@ -127,6 +127,23 @@ _PREORDER_BEGUN: Final = Note(
     "New orders will be put on hold, because the file starts a pre-order of {items}",
     is_warning=True,
 )
+_UNKNOWN_CLASS: Final = Note(
+    "The tax class in brackets was left out for {items}, because it has no rate here."
+    " To use it, enter its rate in Settings, under Tax, and import the file again",
+    is_warning=True,
+)
+_LOST_ADDRESS: Final = Note(
+    "The old address will not lead to {items}, and may answer 404. Upload redirects to"
+    " /items/SKU under Settings, Redirects, or ignore the column if these are not your"
+    " addresses",
+    is_warning=True,
+    option=("columns", "handle="),
+)
+_ONLY_SLUG: Final = Note(
+    "The file has only the slug of {items}. Old addresses such as /products/SLUG will"
+    " work, but others will answer 404 unless you upload them in Settings, Redirects",
+    is_warning=True,
+)
 
 
 class ItemReview:
@@ -153,6 +170,11 @@ class ItemReview:
             item = self._merge_export(row, old, item)
         if old and old.extra_categories and header.platform.categories.adds_further:
             item = self._add_categories(row, old.extra_categories, item)
+        if old and old.handle and "handle" not in header.positions:
+            # The file's links may be a supplier's, so they replace no old address.
+            item = replace(item, handle=None)
+        elif old is None or header.source:
+            self._check_address(row)
         is_rewritten = old and item.description not in (None, old.description)
         if is_rewritten and self._parsed.only_additions.get(str(row)):
             self.findings.add(_KEPT_DESCRIPTION, row)
@@ -160,6 +182,9 @@ class ItemReview:
         if header.source not in (None, "cartnet", "Shopify", "WooCommerce"):
             item = self._keep_tax(row, old, item)
         if (name := item.tax_class) and name not in self._tax_classes:
+            if "tax_class" in header.optional:
+                self.findings.add(_UNKNOWN_CLASS, row, name)
+                return replace(item, tax_class=None)
             if header.is_platform_export:
                 name = shop_class(name, self._tax_classes)
                 item = replace(item, tax_class=name)
@@ -174,6 +199,11 @@ class ItemReview:
                 note = _NO_ZERO_RATE if name == "zero-rate" else _NO_RATE
                 self.findings.add(note, row, name)
         return item
+
+    def _check_address(self, row: int) -> None:
+        if address := self._parsed.lost_addresses.by_position.get(str(row)):
+            note = _LOST_ADDRESS if "/" in address else _ONLY_SLUG
+            self.findings.add(note, row, quoted(address))
 
     def _keep_tax(
         self, row: int, old: DescribedItem | None, item: StagedItem

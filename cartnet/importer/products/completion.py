@@ -49,6 +49,7 @@ _INHERITED_LISTS: Final = (
     "category levels",
     "gallery",
     "taxes",
+    *("text label", "text kind", "text length", "text required"),
 )
 _NOT_ALPHANUMERIC: Final = re.compile(r"[\W_]")
 _STORED_DIGITS_MAX: Final = 15

@@ -178,7 +178,7 @@ class ListRows:
         self._has_headings = False
         self._above: ProductRow | None = None
         self._named_cells: Row = ()  # The last product that had a name.
-        self._used = {at for found in header.positions.values() for at in found}
+        self._used = header.essential_columns
         self._other_tables = _columns_of_other_tables(header) - self._used
         self._subtitles = tuple(_without(header.subtitles, self._other_tables))
         self._has_ids = not header.positions.keys().isdisjoint(("id", "sku", "handle"))

@@ -13,6 +13,7 @@ from cartnet.importer.fields.notices import Column, Notice, Remark, Sample, abbr
 from cartnet.importer.products.edits import Edits
 from cartnet.importer.products.item_table import ItemTable
 from cartnet.importer.products.scratch import DiskMap
+from cartnet.importer.products.values.addresses import LostAddresses
 from cartnet.importer.rows.sheets import IMPORT_ROWS_MAX
 from cartnet.importer.rows.text import quoted, shorten
 
@@ -41,7 +42,7 @@ _ROWS_PER_SHEET: Final = IMPORT_ROWS_MAX + 1
 _EXAMPLE: Final = re.compile(r' \("[^"]*" in row \d+\)')
 """Matches the example that a notice gives, which differs from sheet to sheet."""
 
-_COLUMN_OF: Final = {"item": "id", "pictures": "more_pictures"}
+COLUMN_OF: Final = {"item": "id", "pictures": "more_pictures"}
 """Maps an item's field to the name of its column, where the two names differ."""
 
 
@@ -82,6 +83,7 @@ class ParsedFile:
         self.contradicted: list[set[int]] = [set() for _ in tables]
         # The rows whose description has additions, such as attributes, but no text.
         self.only_additions = DiskMap[bool](scratch, "only_additions")
+        self.lost_addresses = LostAddresses(scratch)
         self.columns: tuple[Column, ...] = ()
         self.columns_left_out: tuple[str, ...] = ()
         self.has_tax_classes = False
@@ -214,7 +216,7 @@ class ParsedFile:
 
 
 def _title_of(header: Header, name: str) -> str | None:
-    column = _COLUMN_OF.get(name, name)
+    column = COLUMN_OF.get(name, name)
     roles = [role for role in header.positions if FIELD_OF[role] == column]
     wanted = "sku" if name == "item" else name
     return header.title_of(wanted) or next(map(header.title_of, roles), None)

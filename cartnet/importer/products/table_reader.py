@@ -13,6 +13,7 @@ import msgspec
 
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX, ITEM_ID_CHARACTERS_MAX
 from cartnet.importer.fields.columns.column_contents import ColumnContents
+from cartnet.importer.fields.columns.column_names import FIELD_OF
 from cartnet.importer.fields.columns.known_platforms import PRICE_LIST
 from cartnet.importer.fields.columns.matrices import explain_matrix
 from cartnet.importer.fields.columns.titles import is_number
@@ -28,7 +29,7 @@ from cartnet.importer.products.edits import (
 )
 from cartnet.importer.products.errors import TOO_MANY_ITEMS, InvalidCell
 from cartnet.importer.products.list_rows import ListRows
-from cartnet.importer.products.parsed_file import ParsedFile
+from cartnet.importer.products.parsed_file import COLUMN_OF, ParsedFile
 from cartnet.importer.products.prices.reader import PriceReader
 from cartnet.importer.products.scratch import DiskList
 from cartnet.importer.products.values.values import read_fields
@@ -48,6 +49,9 @@ if TYPE_CHECKING:
 _ROWS_PER_STEP: Final = 2_000
 _SMALL_RATE: Final = re.compile(r"0\.[0-9]{1,2}")
 _NUMBER: Final = re.compile(r"\d+(\.\d+)?")
+_ITEM_FIELDS: Final = frozenset(StagedItem.__struct_fields__) - {"name"}
+_LINKED_FIELDS: Final = {"stock": "track_stock", "more_pictures": "pictures"}
+"""The further field of an item that an optional column sets."""
 
 _COPY: Final = Note("Listed more than once, and imported once")
 _INEXACT_COPY: Final = Note(
@@ -154,6 +158,7 @@ class TableReader:
         # Whether all ids end in ".0", which shows that a program wrote them as floats.
         self._has_float_ids = not header.is_own_export
         self._first_number: str | None = None
+        self._invalid_cell_notes: dict[str, Note] = {}
 
     def steps(self) -> Iterator[float]:
         """Read the table, and yield the fraction that is done after each step.
@@ -319,6 +324,7 @@ class TableReader:
             self._reject_repeat(item_row.id, item, position, first)
         elif item is not None:
             parsed.has_tax_classes |= bool(item.tax_class)
+            parsed.lost_addresses.check(item_row, item.handle, self._header)
             if item_row.has_only_additions:
                 parsed.only_additions[str(position)] = True
             if (guess := self._prices.amounts.guessed_decimal) and guess[0] is row:
@@ -344,10 +350,13 @@ class TableReader:
             return None
         table, row = self._parsed.table, item_row.row
         original, token, ignored_hash = table.item_at(first)
+        names = {"category", *(FIELD_OF[role] for role in self._header.optional)}
+        names |= {_LINKED_FIELDS[name] for name in names & _LINKED_FIELDS.keys()}
+        free = {name: getattr(original, name, None) for name in names & _ITEM_FIELDS}
         if (
             original is not None
             and token == item_row.token
-            and original == msgspec.structs.replace(item, category=original.category)
+            and original == msgspec.structs.replace(item, **free)
         ):
             if ignored_hash == row.ignored_hash:
                 return _COPY, first
@@ -403,6 +412,8 @@ class TableReader:
             price, former_price = self._prices.convert(item_row)
             fields = read_fields(item_row, self._context)
         except InvalidCell as error:
+            if self._drop_optional_cell(item_row.row, error):
+                return self._item(item_row)
             position = self._position(item_row.row)
             self._parsed.add_error(position, error.role or None, str(error))
             return None
@@ -413,6 +424,19 @@ class TableReader:
         if self._has_guessed_groups and item_row.group and not has_option:
             item_row.row.notes.append(_GROUP_WITHOUT_OPTION)
         return StagedItem(price=price, compare_at_price=former_price, **fields)
+
+    def _drop_optional_cell(self, row: ProductRow, error: InvalidCell) -> bool:
+        """Replace an error with a warning, if its cell is in an optional column."""
+        role = COLUMN_OF.get(error.role, error.role)
+        if role not in self._header.optional - {"name"} or role not in row.texts:
+            return False
+        del row.texts[role]
+        text = f"Invalid cells in {quoted(self._header.title_of(role))} were left out"
+        if role == "preorder_date":
+            text += ", so items without a pre-order date are sold as in stock"
+        note = Note(f"{text} (for example, {error})", is_warning=True)
+        row.notes.append(self._invalid_cell_notes.setdefault(role, note))
+        return True
 
 
 def _label(row: ProductRow) -> str:

@@ -7,7 +7,7 @@ group stores both the items and the redirects.
 Read in this order::
 
     paths.py     compares URLs, and extracts an item's handle from a URL
-    listings.py  matches the old URLs of product lists with categories
+    listings.py  matches the old URLs of product lists with categories and products
     calls.py     the API calls and their arguments
     tables.py    the stored redirects
     commands.py  the commands that change them

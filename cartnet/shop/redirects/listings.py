@@ -1,4 +1,4 @@
-"""Matches Shopify's and WooCommerce's addresses of product lists with this shop's."""
+"""Matches other shops' addresses of product lists, and of the products below them."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Final
 from urllib.parse import unquote
 
 from cartnet.base.categories import category_levels, category_url
-from cartnet.shop.redirects.paths import LANGUAGE, path_of
+from cartnet.shop.redirects.paths import LANGUAGE, handles_in, path_of
 from cartnet.shop.search.text import fold
 
 _LISTING: Final = re.compile(
@@ -19,12 +19,31 @@ _LISTING: Final = re.compile(
     r"(?P<levels>(?:/[^/]+)*?)(?:/page/\d+)?)/?",
     re.IGNORECASE,
 )
+_PRODUCT_PAGE: Final = re.compile(
+    # Squarespace and Wix.
+    rf"(?:(?:/[^/]+)+/p|{LANGUAGE}/product-page)/(?P<slug>[^/]+)/?"
+    # PrestaShop, which may add a variant's number and a barcode to the id and the slug.
+    r"|(?:/[^/]+)*/(?P<id>\d+-)(?:\d+-)*+(?P<name>[^/]+?)(?:-\d{13})?\.html",
+    re.IGNORECASE,
+)
 _KEY_PART: Final = re.compile(r"\d+|(?!(?<=[aou])e)[^\W_]")
 """A number or a letter, except the e with which German slugs spell ä, ö and ü."""
 
 
 def match_listing(address: str) -> re.Match[str] | None:
     return _LISTING.fullmatch(path_of(address))
+
+
+def product_slug(address: str) -> str:
+    """Return the handle of the product that an old address may name, or else ""."""
+    if handles := handles_in(address):
+        return handles[0]
+    if found := _PRODUCT_PAGE.fullmatch(path_of(address)):
+        return unquote(found["slug"] or found["id"] + found["name"])
+    # WooCommerce can also put its products at /shop/SLUG and /shop/CATEGORY/SLUG.
+    if (listing := match_listing(address)) and listing["shop"]:
+        return unquote(listing["levels"].rpartition("/")[2])
+    return ""
 
 
 class ListingIndex:

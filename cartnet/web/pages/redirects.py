@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
+from urllib.parse import quote
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.redirects.calls import FIND_REDIRECT, REQUESTED_CHARACTERS_MAX
-from cartnet.shop.redirects.listings import ListingIndex, match_listing
-from cartnet.shop.redirects.paths import digest_of, path_of, to_ascii
+from cartnet.shop.redirects.listings import ListingIndex, match_listing, product_slug
+from cartnet.shop.redirects.paths import digest_of, handles_in, path_of, to_ascii
 from cartnet.shop.search.calls import list_categories
 from cartnet.web.http.requests import header
 from cartnet.web.http.responses import respond
@@ -56,13 +57,14 @@ async def find_redirect(
     moved, host = await _look_up(address, catalogue, seconds), header(request, "Host")
     if moved and digest_of(moved.location) == digest_of(f"https://{host}{address}"):
         return None  # The other site's domain has become this shop's.
-    if moved or not (listing := match_listing(address)):
+    if moved:
         return moved
-    # WooCommerce can also put its products at /shop/SLUG and /shop/CATEGORY/SLUG.
-    if listing["shop"] and (slug := listing["levels"].rpartition("/")[2]):
-        moved = await _look_up(f"/product/{slug}", catalogue, seconds)
+    if not handles_in(address) and (slug := product_slug(address)):
+        moved = await _look_up(f"/product/{quote(slug, safe='')}", catalogue, seconds)
         if moved and moved.location.startswith("/items/"):
             return moved
+    if not (listing := match_listing(address)):
+        return None
     index = ListingIndex(await list_categories(catalogue.read, REDIRECT_CATEGORIES_MAX))
     return Moved(target) if (target := index.find(listing)) else None
 

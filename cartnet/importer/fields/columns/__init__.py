@@ -7,6 +7,7 @@ Read in this order::
     headers.py         decides the role of each column
     chosen_columns.py  applies the user's choice of columns
     column_names.py    the roles, and the titles that every file may use for them
+    labels.py          the optional columns: the forms' labels, and old addresses
     platforms.py       the vocabulary for describing a platform's exports
     known_platforms.py a table for each platform whose exports are recognised
     woocommerce.py     recognises WooCommerce's columns in any language

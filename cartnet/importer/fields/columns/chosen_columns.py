@@ -122,7 +122,7 @@ def apply_column_map(
             positions[role] = chosen.pop(name)
         elif name == "price" and role != "price":
             continue  # A currency also applies to a price column that the user names.
-        elif name in dropped:
+        elif name in dropped and (role != "address" or name == "handle"):
             del positions[role]
         elif name not in ("id", "group", "handle") or not is_export:
             positions[role] = [at for at in found if at not in taken]

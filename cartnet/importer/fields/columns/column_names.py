@@ -69,8 +69,8 @@ EXTRA_FIELDS: Final = (
 )
 """The fields whose column title must be spelt as in cartnet's export.
 
-For example, ``tax_class`` is recognised but "Tax class" is not, because other programs
-use that title for values of their own.
+For example, ``tax_class`` is read strictly, but "Tax class" only as ``labels.py`` says,
+because other programs use that title for values of their own.
 """
 
 _NEWER_IDS: Final = "idprod|id prodotto|id producto"
@@ -185,7 +185,10 @@ _ROLES_BY_FIELD: Final[dict[Field, str]] = {
     "stock": "location stock|new location stock|availability|backorders",
     "track_stock": "tracker|default tracker|in stock",
     "description": "short|attribute name|attribute value|attribute visible"
-    "|titled attribute|features",
+    "|titled attribute|features|custom fields",
+    "description_markdown": "is markdown",
+    "handle": "address",
+    "text_field": "text label|text kind|text length|text required",
     "category": "type|tags|category levels",
     "picture": "own picture|gallery|is main picture",
     "visible": "published|status|sellable|listing|members|action",
@@ -219,6 +222,7 @@ LIST_ROLES: Final = frozenset(
         *("members", "variant sku", "choices", "name_suffix", "taxes"),
         *("attribute name", "attribute value", "attribute visible", "titled attribute"),
         *("option name", "option value", "option list", "titled option"),
+        *("text label", "text kind", "text length", "text required"),
     )
 )
 """The column roles that several columns can share. Their cells form a list."""

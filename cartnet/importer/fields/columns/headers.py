@@ -35,6 +35,7 @@ from cartnet.importer.fields.columns.known_platforms import (
     PRICE_LIST,
     WOOCOMMERCE,
 )
+from cartnet.importer.fields.columns.labels import NAME_LABEL, find_optional_columns
 from cartnet.importer.fields.columns.platforms import Platform
 from cartnet.importer.fields.columns.titles import (
     IDENTIFYING_ROLES,
@@ -86,6 +87,7 @@ class Header:
     :ivar variants: a variant name for each price column, if the user has chosen several
         price columns, such as one for each size.
     :ivar has_only_sale_prices: whether a column of sale prices has the role ``price``.
+    :ivar optional: the roles whose invalid cells are left out. See ``labels.py``.
     """
 
     row: int
@@ -101,6 +103,7 @@ class Header:
     is_workbook: bool
     variants: tuple[str, ...]
     has_only_sale_prices: bool
+    optional: frozenset[str]
 
     @property
     def is_usable(self) -> bool:
@@ -153,6 +156,12 @@ class Header:
             and "chosen id" not in self.positions
             and (role != "sku" or is_list)
         )
+
+    @cached_property
+    def essential_columns(self) -> set[int]:
+        """The indexes of the used columns, without the optional ones."""
+        roles = self.positions.keys() - (self.optional - {"name"})
+        return {at for role in roles for at in self.positions[role]}
 
     @cached_property
     def alternatives(self) -> dict[str, Sequence[int]]:
@@ -247,6 +256,8 @@ def parse_header(
     padding = [""] * (1 + max(chain([0], *chosen.values())) - len(titles))
     titles = [*titles, *padding]
     positions, prices, unknown = _assign_roles(titles, known_titles, currency, platform)
+    optional = find_optional_columns(unknown, titles, positions, platform)
+    positions |= optional
     if column_map.get("visible") or column_map.get("hidden"):
         # The column that the user chose replaces these columns. They may disagree with
         # it about which items are hidden, so keep them for a warning.
@@ -283,6 +294,7 @@ def parse_header(
         is_workbook,
         _variant_names({at: titles[at] for at in variant_columns}),
         "price" in positions and not prices and "price" not in chosen,
+        frozenset(optional.keys() & positions.keys() - chosen.keys()),
     )
 
 
@@ -320,6 +332,10 @@ def _assign_roles(
     # If several columns have a common title for one role, only the best ranked is read.
     positions = {role: [_best(each)] for role, each in ranks.items() if each}
     positions |= {role: _in_order(role, each) for role, each in own_ranks.items()}
+    if NAME_LABEL in names and "title" in names:
+        # As in the product form, the name is optional and the title is the heading.
+        positions["title"] = [names.index("title")]
+        positions["name"] = [names.index(NAME_LABEL), *positions["title"]]
     if prices := own_ranks.get("price") or ranks.get("price", {}):
         positions["price"] = _price_positions(prices, titles, currency, platform)
     elif sale := positions.pop("sale_price", None):

@@ -158,6 +158,7 @@ MAGENTO: Final = Platform(
         "weight": "weight",
         "tax class": "tax class( name| id)?",
     },
+    address="/{slug}.html",
     untaxed=("none", "0"),
     taxed=("taxable goods", "2"),
     ignored="bundle price .+, .+ price type, gift .+, media is disabled"
@@ -200,6 +201,7 @@ BIGCOMMERCE: Final = Platform(
         "weight": "(product )?weight",
         "product type": "(product )?type",
         "tax class": "(product )?tax class",
+        "custom fields": "(product )?custom fields",
     },
     untaxed=("non-taxable products",),
     taxed=("default tax class", "0"),
@@ -241,6 +243,10 @@ WIX: Final = Platform(
         "option value": r"productoption(description|choices)\d",
         "attribute name": r"additionalinfotitle\d",
         "attribute value": r"additionalinfodescription\d",
+        "text label": r"customtextfield\d, modifiername\d+",
+        "text kind": r"modifiertype\d+",
+        "text length": r"(customtext|modifier)charlimit\d+",
+        "text required": r"(customtext|modifier)mandatory\d+",
         "category": "collection, primarycategoryslug, categoryslugs",
         "picture": "productimageurl, media",
         "weight": "weight",
@@ -261,6 +267,7 @@ SQUARESPACE: Final = Platform(
     columns={
         "token": "variant id non editable",
         "product": "product url",
+        "address": "product url",
         "sale_price": "sale price",
         "on sale": "on sale",
         "option name": r"option name \d",
@@ -270,6 +277,7 @@ SQUARESPACE: Final = Platform(
         "product type": "product type( non editable)?",
     },
     structure="continuation",
+    address="/shop/p/{slug}",
     categories=Categories(levels="/", adds_further=True),
 )
 
@@ -413,6 +421,7 @@ LIGHTSPEED_C_SERIES: Final = Platform(
     product_role="product",
     option_pattern=r'(?P<name>[^":,]+):(?P<value>[^",]+)',
     shown=("s",),
+    address="/{slug}.html",
     weight_unit="g",
 )
 
@@ -436,6 +445,7 @@ LIGHTSPEED_E_SERIES: Final = Platform(
         "weight": "product weight",
         "requires_shipping": "product is shipping required",
         "taxable": "product taxable",
+        "titled attribute": "product attribute .+",
     },
     ignored="category .+, product (option|subscription) .+",
     structure="position",
@@ -453,6 +463,7 @@ MEDUSA: Final = Platform(
     ("product handle|product title",),
     columns={
         "product": "product handle",
+        "address": "product handle",
         "token": "variant id",
         # The second pattern matches a region's price, such as "Variant Price Europe
         # [EUR]".
@@ -474,6 +485,7 @@ MEDUSA: Final = Platform(
     ignored="product discountable, .*sales channel.*",
     product_role="product",
     hidden=("proposed", "rejected"),
+    address="/products/{slug}",
     categories=Categories(_NEVER, noise=r"\Apcat_\w+", adds_further=True),
     weight_unit="g",
 )
@@ -483,6 +495,7 @@ VENDURE: Final = Platform(
     ("sku|optiongroups", "sku|variantassets", "slug|sku|taxcategory"),
     columns={
         "product": r"slug( \w+)*",
+        "address": r"slug( \w+)*",
         "name": r"name( \w+)*",
         "description": r"description( \w+)*",
         "stock": "stockonhand",
@@ -494,6 +507,7 @@ VENDURE: Final = Platform(
         "own picture": "variantassets",
         "tax class": "taxcategory",
     },
+    address="/products/{slug}",
     untaxed=("zero", "zero tax"),
     taxed=("standard", "standard tax"),
     structure="continuation",
@@ -525,8 +539,10 @@ PRESTASHOP: Final = Platform(
         "weight": "weight",
         "virtual": "virtual product( 0 no 1 yes)?",
         "features": "features? name value position.*",
+        "titled attribute": "feature (?!name value).+",
         "tax class": "tax rules? id",
     },
+    address="/{id}-{slug}.html",
     untaxed=("0",),
     taxed=("1",),
     ignored="on sale( 0 1)?, (base|unit|show) price.*"

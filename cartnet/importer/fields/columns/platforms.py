@@ -93,6 +93,8 @@ class Platform:
         report asks the user which unit is right.
     :ivar has_addresses: whether the ``handle`` column holds the name that each product
         had in the old shop's URLs.
+    :ivar address: a product's path in the old shop, given its ``{id}`` and the
+        ``{slug}`` from the ``address`` column.
     :ivar refusal: the error message to reject the file with, if this kind of export
         lists something other than products.
     """
@@ -125,4 +127,5 @@ class Platform:
     weight_unit: Literal["g", "kg"] | None = None
     may_use_cents: bool = False
     has_addresses: bool = False
+    address: str = ""
     refusal: str = ""

@@ -11,6 +11,7 @@ Read in this order::
     shipping.py      reads the weight, and whether an item needs shipping
     packaging.py     reads the GTIN and the net content
     offer_details.py reads the pre-order date, the text field and the variant's position
+    addresses.py     reads the handle, and finds the old addresses that will not work
     descriptions.py  reads the description, which may be HTML
     attributes.py    reads the attributes that are added to the description
 """

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import csv
 import re
+from functools import partial
 from typing import TYPE_CHECKING
+
+import msgspec
 
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.html_text import plain_line, plain_text
 from cartnet.importer.products.options import option_value, platform_options
+from cartnet.importer.rows.text import one_line
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -31,16 +36,22 @@ def read_attributes(item: ItemRow, header: Header) -> str:
     )
 
 
+class _CustomField(msgspec.Struct):
+    name: str
+    value: str
+
+
+def _parse_custom_fields(text: str) -> list[list[str]]:
+    """Parse BigCommerce's JSON, or its older ``Name=Value;"Name=A;B"``, into pairs."""
+    if text.startswith("["):
+        fields = msgspec.json.decode(text, type=list[_CustomField])
+        return [[each.name, each.value] for each in fields]
+    parts = filter(str.strip, next(csv.reader([one_line(text)], delimiter=";")))
+    return [part.split("=", 1) if "=" in part else ["", part] for part in parts]
+
+
 def _attributes(row: ProductRow, header: Header) -> Iterator[tuple[str, str]]:
-    def filled(role: str) -> Iterator[tuple[str, str]]:
-        positions = header.positions.get(role, ())
-        cells = zip(positions, row.lists.get(role, ()), strict=False)
-        return ((header.titles[at], cell) for at, cell in cells if cell)
-
-    # Columns are paired by their numbers, because some may be missing or ignored.
-    def numbered(role: str) -> dict[str, str]:
-        return {re.sub(r"\D", "", title): cell for title, cell in filled(role)}
-
+    numbered = partial(row.numbered, header=header)
     if header.platform.structure in ("reference", "position") or "choices" in row.lists:
         names, flags = numbered("option name"), numbered("attribute visible")
         for number, cell in (numbered("option value") | numbered("choices")).items():
@@ -50,10 +61,17 @@ def _attributes(row: ProductRow, header: Header) -> Iterator[tuple[str, str]]:
     names = numbered("attribute name")
     for number, cell in numbered("attribute value").items():
         yield plain_line(names.get(number, "")), plain_text(cell)
-    for title, cell in filled("titled attribute"):
-        name = plain_line(title.split(":", 1)[-1])
+    for title, cell in row.titled("titled attribute", header):
+        name = plain_line(re.sub(r"(?i)\Aproduct.attribute.|\A[^:]*:", "", title))
         text = re.sub(r",(?!\d)", ", ", cell.replace(header.platform.tag_space, " "))
         yield name.capitalize() if title == name else name, plain_line(text)
+    try:
+        fields = _parse_custom_fields(row.text("custom fields"))
+    except (csv.Error, msgspec.MsgspecError, RecursionError):
+        fields = []
+        row.note("Custom fields were left out, as they are unreadable", is_warning=True)
+    # Themes hide the fields whose names begin with two underscores.
+    yield from ((plain_line(n), plain_line(v)) for n, v in fields if n[:2] != "__")
     # PrestaShop writes "Name:Value:Position,Name:Value:Position".
     for feature in re.split(r"(?<=\d),(?=[^\d:,][^:,]*:)", row.text("features")):
         name, _, rest = plain_line(feature).partition(":")

@@ -9,12 +9,14 @@ from cartnet.base.limits import (
     DESCRIPTION_CHARACTERS_MAX,
     DESCRIPTION_MARKDOWN_CHARACTERS_MAX,
 )
+from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.html_blocks import Run
 from cartnet.importer.fields.cells.html_markdown import to_markdown
 from cartnet.importer.fields.cells.html_text import plain_text
 from cartnet.importer.fields.cells.markdown_lines import format_lines
+from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.values.attributes import read_attributes
-from cartnet.importer.rows.text import shorten
+from cartnet.importer.rows.text import quoted, shorten
 
 if TYPE_CHECKING:
     from cartnet.importer.fields.context import Context
@@ -28,6 +30,11 @@ def description_fields(item: ItemRow, context: Context) -> dict[str, str]:
     row, header = item.row, context.header
     short, long = row.text("short"), row.text("description")
     markdown = row.text("description_markdown")
+    if flag := row.text("is markdown"):
+        if yes_or_no(flag) is None:
+            raise InvalidCell("is markdown", f"expected yes or no, not {quoted(flag)}")
+        if yes_or_no(flag) and long:
+            return {"description": "", "description_markdown": long}
     if header.is_own_export:
         return {"description": long or short, "description_markdown": markdown}
     texts = [short, long]

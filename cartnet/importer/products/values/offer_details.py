@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
+from contextlib import suppress
 from datetime import date
 from typing import TYPE_CHECKING, Any, Final
 
@@ -10,24 +12,30 @@ import msgspec
 
 from cartnet.base.limits import LABEL_CHARACTERS_MAX
 from cartnet.importer.fields.cells.flags import yes_or_no
+from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.products.edits import is_exported_date
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.options import parse_options
 from cartnet.importer.products.prices.sale_dates import possible_dates
-from cartnet.importer.rows.text import quoted
+from cartnet.importer.rows.text import quoted, shorten
 from cartnet.shop.catalogue.details import TEXT_CHARACTERS_MAX, TextField
 
 if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header
+    from cartnet.importer.fields.context import Context
     from cartnet.importer.fields.product_rows import ProductRow
 
+_SHORT_DATE: Final = re.compile(r"\d\d-\d\d-\d\d")
+"""Matches a date that may have its year first or last."""
 
-def offer_fields(row: ProductRow, header: Header) -> dict[str, Any]:
+
+def offer_fields(row: ProductRow, context: Context) -> dict[str, Any]:
     """Return the fields that a row sets. In cartnet's export, empty cells clear them.
 
     :raises InvalidCell: if a value is invalid.
     """
-    fields = {}
+    header = context.header
+    fields: dict[str, Any] = {}
     for name, (parse, expected) in _PARSERS.items():
         text = _date_cell(row) if name == "preorder_date" else row.text(name)
         if text or (header.is_own_export and name in row.texts):
@@ -36,7 +44,59 @@ def offer_fields(row: ProductRow, header: Header) -> dict[str, Any]:
             except (ValueError, msgspec.ValidationError):
                 reason = f"it must be {expected}, not {quoted(text)}"
                 raise InvalidCell(name, reason) from None
+    if day := fields.get("preorder_date"):
+        _check_date(row, day, context.today)
+    if text_field := _text_field_from_columns(row, header):
+        fields["text_field"] = text_field
     return fields
+
+
+def _check_date(row: ProductRow, day: str, today: date) -> None:
+    if is_exported_date(row.text("digest"), day):
+        return
+    if day < today.isoformat():
+        problem = "is in the past"
+    elif _SHORT_DATE.fullmatch(row.text("preorder_date")):
+        problem = "was read with the year last"
+    else:
+        return
+    text = f"The pre-order date of these items {problem}. Write dates as 2030-12-31"
+    row.note(text, is_warning=True)
+
+
+def _text_field_from_columns(row: ProductRow, header: Header) -> TextField | None:
+    """Return the first text field, if its label and its rules have separate columns."""
+    labels = row.numbered("text label", header)
+    if not labels:
+        return None
+    kinds = row.numbered("text kind", header)
+    # Wix's other modifiers are lists of choices. A plain yes or no is not a label.
+    usable = [
+        number
+        for number, label in labels.items()
+        if "CHOICES" not in kinds.get(number, "").upper() and yes_or_no(label) is None
+    ]
+    if sum(yes_or_no(each) is not False for each in labels.values()) > len(usable[:1]):
+        text = (
+            "An item can have one personal text with a label, so customers can no"
+            " longer enter everything that the file lists for these"
+        )
+        row.note(text, is_warning=True)
+    if not usable:
+        return None
+    label = labels[usable[0]]
+    with suppress(ValueError, msgspec.ValidationError):
+        return _parse_text_field(label)
+    length = row.numbered("text length", header).get(usable[0], "")
+    digits = re.fullmatch(r"0*([1-9][0-9]{0,8})([.,]0+)?", length)
+    required = yes_or_no(row.numbered("text required", header).get(usable[0], "no"))
+    limit = int(digits[1]) if digits else TEXT_CHARACTERS_MAX
+    is_long = len(label) > LABEL_CHARACTERS_MAX or limit > TEXT_CHARACTERS_MAX
+    if is_long or required is None or (length and not digits) or "max_length" in label:
+        text = "Check the personal text of these items, as its settings were not valid"
+        row.note(text, is_warning=True)
+    label = shorten(plain_line(label), LABEL_CHARACTERS_MAX)
+    return TextField(label, min(limit, TEXT_CHARACTERS_MAX), bool(required))
 
 
 def _date_cell(row: ProductRow) -> str:

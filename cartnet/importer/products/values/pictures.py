@@ -50,7 +50,8 @@ def _valid_pictures(item: ItemRow, cells: list[str], header: Header) -> list[str
     for cell in dict.fromkeys(filter(None, cells)):
         found = _pictures_in(cell, header.platform.picture_prefix)
         if not found and cell != _NO_PICTURE:
-            item.row.note("Pictures without a valid https:// address were left out")
+            text = "Pictures without a valid https:// address were left out"
+            item.row.note(text, is_warning="more_pictures" in header.optional)
         # In a price list, only the first picture of each cell is used.
         pictures |= dict.fromkeys(found if header.is_platform_export else found[:1])
     kept = list(pictures)[:ITEM_PICTURES_MAX]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
-from urllib.parse import unquote
 
 import msgspec
 
@@ -17,6 +16,7 @@ from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.options import parse_options
+from cartnet.importer.products.values.addresses import read_handle
 from cartnet.importer.products.values.categories import (
     main_levels,
     read_category,
@@ -99,8 +99,8 @@ def read_fields(item: ItemRow, context: Context) -> dict[str, Any]:
         "brand": _brand(row, header),
         "gtin": read_gtin(row, header),
         "net_content": read_net_content(row, header),
-        "handle": _handle(item, header),
-        **offer_fields(row, header),
+        "handle": read_handle(item, header),
+        **offer_fields(row, context),
     }
     if yes_or_no(row.text("gift card")):
         text = "These are gift cards, but cartnet does not issue codes for them"
@@ -177,18 +177,6 @@ def _brand(row: ProductRow, header: Header) -> str:
     if text and header.source == "WooCommerce":
         return "".join(main_levels(text, header.platform.categories)[-1:])
     return _line(text, header)
-
-
-def _handle(item: ItemRow, header: Header) -> str:
-    """Return the product's handle, which named its page in the old shop's URLs."""
-    handle = item.row.text("handle")
-    if not handle or header.is_own_export:
-        return handle
-    if not header.platform.has_addresses:
-        return ""
-    # WordPress percent-encodes non-Latin letters, and some exports give the whole URL.
-    handle = unquote(handle.partition("?")[0].rstrip("/").rpartition("/")[2])
-    return handle if is_valid(handle, _TYPES["handle"]) else ""
 
 
 def _validate(name: str, value: object) -> None:

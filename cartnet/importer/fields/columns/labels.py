@@ -1,0 +1,77 @@
+"""Recognises columns that are titled like the operator's forms, or hold old addresses.
+
+Other programs use the same titles for other things. Such a column is therefore
+*optional*: it never displaces another column, and an invalid cell is only a warning.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Final
+
+from cartnet.importer.fields.columns.column_names import FIELD_OF
+from cartnet.importer.fields.columns.known_platforms import CARTNET, PRICE_LIST
+
+if TYPE_CHECKING:
+    from cartnet.importer.fields.columns.platforms import Platform
+
+NAME_LABEL: Final = "name in carts and orders"
+
+_OF_ANY_FILE: Final = {
+    "preorder_date": "pre ?order date",
+    "text label": "personal text|(label of the )?text field",
+    "text length": "maximum length",
+    "text required": "customers must fill it in",
+    "variant_position": "variant position",
+    "address": r"((product|item|page|old|canonical|seo|friendly|website|produkt|artikel"
+    r"|\w\w(?= url)) ?)*(url|(perma|deep)?link|slug)"
+    "( (key|path|rewrit(e|ten)|reecrite|du produit))?"
+    "|old address|handle in the old shop",
+}
+"""A regular expression for the normalised titles of each role."""
+
+_OF_LISTS: Final = {
+    "name": NAME_LABEL,
+    "stock": "in stock|left to order|expected units",
+    "track_stock": "track stock",
+    "compare_at_price": "compare at price",
+    "tax": "tax rate",
+    "tax_class": "tax class",
+    "weight_grams": "weight( in)? grams",
+    "requires_shipping": "needs shipping",
+    "gtin": "gtin or ean",
+    "more_pictures": "(more )?pictures",
+    "extra_categories": "more categories",
+    "options": "named options",
+    "description_markdown": "description in markdown",
+    "is markdown": "format with markdown",
+}
+"""The same for the fields that other platforms export under titles of their own."""
+
+
+def find_optional_columns(
+    unknown: Mapping[int, str],
+    titles: list[str],
+    positions: Mapping[str, list[int]],
+    platform: Platform,
+) -> dict[str, list[int]]:
+    """Return the roles that unrecognised columns can fill, each with its first column.
+
+    :param unknown: the normalised title of each unrecognised column.
+    :param positions: the columns of the roles that are already filled.
+    """
+    is_list = platform is PRICE_LIST or platform is CARTNET
+    found: dict[str, list[int]] = {}
+    for role, pattern in (_OF_ANY_FILE | (_OF_LISTS if is_list else {})).items():
+        if role in positions or (role != "address" and FIELD_OF[role] in positions):
+            continue
+        for at, name in unknown.items():
+            # WooCommerce's "In stock?" has 1 for yes, which is not a quantity.
+            is_question = role == "stock" and titles[at].endswith("?")
+            if re.fullmatch(pattern, name) and not is_question:
+                found.setdefault(role, [at])
+    if "text label" not in found:
+        found.pop("text length", None)
+        found.pop("text required", None)
+    return found
