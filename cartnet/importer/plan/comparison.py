@@ -158,7 +158,7 @@ class Comparison:
         self._items = items
         self._ahead: list[tuple[int, StagedItem]] = []
         self._after = ""
-        self._is_demo = self._has_large_values = False
+        self._is_demo = self._has_large_values = self._refuses_positions = False
         self._changed_fields: set[str] = set()
         self._compared = self._listed = self._lookups_left = 0
         self._added = self._changed = self._unchanged = 0
@@ -190,6 +190,7 @@ class Comparison:
 
     def add_page(self, page: DescribedItems) -> Query | None:
         existing = {item.id: item for item in page.items}
+        self._refuses_positions |= page.refuses_variant_positions
         if not self._after and page.next is None:
             has_demo_size = len(page.items) == len(INITIAL_ITEMS)
             self._is_demo = has_demo_size and all(map(is_demo_item, page.items))
@@ -398,6 +399,11 @@ class Comparison:
         for picture in changes.get("pictures") or (changes.get("picture", ""),):
             if "//" in picture and len(self._picture_hosts) < IMPORT_SHOWN_ITEMS_MAX:
                 self._picture_hosts.add(_URL_SEPARATOR.split(picture, 3)[2])
+
+    @property
+    def loses_variant_order(self) -> bool:
+        """Whether the file orders variants, but the shop cannot store that yet."""
+        return self._refuses_positions and "variant_position" in self._changed_fields
 
     @property
     def _is_first(self) -> bool:

@@ -24,7 +24,11 @@ from cartnet.importer.fields.preview import (
 )
 from cartnet.importer.plan.comparison import Comparison, Query, Summary
 from cartnet.importer.plan.copied_pictures import CopiedPictures
-from cartnet.importer.plan.newer_fields import fields_since, left_out_notice
+from cartnet.importer.plan.newer_fields import (
+    ORDER_NOT_SAVED,
+    fields_since,
+    left_out_notice,
+)
 from cartnet.importer.plan.report import Outcome, Report
 from cartnet.importer.plan.slugs import NO_SLUGS, SlugImport
 from cartnet.importer.products.parsed_file import IMPORT_ERRORS_SHOWN_MAX, ParsedFile
@@ -262,6 +266,8 @@ class ImportPlan:
             notices.append(Notice(text, {"keep_repeats": "true"}))
         outcomes: Sequence[Outcome] = ()
         if self._has_compared:
+            if self._comparison.loses_variant_order and ORDER_NOT_SAVED not in notices:
+                notices.append(ORDER_NOT_SAVED)
             notices += self._copies.notices()
             notices[:0] = self._removal_notices()
             notices += self._comparison.notices(has_errors=bool(errors.count))

@@ -30,6 +30,13 @@ _DESCRIPTIONS: Final = {
     FIELD_VERSIONS["extra_categories"]: "Further categories",
 }
 
+ORDER_NOT_SAVED: Final = Notice(
+    "The order of the variants is not saved, because the upgrade is not finished."
+    " After `cartnet ctl finish-upgrade`, arrange them on the product's page, or import"
+    " the column variant_position.",
+    warning=True,
+)
+
 
 def fields_since(version: int) -> list[str]:
     """Return the fields that a format version or a later one added."""
@@ -39,12 +46,7 @@ def fields_since(version: int) -> list[str]:
 def left_out_notice(version: int) -> Notice:
     """Return the warning that the fields of a format version were left out."""
     if version == FIELD_VERSIONS["variant_position"]:
-        return Notice(
-            "The order of the variants was not saved, because the upgrade is not"
-            " finished. After `cartnet ctl finish-upgrade`, arrange them on the"
-            " product's page, or import the column variant_position.",
-            warning=True,
-        )
+        return ORDER_NOT_SAVED
     return Notice(
         f"{_DESCRIPTIONS[version]} were left out, because the shop is still being"
         " upgraded. Import the file again after `cartnet ctl finish-upgrade`.",

@@ -246,11 +246,14 @@ class CatalogueHandlers(Listener):
         if context.args.by is None:
             await self._require_right(context)
         after = context.args.after
+
+        def read(tables: Tables) -> DescribedItems:
+            page = catalogue.list_page(tables, after, ORDERS_PAGE_BYTES_MAX)
+            refuses = after is None and max(group.read_versions(tables)) < versions.V11
+            return replace(page, refuses_variant_positions=refuses)
+
         return await self._dispatcher.read_linearizable(
-            context,
-            require_initialised(
-                lambda tables: catalogue.list_page(tables, after, ORDERS_PAGE_BYTES_MAX)
-            ),
+            context, require_initialised(read)
         )
 
     async def _scan_items(

@@ -119,12 +119,15 @@ class DescribedItems(msgspec.Struct, frozen=True, omit_defaults=True):
         ``extra_categories``, so that an export can choose its columns.
     :ivar has_selling_fields: The same for ``preorder_date``, ``text_field`` and
         ``variant_position``. It may also be set while an import is being merged.
+    :ivar refuses_variant_positions: Set on the first page if an import cannot store
+        the order of variants until the upgrade is finished.
     """
 
     items: tuple[DescribedItem, ...]
     next: str | None
     has_extra_categories: bool = False
     has_selling_fields: bool = False
+    refuses_variant_positions: bool = False
 
 
 class Imported(msgspec.Struct, frozen=True):

@@ -81,8 +81,9 @@ class UpgradeTests(SynchronousTestCase):
                 f"{name},,,Coarse,{name}-coarse,9\n"
             ).encode()
 
-            report = self.console.request("POST", "/api/v1/catalogue", file, **headers)
+            for path in ("/api/v1/catalogue?check=true", "/api/v1/catalogue"):
+                report = self.console.request("POST", path, file, **headers)
+                self.assertEqual(report.body.count(b"order of the variants"), 1)
 
-            self.assertIn("order of the variants", str(report.json["notices"]))
             item = self.console.api("GET", f"/items/{name}-fine").json
             self.assertEqual(item["options"], {"Grind": "Fine"})
