@@ -49,7 +49,6 @@ if TYPE_CHECKING:
 _ROWS_PER_STEP: Final = 2_000
 _SMALL_RATE: Final = re.compile(r"0\.[0-9]{1,2}")
 _NUMBER: Final = re.compile(r"\d+(\.\d+)?")
-_ITEM_FIELDS: Final = frozenset(StagedItem.__struct_fields__) - {"name"}
 _LINKED_FIELDS: Final = {"stock": "track_stock", "more_pictures": "pictures"}
 """The further field of an item that an optional column sets."""
 
@@ -159,6 +158,10 @@ class TableReader:
         self._has_float_ids = not header.is_own_export
         self._first_number: str | None = None
         self._invalid_cell_notes: dict[str, Note] = {}
+        # The fields in which two rows may differ, and still be copies of one product.
+        free: set[str] = {FIELD_OF[role] for role in header.optional - {"name"}}
+        free |= {"category", *(_LINKED_FIELDS.get(name, name) for name in free)}
+        self._free_fields = free.intersection(StagedItem.__struct_fields__)
 
     def steps(self) -> Iterator[float]:
         """Read the table, and yield the fraction that is done after each step.
@@ -350,9 +353,7 @@ class TableReader:
             return None
         table, row = self._parsed.table, item_row.row
         original, token, ignored_hash = table.item_at(first)
-        names = {"category", *(FIELD_OF[role] for role in self._header.optional)}
-        names |= {_LINKED_FIELDS[name] for name in names & _LINKED_FIELDS.keys()}
-        free = {name: getattr(original, name, None) for name in names & _ITEM_FIELDS}
+        free = {name: getattr(original, name, None) for name in self._free_fields}
         if (
             original is not None
             and token == item_row.token

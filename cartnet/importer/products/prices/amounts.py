@@ -135,7 +135,8 @@ class AmountReader:
         :raises InvalidCell: if the cell is invalid.
         """
         cell = row.number(role)
-        if cell == "" or (role != "price" and is_on_request(row.text(role))):
+        may_be_words = role != "price" and role not in self._header.optional
+        if cell == "" or (may_be_words and is_on_request(row.text(role))):
             return None
         figure = self._figure(row, role)
         decimals = self._currency.decimals
