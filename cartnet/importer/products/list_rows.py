@@ -18,9 +18,9 @@ from cartnet.importer.fields.columns.titles import (
 )
 from cartnet.importer.fields.product_rows import Note, parse_rows
 from cartnet.importer.products.variant_prices import prefer_amount, split_variants
-from cartnet.importer.rows.corrections import CorrectedText
 from cartnet.importer.rows.csv_rows import MalformedRow
 from cartnet.importer.rows.letters import column_letters
+from cartnet.importer.rows.shown_cells import fill_merged_cells
 from cartnet.importer.rows.text import one_line, quoted
 
 if TYPE_CHECKING:
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from cartnet.importer.fields.notices import Notice
     from cartnet.importer.fields.product_rows import ProductRow
     from cartnet.importer.fields.tables import Table
-    from cartnet.importer.rows.sheets import Cell, Row
+    from cartnet.importer.rows.sheets import Row
 
 _TOTAL_WORD: Final = (
     r"(grand |net |sous[- ]|sub[- ]?|zwischen|gesamt|end)?"
@@ -271,27 +271,16 @@ class ListRows:
         telling = [at for role in roles for at in positions.get(role, ())]
         shared = self._used.difference(positions.get("stock", ()))
         prices = positions["price"] if self._header.variants else ()
-        spanning: dict[int, tuple[Cell, int]] = {}
-        for number, own_cells in rows:
-            cells = own_cells
-            if spanning and any(at < len(cells) and cells[at] != "" for at in telling):
-                cells = list(cells)
-                for at, (value, last) in spanning.items():
-                    if number <= last and not isinstance(cells[at], CorrectedText):
-                        cells[at] = value
-            for columns, last in merged.get(number, ()):
-                at = columns.start
-                if at not in shared or at >= len(cells):
-                    continue
-                covered = [at]
-                if at in prices:  # One price may span the columns of several variants.
-                    covered = [each for each in prices if each in columns]
-                    cells = [
-                        cells[at if i in covered else i] for i in range(len(cells))
-                    ]
-                if last > number:
-                    spanning |= dict.fromkeys(covered, (cells[at], last))
-            yield number, own_cells, cells
+
+        def select_covered(columns: range) -> list[int]:
+            if columns.start in prices:  # One price may span several variants.
+                return [at for at in prices if at in columns]
+            return [columns.start] if columns.start in shared else []
+
+        def is_product(cells: Row) -> bool:
+            return any(at < len(cells) and cells[at] != "" for at in telling)
+
+        return fill_merged_cells(rows, merged, select_covered, is_product)
 
     def _classify(self, row: ProductRow, cells: Row) -> None:
         """Set the ``skip_reason`` of a row that is no product."""

@@ -1,4 +1,4 @@
-"""Finds hidden rows, struck-out cells and number formats, which Calamine ignores."""
+"""Finds what Calamine ignores in Excel files, such as hidden rows and formats."""
 
 from __future__ import annotations
 
@@ -10,36 +10,22 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any, Final
 
-from cartnet.importer.rows.letters import column_letters
+from cartnet.importer.rows.letters import column_letters, column_position
 
 _ATTRIBUTE: Final = re.compile(r'(?<![\w:-])(?:\w+:)?([\w-]+)="([^"]*)"')
 _HIDDEN_ROW: Final = re.compile(rb'<row (?=[^<>]*\bhidden="[1t])[^<>]*?\br="(\d{1,7})"')
 _THREE_DECIMALS: Final = re.compile(r"0\.000(?![0#%])")
 _STRIKE: Final = re.compile(rb'<strike(?! val="[0f])')
-_ODS_TAG: Final = re.compile(rb"<table:table(-row)?(?=[\s/>])[^<]*")
+_STYLED_CELL: Final = re.compile(
+    rb'<c (?=[^<>]*\br="([A-Z]{1,3})(\d{1,7})")(?=[^<>]*\bs="(\d+)")[^<>]*(?<!/)>'
+)
+_COMMENT_PART: Final = re.compile(r"content\.xml|xl/(comments|drawings/).*\.xml")
+_COMMENT: Final = re.compile(
+    r"<(comment|xdr:txBody|office:annotation|draw:text-box)[\s>].*?</\1>", re.DOTALL
+)
 
-
-def hidden_ods_rows(data: bytes) -> dict[str, list[range]]:
-    """Return the hidden rows of each sheet of an .ods file. Other files have none."""
-    try:
-        with zipfile.ZipFile(io.BytesIO(data)) as parts:
-            xml = parts.read("content.xml")
-    except (KeyError, zipfile.BadZipFile):
-        return {}
-    sheets: dict[str, list[range]] = {}
-    hidden: list[range] = []
-    number = 1
-    for tag in _ODS_TAG.finditer(xml):
-        attributes = _attributes(tag[0].decode(errors="replace"))
-        if not tag[1]:
-            hidden, number = sheets.setdefault(attributes.get("name", ""), []), 1
-            continue
-        repeats = attributes.get("number-rows-repeated", "")[:9]
-        end = number + (int(repeats) if repeats.isdecimal() else 1)
-        if attributes.get("visibility") in ("collapse", "filter"):
-            hidden.append(range(number, end))
-        number = end
-    return sheets
+NumberFormats = dict[tuple[int, int], str]
+"""Maps a row's number and a column's position to a format such as ``0.00%``."""
 
 
 def hidden_xls_rows(data: bytes) -> dict[str, frozenset[int]]:
@@ -94,6 +80,47 @@ def xlsx_shows_three_decimals(data: bytes, sheet: str, column: int) -> bool:
         cells = re.finditer(cell, _sheet_xml(parts, sheet) if styles else b"")
         return any(each[1].decode() in styles for each in cells)
     return False
+
+
+def xls_number_formats(data: bytes, sheet: str) -> NumberFormats:
+    with suppress(Exception), _open_xls(data) as book:
+        codes = [book.format_map[each.format_key].format_str for each in book.xf_list]
+        return {
+            (number, at): codes[cell.xf_index]
+            for number, row in enumerate(book.sheet_by_name(sheet).get_rows(), 1)
+            for at, cell in enumerate(row)
+            if isinstance(cell.value, float)
+        }
+    return {}
+
+
+def xlsx_number_formats(data: bytes, sheet: str) -> NumberFormats:
+    with (
+        suppress(KeyError, zipfile.BadZipFile),
+        zipfile.ZipFile(io.BytesIO(data)) as parts,
+    ):
+        head, _, styles = parts.read("xl/styles.xml").partition(b"cellXfs")
+        by_id = {"9": "0%", "10": "0.00%"}  # These are built in.
+        by_id |= {f["numFmtId"]: f["formatCode"] for f in _elements(head, "numFmt")}
+        ids = (each.get("numFmtId", "") for each in _elements(styles, "xf"))
+        codes = {b"%d" % at: by_id.get(each) for at, each in enumerate(ids)}
+        return {
+            (int(cell[2]), column_position(cell[1].decode()) or 0): code
+            for cell in _STYLED_CELL.finditer(_sheet_xml(parts, sheet))
+            if (code := codes.get(cell[3]))
+        }
+    return {}
+
+
+def read_comments(data: bytes) -> list[str]:
+    """Return the texts of a whole workbook's comments and text boxes."""
+    with suppress(zipfile.BadZipFile), zipfile.ZipFile(io.BytesIO(data)) as parts:
+        names = filter(_COMMENT_PART.fullmatch, parts.namelist())
+        xml = b"".join(map(parts.read, names)).decode(errors="replace")
+        return [text_of(each[0]) for each in _COMMENT.finditer(xml)]
+    with suppress(Exception), _open_xls(data) as book:
+        return [n.text for sheet in book.sheets() for n in sheet.cell_note_map.values()]
+    return []
 
 
 def struck_xls_rows(data: bytes, sheet: str, columns: Sequence[int]) -> frozenset[int]:
@@ -157,8 +184,14 @@ def _sheet_xml(parts: zipfile.ZipFile, sheet: str) -> bytes:
 def _elements(xml: bytes, name: str) -> list[dict[str, str]]:
     """Return the attributes of each element with the given name."""
     tags = re.findall(rf"<(?:\w+:)?{name} [^<]*", xml.decode(errors="replace"))
-    return [_attributes(tag) for tag in tags]
+    return [attributes_of(tag) for tag in tags]
 
 
-def _attributes(tag: str) -> dict[str, str]:
+def text_of(xml: str) -> str:
+    """Return the text of an XML fragment, without a comment's date and author."""
+    return html.unescape(re.sub(r"<dc:[^<]*|<[^<>]*>", " ", xml)).strip()
+
+
+def attributes_of(tag: str) -> dict[str, str]:
+    """Return the attributes of an XML tag, without their namespaces."""
     return {key: html.unescape(value) for key, value in _ATTRIBUTE.findall(tag)}

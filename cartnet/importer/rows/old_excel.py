@@ -51,11 +51,13 @@ class OldWorkbook:
         """Return the names of the sheets that have content."""
         return [name for name, sheet in self._sheets.items() if sheet.nrows]
 
-    def rows(self, name: str) -> Iterator[tuple[int, list[str | Decimal]]]:
+    def rows(
+        self, name: str, with_errors: bool
+    ) -> Iterator[tuple[int, list[str | Decimal]]]:
         """Yield a sheet's rows from column A, with their numbers counting from 1."""
         sheet = self._sheets[name]
         for number, row in enumerate(sheet.get_rows(), 1):
-            cells = [to_cell(self._value(cell)) for cell in row]
+            cells = [to_cell(self._value(cell, with_errors)) for cell in row]
             yield number, [*cells, *[""] * (sheet.ncols - len(row))]
 
     def hidden_rows(self, name: str) -> frozenset[int] | None:
@@ -66,14 +68,18 @@ class OldWorkbook:
     def _hidden_rows(self) -> dict[str, frozenset[int]]:
         return hidden_xls_rows(self._data)
 
-    def _value(self, cell: Any) -> object:
+    def _value(self, cell: Any, with_errors: bool) -> object:
         from xlrd import biffh, xldate
 
         # Do not test ctype here: xlrd marks a number as text if its format is missing.
         if isinstance(cell.value, str):
             return self._decode(cell.value)
         if cell.ctype == biffh.XL_CELL_ERROR:
-            return ""
+            return (
+                biffh.error_text_from_code.get(cell.value, "#N/A")
+                if with_errors
+                else ""
+            )
         if cell.ctype == biffh.XL_CELL_BOOLEAN:
             return bool(cell.value)
         if cell.ctype == biffh.XL_CELL_DATE:

@@ -17,7 +17,12 @@ from cartnet.base.limits import (
     IMPORT_FILE_BYTES_MAX,
     IMPORT_ROW_CHARACTERS_MAX,
 )
-from cartnet.importer.rows.appearance import struck_xls_rows, xls_shows_three_decimals
+from cartnet.importer.rows.appearance import (
+    NumberFormats,
+    struck_xls_rows,
+    xls_number_formats,
+    xls_shows_three_decimals,
+)
 from cartnet.importer.rows.csv_rows import SEPARATORS, detect_separator, read_csv
 from cartnet.importer.rows.encodings import (
     EncodingDoubt,
@@ -61,6 +66,7 @@ class Sheet:
     :ivar struck_rows: returns the rows with struck-out text in any of the given
         columns.
     :ivar shows_three_decimals: tells whether a column shows 1.25 as 1.250.
+    :ivar comments: returns the comments and text boxes of the whole workbook.
     :ivar fraction_read: tells how far the rows have been read.
     """
 
@@ -77,14 +83,20 @@ class Sheet:
         default=lambda _: frozenset()
     )
     shows_three_decimals: Callable[[int], bool] = field(default=lambda _: False)
+    number_formats: Callable[[], NumberFormats] = dict
+    comments: Callable[[], list[str]] = list
     fraction_read: Callable[[], float] = float
+    read_with_errors: Callable[[], Iterator[tuple[int, Row]]] | None = None
 
-    def rows(self) -> Iterator[tuple[int, Row]]:
+    def rows(self, *, with_errors: bool = False) -> Iterator[tuple[int, Row]]:
         """Yield each row with its number, counting from 1.
 
+        :param with_errors: whether a workbook's error is a text such as ``#N/A``, as in
+            a CSV file. Otherwise its cell is empty.
         :raises UnreadableFile: if a row cannot be read.
         """
-        return _check_limits(self._read())
+        read = self.read_with_errors if with_errors else None
+        return _check_limits((read or self._read)())
 
 
 class TextFile(NamedTuple):
@@ -143,10 +155,13 @@ def read_sheets(
         yield Sheet(
             "workbook",
             None,
-            partial(workbook.rows, name),
+            partial(workbook.rows, name, with_errors=False),
             name,
+            read_with_errors=partial(workbook.rows, name, with_errors=True),
             is_hidden=is_hidden,
             shows_three_decimals=partial(workbook.shows_three_decimals, name),
+            number_formats=partial(workbook.number_formats, name),
+            comments=lambda: workbook.comments,
             merged_cells=partial(workbook.merged_cells, name),
             struck_rows=partial(workbook.struck_rows, name),
             hidden_rows=partial(workbook.hidden_rows, name),
@@ -159,10 +174,12 @@ def _old_excel_sheets(data: bytes, chosen: str | None) -> Iterator[Sheet]:
         yield Sheet(
             "workbook",
             display_name(workbook.encoding),
-            partial(workbook.rows, name),
+            partial(workbook.rows, name, with_errors=False),
             name,
+            read_with_errors=partial(workbook.rows, name, with_errors=True),
             encoding_doubt=workbook.encoding_doubt,
             shows_three_decimals=partial(xls_shows_three_decimals, data, name),
+            number_formats=partial(xls_number_formats, data, name),
             struck_rows=partial(struck_xls_rows, data, name),
             hidden_rows=partial(workbook.hidden_rows, name),
         )

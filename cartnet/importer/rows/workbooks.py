@@ -9,7 +9,7 @@ import struct
 import zipfile
 import zlib
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from decimal import Decimal
 from functools import cached_property
@@ -18,16 +18,20 @@ from typing import IO, Any, Final, NamedTuple
 import python_calamine
 
 from cartnet.importer.rows.appearance import (
-    hidden_ods_rows,
+    NumberFormats,
     hidden_xls_rows,
     hidden_xlsx_rows,
+    read_comments,
     struck_xls_rows,
     struck_xlsx_rows,
+    xls_number_formats,
     xls_shows_three_decimals,
+    xlsx_number_formats,
     xlsx_shows_three_decimals,
 )
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.letters import column_position
+from cartnet.importer.rows.ods_layout import OdsLayout
 
 IMPORT_WORKBOOK_BYTES_MAX: Final = 16 * 1024 * 1024
 """The largest workbook. Unlike a CSV file, a workbook is read into memory."""
@@ -137,12 +141,11 @@ class Workbook:
                     each.visible != python_calamine.SheetVisibleEnum.Visible,
                 )
 
-    def rows(self, name: str) -> Iterator[tuple[int, list[Any]]]:
+    def rows(self, name: str, with_errors: bool) -> Iterator[tuple[int, list[Any]]]:
         """Yield a sheet's rows from column A, with their numbers counting from 1."""
         sheet = self._sheet(name)
         margin = [""] * (sheet.start[1] if sheet.start else 0)
-        # An empty cell, and one with an error such as #N/A, both become "".
-        rows = sheet.iter_rows(preserve_errors=False, empty_as_none=False)
+        rows = sheet.iter_rows(preserve_errors=with_errors, empty_as_none=False)
         for number, row in enumerate(rows, 1):
             if number > IMPORT_WORKBOOK_ROWS_MAX:
                 raise UnreadableFile(
@@ -152,11 +155,12 @@ class Workbook:
             yield number, [*margin, *map(to_cell, row)]
 
     def merged_cells(self, name: str) -> MergedCells:
-        """Return a sheet's merged cells. Calamine finds none in an .ods file."""
+        """Return a sheet's merged cells."""
+        ranges: Iterable[Sequence[tuple[int, int]]]
         try:
             ranges = self._sheet(name).merged_cell_ranges
         except python_calamine.MergedCellsNotSupported:
-            return {}
+            ranges = self._ods.merged_ranges(name)
         merged: MergedCells = defaultdict(list)
         for (top, left), (bottom, right) in ranges:
             merged[top + 1].append(MergedCell(range(left, right + 1), bottom + 1))
@@ -166,18 +170,19 @@ class Workbook:
         """Return the numbers of a sheet's hidden rows, or None if they are unknown."""
         if self._data.startswith(_OLE):
             return self._hidden_xls_rows.get(name)
-        return hidden_xlsx_rows(self._data, name).union(
-            *(
-                range(rows.start, min(rows.stop, IMPORT_WORKBOOK_ROWS_MAX + 1))
-                for rows in self._hidden_ods_rows.get(name, ())
-            )
-        )
+        return hidden_xlsx_rows(self._data, name).union(self._ods.hidden_rows(name))
 
     def struck_rows(self, name: str, columns: Sequence[int]) -> frozenset[int]:
-        """Return an Excel sheet's rows with struck-out text in any of ``columns``."""
+        """Return a sheet's rows with struck-out text in any of ``columns``."""
         if self._data.startswith(_OLE):
             return struck_xls_rows(self._data, name, columns)
-        return struck_xlsx_rows(self._data, name, columns)
+        in_ods = self._ods.struck_rows(name, columns)
+        return struck_xlsx_rows(self._data, name, columns).union(in_ods)
+
+    def number_formats(self, name: str) -> NumberFormats:
+        if self._data.startswith(_OLE):
+            return xls_number_formats(self._data, name)
+        return xlsx_number_formats(self._data, name) or self._ods.number_formats(name)
 
     def shows_three_decimals(self, name: str, column: int) -> bool:
         """Return whether a column of an Excel sheet shows 1.25 as 1.250."""
@@ -186,8 +191,12 @@ class Workbook:
         return xlsx_shows_three_decimals(self._data, name, column)
 
     @cached_property
-    def _hidden_ods_rows(self) -> dict[str, list[range]]:
-        return hidden_ods_rows(self._data)
+    def comments(self) -> list[str]:
+        return read_comments(self._data)
+
+    @cached_property
+    def _ods(self) -> OdsLayout:
+        return OdsLayout(self._data, IMPORT_WORKBOOK_ROWS_MAX)
 
     @cached_property
     def _hidden_xls_rows(self) -> dict[str, frozenset[int]]:
@@ -237,6 +246,8 @@ def to_cell(value: object) -> str | Decimal:
             return Decimal(format(value, _FLOAT_FORMAT))
         case datetime.datetime() | datetime.date() | datetime.time():
             return value.isoformat()
+        case python_calamine.CellError():
+            return value.value
         case _:
             return str(value)
 

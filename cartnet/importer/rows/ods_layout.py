@@ -1,0 +1,118 @@
+"""Finds what Calamine ignores in an .ods file, such as hidden rows and merged cells."""
+
+from __future__ import annotations
+
+import io
+import re
+import zipfile
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain, pairwise
+from typing import Final
+
+from cartnet.importer.rows.appearance import NumberFormats, attributes_of, text_of
+
+_TABLE: Final = re.compile(rb"<table:table(?=[\s/>])[^<]*")
+_ROW: Final = re.compile(rb"<table:table-row(?=[\s/>])")
+_COLUMN: Final = re.compile(rb"<table:table-column\s")
+_CELL: Final = re.compile(r"<table:(?:covered-)?table-cell(?=[\s/>])")
+_COMMENT: Final = re.compile(r"<office:annotation[\s>].*?</office:annotation>", re.S)
+_STRIKE: Final = re.compile(r'text-line-through-style="(?!none)')
+
+
+class OdsLayout:
+    """The layout of the sheets in an .ods file. For other files, it finds nothing."""
+
+    def __init__(self, data: bytes, rows_max: int) -> None:
+        try:
+            with zipfile.ZipFile(io.BytesIO(data)) as parts:
+                self._xml = xml = parts.read("content.xml")
+        except (KeyError, zipfile.BadZipFile):
+            self._xml = xml = b""
+        tags = list(_TABLE.finditer(xml))
+        starts = [*(tag.start() for tag in tags), len(xml)]
+        names = [_own(tag[0].decode(errors="replace")).get("name") for tag in tags]
+        self._spans = dict(zip(names, pairwise(starts), strict=True))
+        head = xml[: starts[0]].decode(errors="replace")
+        styles = head.split("<style:style ")[1:]
+        self._struck = {_own(s).get("name") for s in styles if _STRIKE.search(s)}
+        self._rows_max = rows_max
+
+    def hidden_rows(self, sheet: str) -> Iterator[int]:
+        for rows, xml in self._rows(sheet):
+            if _own(xml).get("visibility") in ("collapse", "filter"):
+                yield from rows
+
+    def merged_ranges(self, sheet: str) -> Iterator[tuple[tuple[int, int], ...]]:
+        """Yield the first and last cell of each range, as Calamine does for .xlsx."""
+        for rows, columns, xml in self._cells(sheet, "-spanned="):
+            height, width = (_count(xml, f"{n}-spanned") for n in ("rows", "columns"))
+            top, left = rows.start - 1, columns.start
+            if height * width > 1:
+                yield (top, left), (top + height - 1, left + width - 1)
+
+    def number_formats(self, sheet: str) -> NumberFormats:
+        """Return formats in Excel's notation, which have the units that cells show."""
+        formats = {}
+        for rows, columns, xml in self._cells(sheet, ":value="):
+            if "value" in (own := _own(xml)):
+                shown = re.sub(r'E[-+]\d|"', "", text_of(xml.partition(">")[2]))
+                code = f'"{shown or own.get("currency", "")}"'
+                code = "0%" if own.get("value-type") == "percentage" else code
+                formats |= {(row, at): code for row in rows for at in columns}
+        return formats
+
+    def struck_rows(self, sheet: str, positions: Sequence[int]) -> Iterator[int]:
+        if not self._struck:
+            return
+        columns = _runs(self._split(sheet, _COLUMN), "columns", 0)
+        defaults = {
+            at: _own(xml).get("default-cell-style-name", "")
+            for run, xml in columns
+            for at in positions
+            if at in run
+        }
+        for rows, run, xml in self._cells(sheet, "<text:p"):
+            for at in (at for at in positions if at in run and "<text:p" in xml):
+                style = _own(xml).get("style-name", defaults.get(at, ""))
+                spans = re.findall(r'text:style-name="([^"]*)"', xml)
+                if self._struck.intersection([style, *spans]):
+                    yield from rows
+
+    def _split(self, sheet: str, tag: re.Pattern[bytes]) -> Iterator[str]:
+        """Yield the XML from each occurrence of a tag in a sheet up to the next."""
+        first, last = self._spans.get(sheet, (0, 0))
+        starts = (each.start() for each in tag.finditer(self._xml, first, last))
+        for start, end in pairwise(chain(starts, [last])):
+            yield self._xml[start:end].decode(errors="replace")
+
+    def _rows(self, sheet: str) -> Iterator[tuple[range, str]]:
+        for rows, xml in _runs(self._split(sheet, _ROW), "rows", 1):
+            yield range(rows.start, min(rows.stop, self._rows_max + 1)), xml
+
+    def _cells(self, sheet: str, marker: str) -> Iterator[tuple[range, range, str]]:
+        """Yield the rows, columns and XML of the cells in rows that have a marker."""
+        for rows, row in self._rows(sheet):
+            if marker in row:
+                cells = _CELL.split(_COMMENT.sub("", row))[1:]
+                for columns, xml in _runs(cells, "columns", 0):
+                    yield rows, columns, xml
+
+
+def _runs(
+    elements: Iterable[str], kind: str, start: int
+) -> Iterator[tuple[range, str]]:
+    """Yield each element with the rows or columns over which it is repeated."""
+    for xml in elements:
+        end = start + _count(xml, f"{kind}-repeated")
+        yield range(start, end), xml
+        start = end
+
+
+def _count(xml: str, name: str) -> int:
+    found = re.match(rf'[^>]*number-{name}="([0-9]{{1,9}})', xml)
+    return int(found[1]) if found else 1
+
+
+def _own(xml: str) -> dict[str, str]:
+    """Return the attributes of the tag that a text begins with, or begins in."""
+    return attributes_of(xml.removeprefix("<").partition("<")[0])
