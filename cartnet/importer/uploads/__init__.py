@@ -13,6 +13,9 @@ Read in this order::
     shipment_rows.py    reads the tracking numbers in a label tool's export
     recipients.py       compares the recipient of a label with that of an order
     discount_terms.py   reads the terms of one discount code
+    discount_columns.py recognises the column titles in a file of codes
+    discount_tables.py  finds the tables of codes in a sheet, and the remarks
     discount_rows.py    finds the codes in a file, and their restrictions
+    discount_notices.py lists what the owner should check
     discount_plan.py    decides which codes to create
 """

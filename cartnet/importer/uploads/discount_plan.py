@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from itertools import islice
 from typing import Any, Final
 
@@ -11,6 +11,8 @@ import msgspec
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import SCIENTIFIC_ID, printable, shorten
 from cartnet.importer.uploads import discount_rows
+from cartnet.importer.uploads.discount_notices import list_notices, quote
+from cartnet.importer.uploads.discount_tables import HEADINGS, Remarks
 from cartnet.importer.uploads.discount_terms import Cells, Skipped, parse_terms
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.discounts.calls import DiscountCode, PutDiscountArgs, normalise_code
@@ -41,17 +43,29 @@ class DiscountReport(msgspec.Struct):
 
 
 def plan_upload(
-    data: bytes, shop: Settings, stored: set[str], now: float, trusts_minimums: bool
+    data: bytes,
+    shop: Settings,
+    stored: set[str],
+    now: float,
+    trusts_minimums: bool,
+    highest_price: int | None,
 ) -> DiscountReport | UnreadableFile:
     """Return the preview of an upload, or why the file is of no use."""
+    remarks: Remarks = defaultdict(dict)
     try:
-        rows = list(islice(discount_rows.read_rows(data), DISCOUNT_ROWS_MAX + 1))
+        found = discount_rows.read_rows(data, remarks)
+        rows = list(islice(found, DISCOUNT_ROWS_MAX + 1))
     except UnreadableFile as error:
         return UnreadableFile(str(error))
     if len(rows) > DISCOUNT_ROWS_MAX:
         return UnreadableFile(f"it has more than {DISCOUNT_ROWS_MAX} codes")
     if not rows:
-        return UnreadableFile("it has no coupons, and no columns Code and Discount")
+        start = " / ".join(map(quote, islice(remarks[HEADINGS], 3)))
+        return UnreadableFile(
+            "it has no coupons, and no rows under the titles Code and Discount"
+            + (f"; it begins with {start}" if start else "")
+        )
+    discount_rows.limit_vouchers(rows)
     report = DiscountReport([], {}, [])
     counts = Counter(normalise_code(cells["code"]) for cells in rows)
     for cells in rows:
@@ -70,13 +84,7 @@ def plan_upload(
             report.discounts.append(discount)
         except Skipped as reason:
             report.skip(cells["code"], str(reason))
-    if any(each.once_per_customer for each in report.discounts):
-        report.notices.append(
-            "Codes that work once per customer start afresh: customers who used one in"
-            " the old shop can use it once more."
-        )
-    if any(each.uses is None for each in report.discounts):
-        report.notices.append("Codes without a usage limit work any number of times.")
+    report.notices += list_notices(report.discounts, rows, remarks, highest_price)
     return report
 
 

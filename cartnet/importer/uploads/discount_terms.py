@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from contextlib import suppress
-from datetime import datetime, timedelta
+from datetime import date, datetime, timedelta
 from decimal import Decimal
 from zoneinfo import ZoneInfo
 
@@ -13,8 +13,10 @@ from msgspec import UNSET
 
 from cartnet.base.arithmetic import normalise_percent
 from cartnet.importer.fields.cells.currencies import can_mean, currency_in
+from cartnet.importer.fields.cells.dates import date_parts, names_month
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.money import parse_number, to_minor_units
+from cartnet.importer.products.prices.sale_dates import possible_dates
 from cartnet.shop.discounts.results import Discount
 from cartnet.shop.settings.model import Settings
 
@@ -37,6 +39,8 @@ def parse_terms(code: str, cells: Cells, shop: Settings, now: float) -> Discount
         uses = _parse_count(cells["usage limit"]) - _parse_count(cells["used"] or "0")
         if uses <= 0:
             raise Skipped("The code is used up.")
+    columns = "once per customer", "usage limit per user"
+    per_customer = [_parse_flag(cells, column) for column in columns]
     return Discount(
         code,
         percent=_parse_percent(cells["percent"]),
@@ -47,7 +51,7 @@ def parse_terms(code: str, cells: Cells, shop: Settings, now: float) -> Discount
         ends_at=end,
         uses=uses,
         exclude_reduced=_parse_flag(cells, "exclude sale items") or UNSET,
-        once_per_customer=_parse_flag(cells, "once per customer") or UNSET,
+        once_per_customer=any(per_customer) or UNSET,
     )
 
 
@@ -88,11 +92,24 @@ def _parse_time(cells: Cells, column: str, shop: Settings) -> int | None:
         return None
     if re.fullmatch("@[0-9]{1,11}", text):  # Unix seconds
         return int(text[1:])
-    text = re.sub(r"^(\d\d)\.(\d\d)\.(\d{4})", r"\3-\2-\1", text).replace("/", "-")
     with suppress(ValueError, OverflowError):
+        text = _with_iso_date(text)
         time = datetime.fromisoformat(re.sub(" (?=[-+])", "", text))
         if column == "last day" and len(text) <= len("2030-12-31"):
             time += timedelta(days=1)
         zone = time.tzinfo or ZoneInfo(shop.timezone)
         return max(0, int(time.replace(tzinfo=zone).timestamp()))
     raise Skipped(f"The {column} is unclear. Write dates as 2030-12-31.")
+
+
+def _with_iso_date(text: str) -> str:
+    """Rewrite a text's date as ISO 8601, or raise ValueError if it is ambiguous."""
+    if found := re.match(r"\d+([-/]|\. ?)\d+([-/]|\. ?)\d+", text):
+        (day,) = set(possible_dates(found[0].replace(" ", ""), date.min)) - {date.min}
+        return f"{day}{text[found.end() :]}"
+    text = text.replace(", ", " ")
+    if names_month(text) and re.search(r"\d{4}$", text):
+        first, second, year = date_parts(text)
+        month, day_of_month = (first, second) if text[0].isalpha() else (second, first)
+        return str(date(year, month, day_of_month))
+    return text

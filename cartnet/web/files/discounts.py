@@ -7,6 +7,7 @@ import msgspec
 from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.shop.discounts.calls import LIST_DISCOUNTS, PUT_DISCOUNT
+from cartnet.shop.search.calls import FIND_ITEMS
 from cartnet.shop.settings.calls import GET_SETTINGS
 from cartnet.web.files.csv_format import parse_flag
 from cartnet.web.files.shop_client import ShopClient
@@ -30,7 +31,10 @@ async def upload_discounts(
     shop = ShopClient(calls, environment.clock, request)
     settings = await shop.send(GET_SETTINGS(), first=True, waits=False)
     stored = {each.code for each in (await shop.send(LIST_DISCOUNTS())).discounts}
-    context = settings, stored, environment.wall(), parse_flag(query, "trust_minimums")
+    dearest = await shop.send(FIND_ITEMS(sort="-price", ungrouped=True, limit=1))
+    highest_price = max((each.price for each in dearest.items), default=None)
+    trusts_minimums = parse_flag(query, "trust_minimums")
+    context = settings, stored, environment.wall(), trusts_minimums, highest_price
     report = await read_upload(environment, plan_upload, data, *context)
     if not parse_flag(query, "check"):
         planned, report.discounts, report.imported = report.discounts, [], True

@@ -23,7 +23,9 @@ def utc(text):
 
 def plan(text, stored=(), trusts=True):
     now = utc("2030-01-01 00:00")
-    return discount_plan.plan_upload(text.encode(), SHOP, set(stored), now, trusts)
+    return discount_plan.plan_upload(
+        text.encode(), SHOP, set(stored), now, trusts, 20_000
+    )
 
 
 def table(**cells):
@@ -102,6 +104,21 @@ CREATED = [
     ("Our codes\n\n" + plain(name="Summer", note="Flyer", other=""), {}),
     (plain(start="2030/06/02"), {"starts_at": utc("2030-06-01 22:00")}),
     (plain(end="2030-06-02"), {"ends_at": utc("2030-06-01 22:00")}),
+    (plain(last_day="2.6.30"), {"ends_at": utc("2030-06-02 22:00")}),
+    (plain(last_day="June 2, 2030"), {"ends_at": utc("2030-06-02 22:00")}),
+    (plain(end="6/13/2030 12:00"), {"ends_at": utc("2030-06-13 10:00")}),
+    (table(code="a", rabatt="10 %"), {}),
+    (table(promo_code="a", discount="10%"), {}),
+    (plain(used="no"), {"uses": 1}),
+    (plain(used="") + "b;5%;3.1.2030", {"uses": 1}),
+    (plain(used="0") + "b;5%;1", {"uses": 1}),
+    (plain(used="0"), {}),
+    (plain(used="0") + "b;5%;-", {}),
+    (plain(usage_limit="9", used="2") + "b;5%;;yes", {"uses": 7}),
+    (plain() + "Total;150 EUR", {}),
+    ("Code;Discount\nb;tbd\na;10%", {}),
+    ("Code;Percent\nb;200\nAmount;Code\n10;a", AMOUNT),
+    ("code,discount_type,coupon_amount,usage_limit\na,percent,10,0", {}),
     (plain(last_day="02.06.2030"), {"ends_at": utc("2030-06-02 22:00")}),
 ]
 SKIPPED = [
@@ -140,6 +157,15 @@ SKIPPED = [
     (plain(usage_limit="9", used="1.000"), "whole numbers"),
     (plain(once_per_customer="maybe"), "yes or no"),
     (plain(used="yes"), "has been used"),
+    (plain(usage_limit="", used="yes"), "has been used"),
+    (plain(usage_limit_per_user="0"), "per customer"),
+    (plain(minimum="#N/A"), "#N/A"),
+    (plain(start="0000-00-00"), "unclear"),
+    (plain(shop="Bonn", weekday="Monday"), '"Shop", "Weekday"'),
+    ("Code;Percent\nGift card;Worth\na;75", "unit"),
+    ("Code;Percent\n;Amount\na;75", "unit"),
+    ("Code;Discount;Minimum\nGift card;Worth;Times\na;5%;1", "other titles"),
+    ("Code;Discount;Minimum\nPIN;Worth;Times\na;5%;1", "Times"),
     (plain(code="", name="Anna"), "no spaces"),
     (table(name="a", value="-10.0", value_type="percentage"), "missing"),
     (plain(enabled="no"), "Enabled"),
@@ -167,6 +193,24 @@ def test_minimum_of_an_export_needs_confirmation():
         report = plan(file, trusts=False)
         assert (report.discounts, report.has_unclear_minimums) == ([], True)
         assert plan(file).discounts[0].minimum == 200
+
+
+def test_amount_above_every_price_gets_a_warning():
+    notice, _ = plan("Code,Amount\na,200\nb,1500").notices
+    assert "every price in the shop: B. If the file counts cents" in notice
+
+
+@pytest.mark.parametrize("text", ["Redeemed", "Minimum,50", ",Staff only"])
+def test_text_between_codes_is_quoted(text):
+    report = plan(f"Code,Amount\na,5\n{text}\nb,5 EUR")
+    assert [each.code for each in report.discounts] == ["A", "B"]
+    assert text.strip(",").replace(",", ", ") in report.notices[0]
+
+
+def test_all_unknown_columns_are_named():
+    report = plan("Code,Discount,Shop,Weekday\na,5%,Bonn,\nb,5%,,Monday")
+    assert '"Shop", "Weekday"' in report.notices[0]
+    assert "Kod, Zniżka" in str(plan("Kod,Zniżka\na,5%"))
 
 
 def test_limits(monkeypatch):

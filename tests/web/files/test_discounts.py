@@ -63,6 +63,14 @@ def test_repeating_completes_an_interrupted_upload(send, monkeypatch):
     assert percentages(send("GET", "discounts")) == {"A": "10", "B": "20"}
 
 
+def test_amounts_are_compared_with_the_highest_price(send):
+    item = {"name": "Sofa", "price": 90_000, "stock": 1}
+    assert send("PATCH", "inventory/A", item).status == 200
+    file = b"Code,Amount\na,900\nb,901"
+    notices = send("POST", "discounts.csv?check=true", file).json["notices"]
+    assert "every price in the shop: B." in notices[0]
+
+
 def test_only_a_preview_works_during_an_upgrade(console, send):
     console.shop.inventory.version = versions.V10
     assert len(percentages(send("POST", "discounts.csv?check=true", FILE))) == 2

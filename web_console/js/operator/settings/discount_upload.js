@@ -46,7 +46,7 @@ export class DiscountUpload {
     ]);
     this.file.show(
       h("p", {}, check ? `Nothing has changed yet. ${count} can be created.` : `${count} created.`),
-      notices.map((text) => h("p", { class: "notice warn" }, text)),
+      notices.map((text) => h("p", { class: "notice warn wrap-anywhere" }, text)),
       Object.entries(skipped).map(([reason, codes]) => {
         const summary = h("summary", {}, `${formatInteger(codes.length)} skipped: ${reason}`);
         return h("details", { class: "wrap-anywhere" }, summary, codes.join(", "));
