@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import cache
 from io import BytesIO
 from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -10,7 +11,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from cartnet.importer.fields.columns.column_names import is_known_title
 from cartnet.importer.fields.feeds import read_feed
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.importer.rows.sheets import Row, read_sheets
+from cartnet.importer.rows.sheets import Sheet, read_sheets
+from cartnet.importer.rows.shown_cells import is_error, shown_rows
 from cartnet.importer.rows.wxr import is_wxr, read_posts
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.redirects.calls import REDIRECT_CHARACTERS_MAX, Target
@@ -18,7 +20,7 @@ from cartnet.shop.redirects.paths import digest_of, handles_in, to_ascii
 from cartnet.shop.redirects.rules import REDIRECTS_MAX
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable, Iterator, Sequence
+    from collections.abc import Collection, Iterator, Sequence
 
 _SOURCE_TITLE: Final = re.compile(
     r"(redirect ?)?from|(source|origin|old|request)( ?(url|path|address))?|path|url"
@@ -29,6 +31,7 @@ _TARGET_TITLE: Final = re.compile(
 _PATTERN_MARKS: Final = {("regex", "1"), ("regex", "true"), ("format", "regex")}
 _DISABLED_MARKS: Final = {("status", "disabled"), ("command", "delete")}
 _MARKS: Final = _PATTERN_MARKS | _DISABLED_MARKS
+_MARK_TITLES: Final = {title for title, _ in _MARKS}
 _PATTERN: Final = re.compile(
     r"\*|\A\^|\(\.\+|\]\+\)|/\??\$\Z|[?&](?!utm_)\w+=\{\w+\}|\A[^?#]*"
     r"(\{[^/{}]+\}|%7B\w+%7D|/:[a-zA-Z]|/(<[\w:]+>|\[[\w.]+\]|%[a-z_]+%)(?![\w%-]))"
@@ -61,12 +64,14 @@ class _Cells(NamedTuple):
 
     :ivar marks: the (column title, value) pairs that mark the redirect as disabled, or
         its old address as a pattern.
+    :ivar error: a formula's error, such as ``#N/A``, in any of these cells.
     """
 
     row: int
     source: str
     target: str
     marks: frozenset[tuple[str, str]] = frozenset()
+    error: str = ""
 
 
 class _BadRow(Exception):
@@ -85,10 +90,7 @@ def read_redirects(
     """
     sheets = read_sheets(BytesIO(data), is_title=is_known_title, read_xml=read_feed)
     all_cells = (
-        cells
-        for sheet in sheets
-        if not sheet.is_hidden
-        for cells in _find_cells(sheet.rows())
+        cells for sheet in sheets if not sheet.is_hidden for cells in _find_cells(sheet)
     )
     rows = _find_permalinks(data) if is_wxr(data) else all_cells
     found = list(islice(rows, REDIRECTS_MAX + 1))
@@ -117,24 +119,26 @@ def _find_permalinks(data: bytes) -> Iterator[_Cells]:
             yield _Cells(number, f"{base}/{slug}/", f"/product/{post.slug}")
 
 
-def _find_cells(rows: Iterable[tuple[int, Row]]) -> Iterator[_Cells]:
+def _find_cells(sheet: Sheet) -> Iterator[_Cells]:
     """Yield a sheet's rows of redirects.
 
     They start below the column titles or, if there are none, at the first row with two
-    addresses.
+    addresses. A later row of titles begins another table.
     """
     columns: tuple[int, int] | None = None
     titles: list[str] = []
-    for number, row in rows:
+    struck_rows = cache(sheet.struck_rows)
+    for number, row in shown_rows(sheet):
         cells = [str(cell).strip() for cell in row]
         filled = [at for at, cell in enumerate(cells) if cell]
         if not filled:
             continue
-        if columns is None:
+        if not any(map(_is_address, cells)) or columns is None:
             words = [re.sub(r"[\s_-]+", " ", cell.lower()) for cell in cells]
-            if columns := _titled_columns(words):
-                titles = words
+            if found := _titled_columns(words):
+                columns, titles = found, words
                 continue
+        if columns is None:
             if not _is_address(cells[filled[0]]):
                 # Skip a heading, or column titles in a language that is not recognised.
                 continue
@@ -143,8 +147,13 @@ def _find_cells(rows: Iterable[tuple[int, Row]]) -> Iterator[_Cells]:
                 continue
             columns = filled[0], filled[1]
         source, target = (cells[at] if at < len(cells) else "" for at in columns)
-        titled = zip(titles, map(str.lower, cells), strict=False)
-        yield _Cells(number, source, target, frozenset(titled) & _MARKS)
+        titled = list(zip(titles, map(str.lower, cells), strict=False))
+        marks = frozenset(titled) & _MARKS
+        if number in struck_rows(columns):
+            marks |= _DISABLED_MARKS
+        deciding = (cells[at] for at, (t, _) in enumerate(titled) if t in _MARK_TITLES)
+        error = next(filter(is_error, [source, target, *deciding]), "")
+        yield _Cells(number, source, target, marks, error)
 
 
 def _titled_columns(titles: Sequence[str]) -> tuple[int, int] | None:
@@ -169,6 +178,8 @@ def _to_row(cells: _Cells, hosts: Collection[str], other_sites: bool) -> TableRo
 
 def _check(cells: _Cells, hosts: Collection[str], other_sites: bool) -> tuple[str, str]:
     """Return the source and the target of a row, or raise ``_BadRow``."""
+    if cells.error:
+        raise _BadRow(f"A cell shows the error {cells.error}. Correct its formula.")
     if cells.marks & _DISABLED_MARKS:
         raise _BadRow("The file marks this redirect as disabled.")
     if cells.marks & _PATTERN_MARKS or _PATTERN.search(cells.source):

@@ -11,7 +11,8 @@ import msgspec
 
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.letters import column_letters
-from cartnet.importer.rows.sheets import Cell, Sheet, read_sheets
+from cartnet.importer.rows.sheets import Cell, Row, Sheet, read_sheets
+from cartnet.importer.rows.shown_cells import is_error, shown_rows
 from cartnet.importer.rows.text import clean_cell, shorten
 from cartnet.importer.uploads.label_marks import IN_NUMBER, find_marks, is_marked
 from cartnet.importer.uploads.tracking_numbers import (
@@ -24,7 +25,7 @@ from cartnet.shop.api.field_types import CONTACT_CHARACTERS_MAX
 from cartnet.shop.orders.references import normalise_tracking
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Callable, Iterable, Iterator
 
 SHIPMENT_ROWS_MAX: Final = 5_000
 """The most parcels in one file of tracking numbers."""
@@ -120,10 +121,12 @@ def _read_sheet(sheet: Sheet, chosen: tuple[str, ...]) -> ShipmentReport | None:
         known = [t for t in titles if _is_title(t) or t in filter(None, chosen)]
         return len(known), len(words)
 
-    head = [list(map(_text, row)) for _, row in islice(sheet.rows(), _HEAD_ROWS)]
+    head = [list(map(_text, row)) for _, row in islice(shown_rows(sheet), _HEAD_ROWS)]
     if not any(map(any, head)):
         return None
     titles = max(filter(any, head), key=rank)
+    if not any(chosen):
+        titles = next((row for row in head if _find_positions(row, chosen)), titles)
     columns = {column_letters(at): title for at, title in enumerate(titles)}
     letters = [_find_column(columns, *c) for c in zip(chosen, _TITLES, strict=True)]
     report = ShipmentReport(columns, letters[0], letters[1])
@@ -133,14 +136,47 @@ def _read_sheet(sheet: Sheet, chosen: tuple[str, ...]) -> ShipmentReport | None:
         return report
     # Without titles, the first row is a parcel too.
     start = 0 if _has_digit(titles[positions[1]]) else head.index(titles) + 1
-    report.rows = _read_rows(islice(sheet.rows(), start, None), titles, positions)
+    rows = islice(shown_rows(sheet), start, None)
+    found = _read_tables(rows, titles, positions, chosen)
+    report.rows = _check_together(islice(found, SHIPMENT_ROWS_MAX + 1))
+    struck, hidden = sheet.struck_rows(positions), sheet.hidden_rows() or ()
+    for parcel in report.rows:
+        if parcel.row in struck:
+            parcel.reason = parcel.reason or "The row is struck out."
+        elif parcel.row in hidden and not parcel.reason:
+            parcel.warning = "The row is hidden in the workbook."
     return report
 
 
-def _read_rows(
-    rows: Iterable[tuple[int, Sequence[Cell]]], titles: list[str], positions: list[int]
-) -> list[Parcel]:
-    """Read the parcels, given the positions of their order and tracking number."""
+def _read_tables(
+    rows: Iterable[tuple[int, Row]],
+    titles: list[str],
+    positions: list[int],
+    chosen: tuple[str, ...],
+) -> Iterator[Parcel]:
+    """Yield the parcels, each read by the nearest row of titles above it."""
+    read = _make_reader(titles, positions)
+    for number, row in rows:
+        texts = list(map(_text, row))
+        if any(map(_is_title, texts)) and (found := _find_positions(texts, chosen)):
+            read = _make_reader(texts, found)
+        elif parcel := read(number, texts):
+            yield parcel
+
+
+def _find_positions(row: list[str], chosen: tuple[str, ...]) -> list[int] | None:
+    """Return the positions of the order and the tracking number in a row of titles."""
+    columns = {column_letters(at): title for at, title in enumerate(row)}
+    letters = [_find_column(columns, *c) for c in zip(chosen, _TITLES, strict=True)]
+    found = [list(columns).index(letter) for letter in letters if letter]
+    is_complete = len(set(found)) == len(letters)
+    return found if is_complete and not _has_digit(row[found[1]]) else None
+
+
+def _make_reader(
+    titles: list[str], positions: list[int]
+) -> Callable[[int, list[str]], Parcel | None]:
+    """Return a function that reads a row, given the positions of its main cells."""
     titles = list(map(_simplify, titles))
     marks = {
         at: found for at, title in enumerate(titles) if (found := find_marks(title))
@@ -149,21 +185,31 @@ def _read_rows(
     # Outside an address, these could name a product, a carrier or a user's account.
     bare = () if postcode_at is None else ("(full|last)?name1?", "customer|buyer")
     name_at = _find_title(titles, (*_NAME_TITLES, *bare))
-    parcels, voided = [], set()
-    for number, row in rows:
+
+    def read(number: int, row: list[str]) -> Parcel | None:
         order, tracking, name, postcode = _texts(
             row, [*positions, name_at, postcode_at]
         )
-        if is_marked(tracking, IN_NUMBER) or any(
-            map(is_marked, _texts(row, marks), marks.values())
-        ):
-            voided.add(normalise_tracking(tracking))
-        if _has_digit(order + tracking):
-            parcel = Parcel(number, order, tracking, reason=find_fault(tracking))
-            parcel.recipient, parcel.postcode = name or None, postcode or None
-            parcels.append(parcel)
-        if len(parcels) > SHIPMENT_ROWS_MAX:
-            raise UnreadableFile(f"it has more than {SHIPMENT_ROWS_MAX} rows: split it")
+        if not _has_digit(order + tracking):
+            return None
+        parcel = Parcel(number, order, tracking, reason=find_fault(tracking))
+        parcel.recipient, parcel.postcode = name or None, postcode or None
+        flags = _texts(row, marks)
+        if is_marked(tracking, IN_NUMBER) or any(map(is_marked, flags, marks.values())):
+            parcel.reason = parcel.reason or _VOIDED
+        elif error := next(filter(is_error, flags), None):
+            reason = f"A cell shows the error {error}. Correct its formula."
+            parcel.reason = parcel.reason or reason
+        return parcel
+
+    return read
+
+
+def _check_together(found: Iterable[Parcel]) -> list[Parcel]:
+    """Skip the parcels whose faults only show when all rows are compared."""
+    if len(parcels := list(found)) > SHIPMENT_ROWS_MAX:
+        raise UnreadableFile(f"it has more than {SHIPMENT_ROWS_MAX} rows: split it")
+    voided = {normalise_tracking(p.tracking) for p in parcels if p.reason == _VOIDED}
     rounded = find_rounded(parcel.tracking for parcel in parcels)
     for parcel in parcels:
         if parcel.tracking in rounded:
@@ -204,8 +250,8 @@ def _has_digit(text: str) -> bool:
     return any(map(str.isdigit, text))
 
 
-def _texts(row: Sequence[Cell], positions: Iterable[int | None]) -> list[str]:
-    return ["" if at is None or at >= len(row) else _text(row[at]) for at in positions]
+def _texts(row: list[str], positions: Iterable[int | None]) -> list[str]:
+    return ["" if at is None or at >= len(row) else row[at] for at in positions]
 
 
 def _text(cell: Cell) -> str:

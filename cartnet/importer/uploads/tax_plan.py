@@ -11,7 +11,9 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.importer.rows.sheets import read_sheets
+from cartnet.importer.rows.sheets import Sheet, read_sheets
+from cartnet.importer.rows.shown_cells import shown_rows
+from cartnet.importer.rows.text import quoted
 from cartnet.importer.uploads.tax_notices import list_notices
 from cartnet.importer.uploads.tax_rows import (
     RateRow,
@@ -39,6 +41,7 @@ TAX_ERRORS_SHOWN_MAX: Final = 100
 """The most bad rows that the report on a file of tax rates lists."""
 
 _EXAMPLES: Final = 5
+_USUAL_COLUMNS: Final = 10
 
 _PART_RATES_MAX: Final = 36
 """This many rates fit in one request, whatever their names are."""
@@ -86,7 +89,15 @@ class _RateTable:
         # By country, tax class and postcode, and then by region.
         self._index: dict[tuple[str, str, str], dict[str | None, RateRow]] = {}
 
-    def add(self, sheet: str, row: RateRow | TaxRowError) -> None:
+    def add_sheet(self, sheet: Sheet) -> list[int]:
+        """Add a sheet's rates, and return the numbers of their rows."""
+        numbers = []
+        for row in read_rates(shown_rows(sheet)):
+            self._add(sheet.name or "", row)
+            numbers.append(row.row)
+        return numbers
+
+    def _add(self, sheet: str, row: RateRow | TaxRowError) -> None:
         self._count += 1 if isinstance(row, TaxRowError) else len(row.postcodes)
         if self._count > TAX_TABLE_ROWS_MAX:
             raise UnreadableFile(
@@ -156,11 +167,13 @@ class _RateTable:
 
 def plan_upload(data: bytes, settings: Settings) -> TaxPlan | UnreadableFile:
     """Read a file's visible sheets. Errors are returned, as a child process needs."""
-    table, notices = _RateTable(), []
+    table, notices, sheets = _RateTable(), list[str](), []
     try:
         for sheet in read_sheets(BytesIO(data), is_title=lambda t: bool(column_of(t))):
-            for row in () if sheet.is_hidden else read_rates(sheet.rows()):
-                table.add(sheet.name or "", row)
+            rows = [] if sheet.is_hidden else table.add_sheet(sheet)
+            if sheet.name and rows:
+                sheets.append(quoted(sheet.name))
+                notices += _describe_unseen(sheet, rows)
             if sheet.encoding_doubt:
                 notices.append("Names may have wrong letters. Save the file as UTF-8.")
     except UnreadableFile as error:
@@ -177,6 +190,8 @@ def plan_upload(data: bytes, settings: Settings) -> TaxPlan | UnreadableFile:
         )
     if len({rate.tax_class for rate in table.postcodes}) > TAX_PLACE_CLASSES_MAX:
         return UnreadableFile(f"it has more than {TAX_PLACE_CLASSES_MAX} tax classes")
+    if len(sheets) > 1:
+        notices.append(f"The rates of all these sheets apply: {', '.join(sheets)}.")
     table.check_priorities()
     table.check_local_parts()
     errors = [
@@ -190,6 +205,15 @@ def plan_upload(data: bytes, settings: Settings) -> TaxPlan | UnreadableFile:
     report = TaxTableReport(count, False, tuple(notices), tuple(errors), examples)
     parts = [] if errors else list(_split(table.postcodes))
     return TaxPlan(report, len(table.errors), parts)
+
+
+def _describe_unseen(sheet: Sheet, rows: list[int]) -> Iterator[str]:
+    unseen = sheet.struck_rows(range(_USUAL_COLUMNS)).union(sheet.hidden_rows() or ())
+    if found := sorted(unseen.intersection(rows)):
+        yield (
+            f"The sheet {quoted(sheet.name)} has hidden or struck-out rates, first in"
+            f" row {found[0]}. They apply too, so delete those that are out of date."
+        )
 
 
 def _split(postcodes: _Postcodes) -> Iterator[tuple[PostcodeRateArgs, ...]]:

@@ -13,6 +13,7 @@ from cartnet.base.arithmetic import normalise_percent
 from cartnet.base.limits import LABEL_CHARACTERS_MAX
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.products.values.taxes import to_class_name
+from cartnet.importer.rows.shown_cells import is_error
 from cartnet.importer.rows.text import (
     clean_cell,
     one_line,
@@ -160,6 +161,11 @@ def _by_column(columns: list[str], cells: list[str]) -> dict[str, str]:
             f"The row must have {len(columns)} cells, not {len(cells)}."
             " Complete or remove it, and put quotes around cells that have commas."
         )
+    for column, cell in found.items():
+        if is_error(cell) and column == "name":
+            found[column] = ""
+        elif is_error(cell) and column not in ("", "compound"):
+            raise BadCell(f"A cell shows the error {cell}. Correct its formula.")
     return found if "country" in columns else found | {"country": "US"}
 
 
@@ -206,7 +212,7 @@ def _parse_rate(cell: str, is_fraction: bool) -> str:
     if _NUMBER.fullmatch(text):
         exact = Decimal(text) * (100 if is_fraction and not has_sign else 1)
         percent = round(exact, 4)
-        # A workbook stores a cell that shows 7.25% as 0.0725.
+        # A cell that showed 7.25% is 0.0725 once it has lost its format.
         if 0 < exact < _PLAUSIBLE_PERCENT_MIN and not (is_fraction or has_sign):
             raise BadCell(
                 f"The rate {cell} looks like a fraction. Write"
