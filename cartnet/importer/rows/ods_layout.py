@@ -52,7 +52,7 @@ class OdsLayout:
 
     def number_formats(self, sheet: str) -> NumberFormats:
         """Return formats in Excel's notation, which have the units that cells show."""
-        formats = {}
+        formats: NumberFormats = {}
         for rows, columns, xml in self._cells(sheet, ":value="):
             if "value" in (own := _own(xml)):
                 shown = re.sub(r'E[-+]\d|"', "", text_of(xml.partition(">")[2]))

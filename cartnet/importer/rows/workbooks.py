@@ -145,7 +145,9 @@ class Workbook:
         """Yield a sheet's rows from column A, with their numbers counting from 1."""
         sheet = self._sheet(name)
         margin = [""] * (sheet.start[1] if sheet.start else 0)
-        rows = sheet.iter_rows(preserve_errors=with_errors, empty_as_none=False)
+        rows: Iterator[Sequence[object]] = sheet.iter_rows(
+            preserve_errors=with_errors, empty_as_none=False
+        )
         for number, row in enumerate(rows, 1):
             if number > IMPORT_WORKBOOK_ROWS_MAX:
                 raise UnreadableFile(

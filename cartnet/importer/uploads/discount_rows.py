@@ -70,8 +70,7 @@ def limit_vouchers(rows: list[Cells]) -> None:
         if "used" in cells and has_value and not cells["platform"]:
             tables[cells["table"]].append(cells)
     for table in tables.values():
-        marks = {cells["used"] for cells in table} - {"-"}
-        marks -= set(filter(is_error, marks))
+        marks = {c["used"] for c in table if not is_error(c["used"])} - {"-"}
         has_limits = any("usage limit" in cells for cells in table)
         has_ticks = not has_limits and ("" in marks or marks == {"0", "1"})
         if has_ticks or not all(map(_COUNT.fullmatch, marks)):
