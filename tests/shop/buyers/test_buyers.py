@@ -99,7 +99,7 @@ def test_spent_follows_the_file_of_buyers(shop):
             shop.wait(log.propose(command))
     found = shop.wait(shop.clients["s1"].call("find_orders", {}, resend=True))
     expected = {
-        email: [share.sales - share.refunded] if order_totals._is_paid(order) else []
+        email: [share.sales - share.refunded] if order_totals._is_sale(order) else []
         for order in msgspec.json.decode(found, type=FoundOrders).orders
         for email, share in order_totals._by_buyer(order)
     }

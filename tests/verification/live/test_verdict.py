@@ -349,7 +349,12 @@ class VerdictTests(SynchronousTestCase):
         found = set()
         for folder in ("verification/workload", "verification/live"):
             for path in (Path(cartnet.__path__[0]) / folder).glob("*.py"):
-                if path.name in ("accountant.py", "maker.py", "marketer.py"):
+                if path.name in (
+                    "accountant.py",
+                    "copier.py",
+                    "maker.py",
+                    "marketer.py",
+                ):
                     continue  # Only simulations have these.
                 text = path.read_text()
                 found |= set(re.findall(r'"([A-Z]\d+) [A-Za-z][a-z0-9 ]', text))
