@@ -19,6 +19,11 @@ _STRIKE: Final = re.compile(rb'<strike(?! val="[0f])')
 _STYLED_CELL: Final = re.compile(
     rb'<c (?=[^<>]*\br="([A-Z]{1,3})(\d{1,7})")(?=[^<>]*\bs="(\d+)")[^<>]*(?<!/)>'
 )
+_UNCALCULATED_CELL: Final = re.compile(
+    rb'<c (?![^<>]*\bt="str")[^<>]*?\br="([A-Z]{1,3})(\d{1,7})"[^<>]*>'
+    rb"<f\b[^<>]*(?:/>|>[^<]*</f>)(?:<v ?/>|<v></v>)?</c>"
+)
+"""Matches a formula without a result. One whose result is empty has the type str."""
 _COMMENT_PART: Final = re.compile(r"content\.xml|xl/(comments|drawings/).*\.xml")
 _COMMENT: Final = re.compile(
     r"<(comment|xdr:txBody|office:annotation|draw:text-box)[\s>].*?</\1>", re.DOTALL
@@ -110,6 +115,20 @@ def xlsx_number_formats(data: bytes, sheet: str) -> NumberFormats:
             if (code := codes.get(cell[3]))
         }
     return {}
+
+
+def uncalculated_xlsx_cells(data: bytes, sheet: str) -> dict[int, list[int]]:
+    """Return, by row, the columns whose formulas were saved without a result."""
+    found: dict[int, list[int]] = {}
+    with (
+        suppress(KeyError, zipfile.BadZipFile),
+        zipfile.ZipFile(io.BytesIO(data)) as parts,
+    ):
+        for letters, row in _UNCALCULATED_CELL.findall(_sheet_xml(parts, sheet)):
+            found.setdefault(int(row), []).append(
+                column_position(letters.decode()) or 0
+            )
+    return found
 
 
 def read_comments(data: bytes) -> list[str]:

@@ -24,6 +24,7 @@ from cartnet.importer.rows.appearance import (
     read_comments,
     struck_xls_rows,
     struck_xlsx_rows,
+    uncalculated_xlsx_cells,
     xls_number_formats,
     xls_shows_three_decimals,
     xlsx_number_formats,
@@ -72,6 +73,9 @@ _CELL_REFERENCE: Final = re.compile(
 """Matches the reference of a cell that has content, and not just formatting."""
 _FLOAT_FORMAT: Final = ".15g"
 """Excel shows 15 significant digits, but stores 8.59 as 8.5899999999999999."""
+
+_NO_RESULT: Final = "#UNCALCULATED!"
+"""The error that stands for a formula without a result, which would read as empty."""
 
 _MIB: Final = 1024**2
 
@@ -148,13 +152,19 @@ class Workbook:
         rows: Iterator[Sequence[object]] = sheet.iter_rows(
             preserve_errors=with_errors, empty_as_none=False
         )
+        uncalculated = uncalculated_xlsx_cells(self._data, name) if with_errors else {}
         for number, row in enumerate(rows, 1):
             if number > IMPORT_WORKBOOK_ROWS_MAX:
                 raise UnreadableFile(
                     f"a workbook can have at most {IMPORT_WORKBOOK_ROWS_MAX} rows:"
                     " save the table as CSV"
                 )
-            yield number, [*margin, *map(to_cell, row)]
+            cells = [*margin, *map(to_cell, row)]
+            if columns := uncalculated.get(number):
+                cells = [
+                    _NO_RESULT if at in columns else c for at, c in enumerate(cells)
+                ]
+            yield number, cells
 
     def merged_cells(self, name: str) -> MergedCells:
         """Return a sheet's merged cells."""

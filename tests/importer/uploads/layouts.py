@@ -101,6 +101,10 @@ def _xlsx_cell(name, cell):
     start = f'<c r="{name}" s="{2 * list(_FORMATS).index(unit) + cell.is_struck}"'
     if cell.value == "#N/A":
         return f'{start} t="e"><v>#N/A</v></c>'
+    if cell.value == '=""':
+        return f'{start} t="str"><f>""</f><v></v></c>'
+    if str(cell.value).startswith("="):  # Libraries save a formula without its result.
+        return f"{start}><f>{cell.value[1:]}</f><v></v></c>"
     if isinstance(cell.value, str):
         return f'{start} t="inlineStr"><is><t>{escape(cell.value)}</t></is></c>'
     number = (cell.value - date(1899, 12, 30)).days if unit == "date" else cell.stored

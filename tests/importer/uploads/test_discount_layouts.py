@@ -185,3 +185,15 @@ def test_codes_are_stored_as_written_or_skipped_for_a_reason(save, is_plain):
                 assert created.get(code) == meant, (code, *context)
             for remark in file.remarks[code] if code in created else ():
                 assert remark in str(report.notices), (code, *context)
+
+
+def test_a_formula_without_a_result_is_not_an_empty_limit():
+    rows = [
+        ["Code", "Discount", "Usage limit"],
+        ["A", "10%", "=2*3"],
+        ["B", "10%", '=""'],
+    ]
+
+    report = plan_upload(as_xlsx(Page(rows)), SHOP, set(), 0, False, None)
+
+    assert [each.code for each in report.discounts] == ["B"]
