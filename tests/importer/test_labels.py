@@ -120,6 +120,48 @@ def test_label_displaces_no_other_column() -> None:
     assert parse(table({"Maximum length": "3"})).columns_left_out == ("Maximum length",)
 
 
+@pytest.mark.parametrize(
+    ("cells", "stocks"),
+    [
+        (("yes", "no"), [None, None]),
+        (("TRUE", "in stock"), [None, None]),
+        (("1", "0"), [None, None]),
+        (("yes", "7", "1", "0"), [None, 7, 1, 0]),
+    ],
+)
+def test_in_stock_is_only_read_as_a_quantity(
+    cells: tuple[str, ...], stocks: list[int | None]
+) -> None:
+    rows = [[f"A{n}", f"Hat {n}", "5.00", cell] for n, cell in enumerate(cells)]
+    data = csv_text([["SKU", "Name", "Price", "In stock"], *rows])
+
+    assert [(item.stock, item.track_stock) for item in items(data)] == [
+        (stock, None) for stock in stocks
+    ]
+    assert "choose the column as the stock" in warnings(data)
+
+
+def test_chosen_column_of_ones_is_the_stock() -> None:
+    chosen = ImportOptions(columns={"stock": "In stock"})
+
+    assert items(table({"In stock": "1"}), chosen)[0].stock == 1
+
+
+@pytest.mark.parametrize("cell", ["-", "–", "none", "N/A"])
+def test_placeholder_is_no_personal_text(cell: str) -> None:
+    data = table({"Personal text": cell})
+
+    assert items(data) == items(table({}))
+    assert not warnings(data)
+
+
+def test_yes_or_no_is_no_description() -> None:
+    data = table({"Description in Markdown": "yes"})
+
+    assert items(data) == items(table({}))
+    assert "left out" in warnings(data)
+
+
 def test_optional_cells_make_no_row_an_error() -> None:
     data = "SKU,Name,Price,In stock\n,Hats,,ask\nA,Hat,5.00,2\nA,Hat,5.00,yes\n"
 

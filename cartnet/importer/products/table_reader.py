@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX, ITEM_ID_CHARACTERS_MAX
+from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.columns.column_contents import ColumnContents
 from cartnet.importer.fields.columns.column_names import FIELD_OF
 from cartnet.importer.fields.columns.known_platforms import PRICE_LIST
@@ -49,6 +50,7 @@ if TYPE_CHECKING:
 _ROWS_PER_STEP: Final = 2_000
 _SMALL_RATE: Final = re.compile(r"0\.[0-9]{1,2}")
 _NUMBER: Final = re.compile(r"\d+(\.\d+)?")
+_DIGIT: Final = re.compile(r"\d")
 _LINKED_FIELDS: Final = {"stock": "track_stock", "more_pictures": "pictures"}
 """The further field of an item that an optional column sets."""
 
@@ -157,6 +159,8 @@ class TableReader:
         # Whether all ids end in ".0", which shows that a program wrote them as floats.
         self._has_float_ids = not header.is_own_export
         self._first_number: str | None = None
+        # Whether a cell of the stock is a number that cannot mean yes or no.
+        self._has_quantities = False
         self._invalid_cell_notes: dict[str, Note] = {}
         # The fields in which two rows may differ, and still be copies of one product.
         free: set[str] = {FIELD_OF[role] for role in header.optional - {"name"}}
@@ -270,6 +274,8 @@ class TableReader:
             self._parsed.has_unknown_ids = True
             return
         self._prices.survey(row)
+        if not self._has_quantities and _DIGIT.search(stock := row.text("stock")):
+            self._has_quantities = yes_or_no(stock) is None
         item_id = row.own_id
         if self._has_float_ids and _NUMBER.fullmatch(item_id):
             self._has_float_ids = item_id.endswith(".0")
@@ -410,6 +416,7 @@ class TableReader:
                     f"{quoted(item_row.name)} has no letters or digits to make an id"
                     " from; give the row a SKU or another name",
                 )
+            self._check_optional_stock(item_row.row)
             price, former_price = self._prices.convert(item_row)
             fields = read_fields(item_row, self._context)
         except InvalidCell as error:
@@ -425,6 +432,19 @@ class TableReader:
         if self._has_guessed_groups and item_row.group and not has_option:
             item_row.row.notes.append(_GROUP_WITHOUT_OPTION)
         return StagedItem(price=price, compare_at_price=former_price, **fields)
+
+    def _check_optional_stock(self, row: ProductRow) -> None:
+        """Reject a cell under a title such as "In stock", unless it is a quantity.
+
+        A "yes" would make the stock unlimited, and a 1 for yes would replace it.
+        """
+        if "stock" not in self._header.optional or not (cell := row.text("stock")):
+            return
+        if not (self._has_quantities and _DIGIT.search(cell)):
+            reason = f"{quoted(cell)} may not be a quantity"
+            raise InvalidCell(
+                "stock", f"{reason}; to import it, choose the column as the stock"
+            )
 
     def _drop_optional_cell(self, row: ProductRow, error: InvalidCell) -> bool:
         """Replace an error with a warning, if its cell is in an optional column."""

@@ -30,6 +30,9 @@ def description_fields(item: ItemRow, context: Context) -> dict[str, str]:
     row, header = item.row, context.header
     short, long = row.text("short"), row.text("description")
     markdown = row.text("description_markdown")
+    if "description_markdown" in header.optional and yes_or_no(markdown) is not None:
+        reason = f"expected a description, not {quoted(markdown)}"
+        raise InvalidCell("description_markdown", reason)
     if flag := row.text("is markdown"):
         if yes_or_no(flag) is None:
             raise InvalidCell("is markdown", f"expected yes or no, not {quoted(flag)}")

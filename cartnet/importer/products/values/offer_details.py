@@ -28,6 +28,8 @@ if TYPE_CHECKING:
 _SHORT_DATE: Final = re.compile(r"\d\d-\d\d-\d\d")
 """Matches a date that may have its year first or last."""
 
+_PLACEHOLDER: Final = re.compile(r"[-–—./]+|none|null|n/?a", re.IGNORECASE)
+
 
 def offer_fields(row: ProductRow, context: Context) -> dict[str, Any]:
     """Return the fields that a row sets. In cartnet's export, empty cells clear them.
@@ -66,7 +68,11 @@ def _check_date(row: ProductRow, day: str, today: date) -> None:
 
 def _text_field_from_columns(row: ProductRow, header: Header) -> TextField | None:
     """Return the first text field, if its label and its rules have separate columns."""
-    labels = row.numbered("text label", header)
+    labels = {
+        number: label
+        for number, label in row.numbered("text label", header).items()
+        if not _PLACEHOLDER.fullmatch(label)
+    }
     if not labels:
         return None
     kinds = row.numbered("text kind", header)
