@@ -23,7 +23,7 @@ Read in this order::
     wxr.py          reads the posts of WordPress's own export
     appearance.py   finds the hidden rows and the number formats of an Excel file
     ods_layout.py   finds the same, and the merged cells, in a LibreOffice file
-    shown_cells.py  copies the values of merged cells, and adds the units of formats
+    shown_cells.py  copies the values of merged cells, and finds errors and units
     corrections.py  applies the user's corrections to the cells
     letters.py      converts between the positions and the letters of columns
     text.py         escapes formulas, shortens texts and quotes cells for messages

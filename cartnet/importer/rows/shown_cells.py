@@ -4,43 +4,87 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Final
+from decimal import Decimal
+from typing import Final, NamedTuple
 
 from cartnet.importer.rows.corrections import CorrectedText
 from cartnet.importer.rows.sheets import Cell, Row, Sheet
-from cartnet.importer.rows.workbooks import MergedCells
+from cartnet.importer.rows.workbooks import NO_RESULT, MergedCells
 
-_ERROR: Final = re.compile(r"#(N/?[ABDV]|DIV/0!|[^\d\s]+[!?]|##+)|(Err|Fehler):5\d\d")
+_ERROR_NAMES: Final = (
+    "NULL|REF|VALUE|NAME|NUM|SPILL|CALC|FIELD|BLOCKED|CONNECT|BUSY|UNKNOWN|ERROR"
+    "|WERT|BEZUG|ZAHL|KALK|VALEUR|NOM|NOMBRE|NUL|VALORE?|NOME|RIF|WAARDE|NAAM|VERW"
+    "|GETAL|LEEG|ARG|ADR|NAZWA|LICZBA|DIV/0|DEEL/0|DZIEL/0"
+    r"|(?=\S*[^\0-\x7f])\S+"  # Other languages, as in #¡VALOR!
+)
+_ERROR: Final = re.compile(
+    rf"#(N/?[ABDV]|({_ERROR_NAMES})[!?]|##+)|(Err|Fehler):5\d\d|{NO_RESULT}"
+)
 _FORMAT_PART: Final = re.compile(
     r'"([^"]*)"|\\(.)|\[\$([^]-]*)[^]]*\]|\[[^]]*\]|[_*].|(?i:general|e[-+])|;.*|(.)'
 )
 """Matches a part of a number format. Its groups hold the text that is displayed."""
 
 
-def is_error(text: str) -> bool:
-    """Return whether a cell shows a formula's error, such as ``#N/A`` or ``#REF!``."""
-    return _ERROR.fullmatch(text) is not None
+class FormattedNumber(Decimal):
+    """A number with a format such as ``0.00%`` or ``0 "items"``."""
+
+    number_format: str
+
+
+class ShownRow(NamedTuple):
+    """A row of a sheet.
+
+    :ivar own: its cells without the values of merged cells that begin elsewhere.
+    :ivar cells: its cells with those values.
+    """
+
+    number: int
+    own: Row
+    cells: Row
+
+    def is_continuation(self, columns: Iterable[int]) -> bool:
+        """Return whether the row shares merged cells, and adds nothing in ``columns``.
+
+        Such a row only has more room for the names or notes of the record above it.
+        """
+        own = (self.own[at] for at in columns if at < len(self.own))
+        return self.own != self.cells and all(cell == "" for cell in own)
+
+
+def explain_error(texts: Iterable[str]) -> str | None:
+    """Return a message for the owner if a text is a formula's error, such as #N/A."""
+    error = next(filter(_ERROR.fullmatch, texts), None)
+    if error == NO_RESULT:
+        return "A formula has no result. Open the workbook, and save it again."
+    return error and f"A cell shows the error {error}. Correct its formula."
 
 
 def shown_rows(
     sheet: Sheet, covered: Callable[[range], Sequence[int]] = lambda each: each[:1]
-) -> Iterator[tuple[int, Row]]:
-    """Yield a sheet's rows with their errors, units and merged cells.
+) -> Iterator[ShownRow]:
+    """Yield a sheet's rows with their errors, number formats and merged cells.
 
     :param covered: see :func:`fill_merged_cells`.
     """
     formats = sheet.number_formats()
 
-    def add_units(number: int, row: Row) -> Row:
-        return [_with_unit(c, formats.get((number, at))) for at, c in enumerate(row)]
+    def add_format(cell: Cell, number_format: str | None) -> Cell:
+        if isinstance(cell, Decimal) and number_format:
+            cell = FormattedNumber(cell)
+            cell.number_format = number_format
+        return cell
 
     rows = sheet.rows(with_errors=True)
     if formats:
-        rows = ((number, add_units(number, row)) for number, row in rows)
+        rows = (
+            (n, [add_format(cell, formats.get((n, at))) for at, cell in enumerate(row)])
+            for n, row in rows
+        )
     filled = fill_merged_cells(
         rows, sheet.merged_cells(), covered, lambda row: any(c != "" for c in row)
     )
-    return ((number, cells) for number, _, cells in filled)
+    return map(ShownRow._make, filled)
 
 
 def fill_merged_cells(
@@ -74,12 +118,17 @@ def fill_merged_cells(
         yield number, own_cells, cells
 
 
-def _with_unit(cell: Cell, number_format: str | None) -> Cell:
-    """Return a number as text, such as ``10%`` or ``5 €``, if its format has a unit."""
-    if isinstance(cell, str) or not number_format:
+def with_unit(cell: Cell, find_unit: Callable[[str], str | None]) -> Cell:
+    """Return a number as text, such as ``10%`` or ``5 €``, if its format has a unit.
+
+    :param find_unit: picks the unit from the words of a format that has no % sign.
+    """
+    if not isinstance(cell, FormattedNumber):
         return cell
-    parts = _FORMAT_PART.findall(number_format)
+    parts = _FORMAT_PART.findall(cell.number_format)
     if any(part[-1] == "%" for part in parts):  # In quotes, it does not scale.
         return f"{(cell * 100).normalize():f}%"
-    unit = re.sub(r"[\d\s#?@.,'\u2019()/+-]", "", "".join(map("".join, parts)))
+    shown = "".join(map("".join, parts))
+    words = re.sub(r"[\d\s#?@.,'\u2019()/+-]+", " ", shown).strip()
+    unit = "%" if "%" in words else find_unit(words)
     return f"{cell:f} {unit}" if unit else cell

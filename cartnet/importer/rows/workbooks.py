@@ -74,7 +74,7 @@ _CELL_REFERENCE: Final = re.compile(
 _FLOAT_FORMAT: Final = ".15g"
 """Excel shows 15 significant digits, but stores 8.59 as 8.5899999999999999."""
 
-_NO_RESULT: Final = "#UNCALCULATED!"
+NO_RESULT: Final = "#UNCALCULATED!"
 """The error that stands for a formula without a result, which would read as empty."""
 
 _MIB: Final = 1024**2
@@ -162,7 +162,7 @@ class Workbook:
             cells = [*margin, *map(to_cell, row)]
             if columns := uncalculated.get(number):
                 cells = [
-                    _NO_RESULT if at in columns else c for at, c in enumerate(cells)
+                    NO_RESULT if at in columns else c for at, c in enumerate(cells)
                 ]
             yield number, cells
 

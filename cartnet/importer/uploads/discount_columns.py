@@ -10,6 +10,10 @@ from typing import Final
 from cartnet.importer.rows.text import quoted
 from cartnet.importer.uploads.discount_terms import Cells
 
+_COUNT_TITLES: Final = "timesused timesusedintotal usagecount"
+_MARK_TITLES: Final = (
+    "redeemed spent usedon dateused redeemedon eingelöst eingelöstam benutzt verwendet"
+)
 _SYNONYMS: Final = {
     "code": "discountcode couponcode coupon promocode promotioncode voucher vouchercode"
     " posttitle gutschein gutscheincode rabattcode aktionscode codepromo kortingscode"
@@ -26,8 +30,7 @@ _SYNONYMS: Final = {
     "end": "enddate expires expiry expirydate expirationdate dateexpires ablaufdatum",
     "last day": "validuntil gültigbis",
     "usage limit": "usagelimitpercode maxuses",
-    "used": "timesused timesusedintotal usagecount redeemed spent usedon dateused"
-    " redeemedon eingelöst eingelöstam benutzt verwendet",
+    "used": f"{_COUNT_TITLES} {_MARK_TITLES}",
     "once per customer": "appliesoncepercustomer",
     "usage limit per user": "",
     "free shipping": "",
@@ -79,8 +82,8 @@ def by_column(titled: Iterable[tuple[str, str]], platform: str) -> Cells:
     """Sort a code's texts by column. ``unknown`` gets a line for each other title."""
     cells = defaultdict(str, platform=platform)
     for title, text in titled:
+        name = _simplify(title)
         if platform == "woocommerce":
-            name = _simplify(title)
             is_unlimited = name in _WOOCOMMERCE_LIMITS and re.fullmatch("0[.0]*", text)
             if is_unlimited or name in _WOOCOMMERCE_HARMLESS:
                 text = ""
@@ -88,6 +91,10 @@ def by_column(titled: Iterable[tuple[str, str]], platform: str) -> Cells:
                 text = f"@{text}"
         if (column := column_of(title)) and cells[column] in ("", text):
             cells[column] = text
+            if name in _MARK_TITLES.split():
+                cells["used as"] = "mark"
+            elif name in _COUNT_TITLES.split():
+                cells["used as"] = "count"
         elif text and not _HARMLESS.fullmatch(title):
             cells["unknown"] += f"{quoted(title or '(no title)')}\n"
     return cells

@@ -14,7 +14,7 @@ from typing import Final
 
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.rows.sheets import read_sheets
-from cartnet.importer.rows.shown_cells import is_error
+from cartnet.importer.rows.shown_cells import explain_error
 from cartnet.importer.rows.text import clean_cell
 from cartnet.importer.rows.wxr import is_wxr, read_posts
 from cartnet.importer.uploads.discount_columns import by_column, column_of
@@ -22,6 +22,7 @@ from cartnet.importer.uploads.discount_tables import Remarks, TableReader
 from cartnet.importer.uploads.discount_terms import Cells, Skipped
 
 _COUNT: Final = re.compile(r"([0-9]+([.,]00?)?)?")
+_PLACEHOLDER: Final = re.compile(r"(?i)[-\u2013?]+|[nk][/.]? ?a\.?|none|unknown|tbd")
 _NOT_UNUSED: Final = ("-1", "draft", "archived", "inactive", "unlisted")
 """Words that mean no in a product's column, but not in the column Used."""
 
@@ -34,7 +35,11 @@ _REQUIREMENTS: Final = (
     ("customers", "all", "The code is only for certain customers."),
     ("context", "all", "The code is only for certain customers or markets."),
     ("once per customer", r"[01]([.,]0+)?|\D+", "The limit per customer is above 1."),
-    ("usage limit per user", r"1([.,]0+)?|\D+", "The limit per customer is not 1."),
+    (
+        "usage limit per user",
+        r"1([.,]0+)?|\D+",
+        "The limit per customer can only be 1. For no limit, leave its cell empty.",
+    ),
     ("label", "", "The row is a total or a remark, and not a code."),
 )
 """The pattern that each column must match unless it is empty, and the reason if not."""
@@ -43,8 +48,10 @@ _REQUIREMENTS: Final = (
 def read_rows(data: bytes, remarks: Remarks) -> Iterator[Cells]:
     """Yield each code's cells, and add the file's other texts to ``remarks``."""
     if not is_wxr(data):
+        sheet = None
         for sheet in read_sheets(BytesIO(data), is_title=lambda t: bool(column_of(t))):
             yield from TableReader(sheet, remarks).read()
+        if sheet:  # Any sheet gives the comments of the whole workbook.
             remarks["Comments"] = {clean_cell(text): [] for text in sheet.comments()}
         return
     for post in read_posts(BytesIO(data), ["shop_coupon"]):
@@ -61,38 +68,58 @@ def read_rows(data: bytes, remarks: Remarks) -> Iterator[Cells]:
 def limit_vouchers(rows: list[Cells]) -> None:
     """Give one use to codes without a limit whose column Used ticks off vouchers.
 
-    It does if it has words or dates. In a table without limits, it also does if it has
-    empty cells, or only 0 and 1.
+    It does if it has words, dates or money, or any value under a title such as
+    Redeemed. In a table without limits, it also does if it has empty cells, or only 0
+    and 1. Times used never does, and a code that was used several times is no voucher.
     """
     tables = defaultdict(list)
     for cells in rows:
         has_value = any(map(cells.get, ("percent", "amount", "value", "free shipping")))
-        if "used" in cells and has_value and not cells["platform"]:
+        may_tick = not cells["platform"] and cells["used as"] != "count"
+        if "used" in cells and has_value and may_tick:
             tables[cells["table"]].append(cells)
     for table in tables.values():
-        marks = {c["used"] for c in table if not is_error(c["used"])} - {"-"}
+        texts = {cells["used"] for cells in table}
+        marks = {
+            t for t in texts if not (explain_error([t]) or _PLACEHOLDER.fullmatch(t))
+        }
         has_limits = any("usage limit" in cells for cells in table)
-        has_ticks = not has_limits and ("" in marks or marks == {"0", "1"})
-        if has_ticks or not all(map(_COUNT.fullmatch, marks)):
+        if (
+            not all(map(_COUNT.fullmatch, marks))
+            or any(map(_has_spent_money, table))
+            or (table[0]["used as"] == "mark" and any(marks))
+            or (not has_limits and ("" in marks or marks == {"0", "1"}))
+        ):
             for cells in table:
-                if not cells["usage limit"]:
+                is_reused = re.fullmatch(r"[2-9]|[1-9][0-9]+", cells["used"])
+                if not cells.get("usage limit") and not is_reused:
                     cells["usage limit"] = cells["voucher"] = "1"
+
+
+def _has_spent_money(cells: Cells) -> bool:
+    """Return whether a code for an amount has a number such as 50.00 under Used."""
+    is_amount = not cells["percent"] and "%" not in cells["value"]
+    return is_amount and re.fullmatch(r"[0-9]+[.,]00", cells["used"]) is not None
 
 
 def check_restrictions(cells: Cells) -> None:
     """Raise ``Skipped`` if a code may have a restriction that would be lost."""
     if row := cells["strange row"]:
         raise Skipped(f"Row {row} seems to have other titles. Rename or delete them.")
-    if error := next(filter(is_error, cells.values()), None):
-        raise Skipped(f"A cell shows the error {error}. Correct its formula.")
+    if error := explain_error(cells.values()):
+        raise Skipped(error)
     if cells["platform"] == "shopify" and not _SHOPIFY_COLUMNS.issubset(cells):
         raise Skipped("Some of Shopify's columns are missing. Export the codes again.")
     for column, pattern, reason in _REQUIREMENTS:
         if cells[column] and not re.fullmatch(pattern, cells[column].lower()):
             raise Skipped(reason)
     if titles := ", ".join(dict.fromkeys(cells["unknown"].splitlines())):
-        advice = "" if cells["platform"] else " Delete the columns that do not."
+        advice = "" if cells["platform"] else " If they do not, delete their columns."
         raise Skipped(f"These fields may restrict the code: {titles}.{advice}")
+    if cells["used as"] == "mark" and re.fullmatch(r"0*[1-9][\d.,]*", cells["used"]):
+        raise Skipped(
+            "The code has been used. If the column counts uses, call it Times used."
+        )
     if "usage limit" not in cells and yes_or_no(cells["used"] or "0") is not False:
         raise Skipped("The code has been used, and the file has no Usage limit.")
     if not _COUNT.fullmatch(used := cells["used"].lower()):

@@ -9,10 +9,11 @@ from functools import cache
 from itertools import zip_longest
 from typing import Final
 
+from cartnet.importer.fields.cells.currencies import currency_in
 from cartnet.importer.fields.cells.dates import names_month
 from cartnet.importer.fields.cells.flags import yes_or_no
-from cartnet.importer.rows.sheets import Sheet
-from cartnet.importer.rows.shown_cells import is_error, shown_rows
+from cartnet.importer.rows.sheets import Cell, Sheet
+from cartnet.importer.rows.shown_cells import explain_error, shown_rows, with_unit
 from cartnet.importer.rows.text import clean_cell, quoted, shorten
 from cartnet.importer.uploads.discount_columns import (
     NOTE_TITLE,
@@ -28,15 +29,21 @@ Remarks = defaultdict[str, dict[str, list[str]]]
 HEADINGS: Final = "Headings and other text"
 
 _VALUES: Final = ("percent", "amount", "value")
-_WORDS: Final = ("code", "status", "type", "value type")
+_WORDS: Final = ("status", "type", "value type")
+_ALIKE: Final = (
+    {"start", "end", "last day"},
+    {"free shipping", "once per customer", "exclude sale items"},
+)
+"""The columns that can share a cell that is merged sideways."""
+
 _DEFAULT_NAME: Final = re.compile(
     r"(Sheet|Tabelle|Feuil(le)?|Hoja|Foglio|Blad) ?\d+|(?i:codes|coupons|discounts)"
 )
-_VALUE: Final = re.compile(r"[^\W\d_]{0,3}\W*\d")
-_LABEL: Final = re.compile(
-    r"(?i:(sub)?total|sum|summe|gesamt|.*:)|Minimum|Limit|Expires|Mindestbestellwert"
-)
-"""Matches the first cell of a row such as ``Total,150``, which is not a code."""
+_NUMBER: Final = re.compile(r"(\D{0,4})\d[\d\s.,']*(\S*)")
+_TITLE_WORD: Final = re.compile(r"(?i)cards?|\w*karte|worth|value|balance|guthaben")
+_TOTAL: Final = re.compile(r"(?i)(sub)?total|sum|summe|gesamt")
+_LABEL: Final = re.compile(r".*:|Minimum|Limit|Expires|Mindestbestellwert")
+"""Matches the first cell of a row such as ``Minimum,50``, which is not a code."""
 
 
 class TableReader:
@@ -45,89 +52,131 @@ class TableReader:
     def __init__(self, sheet: Sheet, remarks: Remarks) -> None:
         self._sheet, self._remarks = sheet, remarks
         self._hidden = sheet.hidden_rows() or frozenset()
-        self._merged = sheet.merged_cells()
         self._struck_rows = cache(sheet.struck_rows)
-        self._header: list[str] = []
+        self._units: dict[int, str] = {}
         self._titles: list[str] = []
         self._columns: list[str] = []
         self._platform = self._table = self._strange_row = ""
 
     def read(self) -> Iterator[Cells]:
-        """Yield each code's cells. Their ``table`` tells the tables of a file apart."""
-        for number, cells in shown_rows(self._sheet, self._select_covered):
-            row = list(map(clean_cell, cells))
+        """Yield each code's cells."""
+        last_full_row = 0
+        for shown in shown_rows(self._sheet, self._select_covered):
+            number, own = shown.number, list(map(clean_cell, shown.own))
+            terms = (at for at in range(len(own)) if not self._is_note(at))
+            cells = shown.own if shown.is_continuation(terms) else shown.cells
+            row = [self._to_text(at, cell) for at, cell in enumerate(cells)]
             texts = list(dict.fromkeys(filter(None, row)))
-            if not texts or self._read_titles(number, row):
+            follows_gap = number > last_full_row + 1  # An empty row or a heading.
+            last_full_row = number if len(texts) > 1 else last_full_row
+            # A code may be called COUPON, but then it has a discount.
+            may_be_titles = not self._has_discount(own)
+            repeats = self._select(own, "code") == self._select(self._titles, "code")
+            if not texts or (
+                (may_be_titles or repeats) and self._read_titles(number, row)
+            ):
                 continue
-            if len(texts) == 1 and number in self._merged:  # A heading across columns.
-                row = row[: row.index(texts[0]) + 1]
             if not self._titles:
                 self._add_remark(HEADINGS, ", ".join(texts))
                 continue
             found = self._to_cells(number, row)
-            code = found["code"]
-            found["label"] = code if _LABEL.fullmatch(code) else ""
-            may_be_titles = len(texts) > 1 or column_of(texts[0])
-            is_doubted = may_be_titles and self._doubt_titles(number, row)
-            if is_doubted or len(texts) == 1 or " " in code or found["label"]:
+            if may_be_titles and self._looks_like_titles(own, follows_gap):
+                self._distrust_columns(number, own)
+            is_text = len(texts) == 1 or " " in found["code"] or found["label"]
+            if is_text or not (self._platform or self._has_discount(row)):
                 self._add_remark(HEADINGS, ", ".join(texts))
             yield found
         if not self._titles:
             self._add_name()
 
-    def _select_covered(self, columns: range) -> list[int]:
-        """Select the first column of a merged cell, and those that have terms."""
-        known = (at for at, column in enumerate(self._columns) if column)
-        return [columns.start, *(at for at in known if at in columns[1:])]
+    def _select_covered(self, merged: range) -> list[int]:
+        """Select the first column of a merged cell, and the others of its kind."""
+        columns = dict(enumerate(self._columns))
+        alike = next((a for a in _ALIKE if columns.get(merged.start) in a), ())
+        return [merged.start, *(at for at in merged[1:] if columns.get(at) in alike)]
+
+    def _is_note(self, at: int) -> bool:
+        return at < len(self._titles) and bool(NOTE_TITLE.fullmatch(self._titles[at]))
+
+    def _to_text(self, at: int, cell: Cell) -> str:
+        """Return a cell's text. A discount or a minimum gets its unit."""
+        column = self._columns[at] if at < len(self._columns) else ""
+        if column == "percent":
+            cell = with_unit(cell, currency_in)
+        elif column in (*_VALUES, "minimum"):  # 3 items must not become money.
+            cell = with_unit(cell, lambda words: currency_in(words) or words)
+        text = clean_cell(cell)
+        has_no_unit = at in self._units and re.fullmatch(r"[\d\s.,']+", text)
+        return f"{text} {self._units[at]}" if has_no_unit else text
+
+    def _select(self, row: list[str], *columns: str) -> list[str]:
+        pairs = zip(self._columns, row, strict=False)
+        return [text for column, text in pairs if column in columns]
+
+    def _has_discount(self, row: list[str]) -> bool:
+        ships_free = any(map(yes_or_no, self._select(row, "free shipping")))
+        return ships_free or any(map(_is_number, self._select(row, *_VALUES)))
 
     def _read_titles(self, number: int, row: list[str]) -> bool:
         """Begin a new table if a row has its titles, and return whether it has."""
-        # A code may be called COUPON, but then it has a value.
-        if self._titles and row != self._header and not _has_only_words(row):
-            return False
         titles = [shorten(title, 60) for title in row]
         if (platform := find_platform(titles)) == "shopify":
             titles = ["code" if each.lower() == "name" else each for each in titles]
         columns = list(map(column_of, titles))
-        others = set(titles if self._titles else columns) - {""}
-        if "code" not in columns or len(others) < 2:
+        if "code" not in columns or len(set(columns) - {""}) < 2:
             return False
-        self._header, self._titles, self._columns = row, titles, columns
+        self._titles, self._columns, self._units = titles, columns, {}
         self._platform, self._table = platform, f"{self._sheet.name}:{number}"
         self._strange_row = ""
         return True
 
-    def _doubt_titles(self, number: int, row: list[str]) -> bool:
-        """Stop trusting the titles if a row may have those of another table.
+    def _looks_like_titles(self, row: list[str], follows_gap: bool) -> bool:
+        """Tell unknown titles, such as ``Card,Worth``, from a code without discount."""
+        terms = self._select(row, "minimum", "usage limit", "start", "end", "last day")
+        code = "".join(self._select(row, "code"))
+        if re.fullmatch(r"\S*\d\S*", code) or any(map(_is_number, terms)):
+            return any(map(_is_title, self._select(row, *_VALUES)))
+        texts = set(row).difference(self._select(row, *_WORDS))
+        return follows_gap or any(map(_is_title, texts))
 
-        ``Card,Worth`` cannot be told from a code with an unreadable discount. So below
-        such a row, a discount needs its unit, and other columns become unknown. Below a
-        longer row whose first word looks like the others, no code is read.
+    def _distrust_columns(self, number: int, row: list[str]) -> None:
+        """Stop trusting the columns to which a row may give a new meaning.
+
+        A unit that fits its column, such as EUR under Amount, applies to the numbers
+        below it. Below any other word, a discount needs its own unit, and another
+        column becomes unknown. If the row has three or more cells that are capitalised
+        alike, even the codes may have moved, so none is read until known titles follow.
         """
-        code = "".join(row[self._columns.index("code") :][:1])
-        if re.fullmatch(r"\S*\d\S*", code) or not _has_only_words(row):
-            return False
-        doubted = [
-            at
-            for at, (column, text) in enumerate(zip(self._columns, row, strict=False))
-            if text and yes_or_no(text) is None and column not in _WORDS
-            if column or column_of(text)
-        ]
-        for at in doubted:
-            unknown = f"{shorten(row[at], 60)} (row {number})"
-            self._titles[at] = "discount" if self._columns[at] in _VALUES else unknown
+        code, has_new_title = "".join(self._select(row, "code")), False
+        for at, (column, text) in enumerate(zip(self._columns, row, strict=False)):
+            is_term = _is_number(text) or yes_or_no(text) is not None
+            if not text or is_term or column in ("code", *_WORDS, column_of(text)):
+                continue
+            self._units.pop(at, None)
+            fitting = ("percent",) if "%" in text else ("amount", "minimum")
+            if _is_unit(text) and column in fitting:
+                self._units[at] = text.strip("()")
+            else:
+                unknown = f"{shorten(text, 60)} (row {number})"
+                self._titles[at] = "discount" if column in _VALUES else unknown
+                has_new_title = True
         self._columns = list(map(column_of, self._titles))
-        words = list(filter(None, row))
-        if doubted and len(words) > 2 and code.isupper() == "".join(row).isupper():
+        is_alike = code.isupper() == "".join(row).isupper()
+        if has_new_title and sum(map(bool, row)) > 2 and is_alike:
             self._strange_row = str(number)
-        return bool(doubted)
 
     def _to_cells(self, number: int, row: list[str]) -> Cells:
         # A CSV row may lack its last cells if they are empty, unless it is exported.
         titled = list(zip_longest(self._titles, row, fillvalue=""))
-        titled = titled[: len(row)] if self._platform else titled
+        titled = titled[: len(row)] if self._platform == "shopify" else titled
         cells = by_column(titled, self._platform)
+        if self._platform == "woocommerce":  # People also write such a list by hand.
+            cells["platform"] = ""
         code = cells["code"] = cells["code"] or f"(row {number})"
+        # Nobody adds up percentages, so TOTAL with 10% is a code.
+        is_percentage = cells["percent"] or "%" in cells["value"]
+        is_total = _TOTAL.fullmatch(code) and not (is_percentage and code.isupper())
+        cells["label"] = code if is_total or _LABEL.fullmatch(code) else ""
         cells["table"], cells["strange row"] = self._table, self._strange_row
         main = (at for at, c in enumerate(self._columns) if c in ("code", *_VALUES))
         is_hidden = self._sheet.is_hidden or number in self._hidden
@@ -148,9 +197,23 @@ class TableReader:
             self._remarks[kind].setdefault(text, []).extend(codes)
 
 
-def _has_only_words(row: list[str]) -> bool:
-    """Return whether a row could be titles, because it has no amount, date or error."""
-    return not any(
-        is_error(text) or _VALUE.match(text) or names_month(text.replace(",", ""))
-        for text in row
-    )
+def _is_number(text: str) -> bool:
+    """Return whether a text is an amount, a date or an error, unlike ``1st use``."""
+    found = _NUMBER.match(text)
+    if found and all(currency_in(t) or t.lower() == t.upper() for t in found.groups()):
+        return True
+    return bool(explain_error([text])) or names_month(text.replace(",", ""))
+
+
+def _is_unit(text: str) -> bool:
+    return text.strip("()").upper() in ("%", currency_in(text))
+
+
+def _is_title(text: str) -> bool:
+    """Return whether a text is a unit, or a title such as ``Gift card value 2027``."""
+    words = [w for w in re.findall(r"[^\s()]+", text) if not re.search(r"\d", w)]
+    if words and (_is_unit(words[-1]) or _TITLE_WORD.fullmatch(words[-1])):
+        return True
+    # Free shipping is also what people write as a code's discount.
+    columns = set(map(column_of, [text, *words[-1:]])) - {"", "free shipping"}
+    return bool(columns or NOTE_TITLE.fullmatch(text))

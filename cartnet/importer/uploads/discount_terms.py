@@ -21,7 +21,19 @@ from cartnet.shop.discounts.results import Discount
 from cartnet.shop.settings.model import Settings
 
 Cells = defaultdict[str, str]
-"""The texts that describe a code, by column. A missing column is empty."""
+"""The texts that describe a code, by column. A missing column is empty.
+
+These keys are not columns:
+
+- ``platform``: the shop that exported the code, or nothing for a list.
+- ``table``: a name that tells the tables of a file apart.
+- ``unknown``: a line for each unknown column that has a value.
+- ``strange row``: the number of a row above that may have another table's titles.
+- ``label``: the code, if it seems to be the label of a total or a remark instead.
+- ``used as``: ``count`` under a title such as Times used, or ``mark`` under one such as
+  Redeemed, where a number may be money. It is empty under Used, which can be either.
+- ``voucher``: set if the code got a limit of one use because it is ticked off.
+"""
 
 
 class Skipped(Exception):
@@ -105,6 +117,9 @@ def _parse_time(cells: Cells, column: str, shop: Settings) -> int | None:
 def _with_iso_date(text: str) -> str:
     """Rewrite a text's date as ISO 8601, or raise ValueError if it is ambiguous."""
     if found := re.match(r"\d+([-/]|\. ?)\d+([-/]|\. ?)\d+", text):
+        # 30-12-31 may begin with its year, and 31.12.99 may be in the last century.
+        if not re.search(r"\d{4}|\. ?[0-5]\d$", found[0]):
+            raise ValueError(text)
         (day,) = set(possible_dates(found[0].replace(" ", ""), date.min)) - {date.min}
         return f"{day}{text[found.end() :]}"
     text = text.replace(", ", " ")

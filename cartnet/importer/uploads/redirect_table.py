@@ -12,7 +12,7 @@ from cartnet.importer.fields.columns.column_names import is_known_title
 from cartnet.importer.fields.feeds import read_feed
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import Sheet, read_sheets
-from cartnet.importer.rows.shown_cells import is_error, shown_rows
+from cartnet.importer.rows.shown_cells import explain_error, shown_rows
 from cartnet.importer.rows.wxr import is_wxr, read_posts
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.redirects.calls import REDIRECT_CHARACTERS_MAX, Target
@@ -22,11 +22,14 @@ from cartnet.shop.redirects.rules import REDIRECTS_MAX
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterator, Sequence
 
+_ADDRESS: Final = "( ?(url|path|address|page|link|adresse|pfad|seite))?"
 _SOURCE_TITLE: Final = re.compile(
-    r"(redirect ?)?from|(source|origin|old|request)( ?(url|path|address))?|path|url"
+    "(redirect ?)?from|path|url|(source|origin|old|request|alt(er?)?|von|quelle?"
+    f"|ancien(ne)?|oude?|antigu[ao]|origen|vecchi[ao]){_ADDRESS}"
 )
 _TARGET_TITLE: Final = re.compile(
-    r"(redirect ?)?to|(target|destination|new|redirect)( ?(url|path|address))?"
+    "(redirect ?)?to|(target|destination|new|redirect|neu(er?)?|nach|ziel"
+    f"|nouveau|nouvelle|cible|nieuwe?|nuev[ao]|destino|nuov[ao]){_ADDRESS}"
 )
 _PATTERN_MARKS: Final = {("regex", "1"), ("regex", "true"), ("format", "regex")}
 _DISABLED_MARKS: Final = {("status", "disabled"), ("command", "delete")}
@@ -64,14 +67,14 @@ class _Cells(NamedTuple):
 
     :ivar marks: the (column title, value) pairs that mark the redirect as disabled, or
         its old address as a pattern.
-    :ivar error: a formula's error, such as ``#N/A``, in any of these cells.
+    :ivar error: the message for a formula's error in any of these cells.
     """
 
     row: int
     source: str
     target: str
     marks: frozenset[tuple[str, str]] = frozenset()
-    error: str = ""
+    error: str | None = None
 
 
 class _BadRow(Exception):
@@ -128,12 +131,12 @@ def _find_cells(sheet: Sheet) -> Iterator[_Cells]:
     columns: tuple[int, int] | None = None
     titles: list[str] = []
     struck_rows = cache(sheet.struck_rows)
-    for number, row in shown_rows(sheet):
-        cells = [str(cell).strip() for cell in row]
+    for row in shown_rows(sheet):
+        number, cells = row.number, [str(cell).strip() for cell in row.cells]
         filled = [at for at, cell in enumerate(cells) if cell]
         if not filled:
             continue
-        if not any(map(_is_address, cells)) or columns is None:
+        if columns is None or not any(_is_address(str(c).strip()) for c in row.own):
             words = [re.sub(r"[\s_-]+", " ", cell.lower()) for cell in cells]
             if found := _titled_columns(words):
                 columns, titles = found, words
@@ -146,13 +149,15 @@ def _find_cells(sheet: Sheet) -> Iterator[_Cells]:
                 yield _Cells(number, cells[filled[0]], "")
                 continue
             columns = filled[0], filled[1]
+        if row.is_continuation(columns):
+            continue
         source, target = (cells[at] if at < len(cells) else "" for at in columns)
         titled = list(zip(titles, map(str.lower, cells), strict=False))
         marks = frozenset(titled) & _MARKS
         if number in struck_rows(columns):
             marks |= _DISABLED_MARKS
         deciding = (cells[at] for at, (t, _) in enumerate(titled) if t in _MARK_TITLES)
-        error = next(filter(is_error, [source, target, *deciding]), "")
+        error = explain_error([source, target, *deciding])
         yield _Cells(number, source, target, marks, error)
 
 
@@ -179,7 +184,7 @@ def _to_row(cells: _Cells, hosts: Collection[str], other_sites: bool) -> TableRo
 def _check(cells: _Cells, hosts: Collection[str], other_sites: bool) -> tuple[str, str]:
     """Return the source and the target of a row, or raise ``_BadRow``."""
     if cells.error:
-        raise _BadRow(f"A cell shows the error {cells.error}. Correct its formula.")
+        raise _BadRow(cells.error)
     if cells.marks & _DISABLED_MARKS:
         raise _BadRow("The file marks this redirect as disabled.")
     if cells.marks & _PATTERN_MARKS or _PATTERN.search(cells.source):

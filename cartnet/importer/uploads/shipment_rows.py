@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import cache
 from io import BytesIO
 from itertools import islice, product
 from typing import TYPE_CHECKING, Final, Literal
@@ -11,8 +12,8 @@ import msgspec
 
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.letters import column_letters
-from cartnet.importer.rows.sheets import Cell, Row, Sheet, read_sheets
-from cartnet.importer.rows.shown_cells import is_error, shown_rows
+from cartnet.importer.rows.sheets import Cell, Sheet, read_sheets
+from cartnet.importer.rows.shown_cells import ShownRow, explain_error, shown_rows
 from cartnet.importer.rows.text import clean_cell, shorten
 from cartnet.importer.uploads.label_marks import IN_NUMBER, find_marks, is_marked
 from cartnet.importer.uploads.tracking_numbers import (
@@ -121,60 +122,68 @@ def _read_sheet(sheet: Sheet, chosen: tuple[str, ...]) -> ShipmentReport | None:
         known = [t for t in titles if _is_title(t) or t in filter(None, chosen)]
         return len(known), len(words)
 
-    head = [list(map(_text, row)) for _, row in islice(shown_rows(sheet), _HEAD_ROWS)]
+    head = [list(map(_text, r.cells)) for r in islice(shown_rows(sheet), _HEAD_ROWS)]
     if not any(map(any, head)):
         return None
     titles = max(filter(any, head), key=rank)
     if not any(chosen):
-        titles = next((row for row in head if _find_positions(row, chosen)), titles)
+        titles = next((row for row in head if _find_new_table(row, chosen)), titles)
     columns = {column_letters(at): title for at, title in enumerate(titles)}
-    letters = [_find_column(columns, *c) for c in zip(chosen, _TITLES, strict=True)]
-    report = ShipmentReport(columns, letters[0], letters[1])
-    positions = [list(columns).index(letter) for letter in letters if letter]
-    if len(set(positions)) < len(letters):
-        report.tracking_column = None if report.order_column else letters[1]
+    order_at, tracking_at = _find_positions(titles, chosen)
+    order, tracking = (
+        None if at is None else column_letters(at) for at in (order_at, tracking_at)
+    )
+    report = ShipmentReport(columns, order, tracking)
+    if order_at is None or tracking_at is None or order_at == tracking_at:
+        report.tracking_column = None if order else tracking
         return report
     # Without titles, the first row is a parcel too.
-    start = 0 if _has_digit(titles[positions[1]]) else head.index(titles) + 1
+    start = 0 if _has_digit(titles[tracking_at]) else head.index(titles) + 1
     rows = islice(shown_rows(sheet), start, None)
-    found = _read_tables(rows, titles, positions, chosen)
+    found = _read_tables(sheet, rows, titles, (order_at, tracking_at), chosen)
     report.rows = _check_together(islice(found, SHIPMENT_ROWS_MAX + 1))
-    struck, hidden = sheet.struck_rows(positions), sheet.hidden_rows() or ()
+    hidden = sheet.hidden_rows() or ()
     for parcel in report.rows:
-        if parcel.row in struck:
-            parcel.reason = parcel.reason or "The row is struck out."
-        elif parcel.row in hidden and not parcel.reason:
+        if parcel.row in hidden and not parcel.reason:
             parcel.warning = "The row is hidden in the workbook."
     return report
 
 
 def _read_tables(
-    rows: Iterable[tuple[int, Row]],
+    sheet: Sheet,
+    rows: Iterable[ShownRow],
     titles: list[str],
-    positions: list[int],
+    positions: tuple[int, int],
     chosen: tuple[str, ...],
 ) -> Iterator[Parcel]:
     """Yield the parcels, each read by the nearest row of titles above it."""
-    read = _make_reader(titles, positions)
-    for number, row in rows:
-        texts = list(map(_text, row))
-        if any(map(_is_title, texts)) and (found := _find_positions(texts, chosen)):
-            read = _make_reader(texts, found)
-        elif parcel := read(number, texts):
-            yield parcel
+    read, struck_rows = _make_reader(titles, positions), cache(sheet.struck_rows)
+    for row in rows:
+        texts = list(map(_text, row.cells))
+        if any(map(_is_title, texts)) and (found := _find_new_table(texts, chosen)):
+            read, positions = _make_reader(texts, found), found
+        elif parcel := read(row.number, texts):
+            if row.number in struck_rows(positions):
+                parcel.reason = parcel.reason or "The row is struck out."
+            if parcel.reason == _VOIDED or not row.is_continuation(positions):
+                yield parcel
 
 
-def _find_positions(row: list[str], chosen: tuple[str, ...]) -> list[int] | None:
+def _find_positions(titles: list[str], chosen: tuple[str, ...]) -> list[int | None]:
     """Return the positions of the order and the tracking number in a row of titles."""
-    columns = {column_letters(at): title for at, title in enumerate(row)}
-    letters = [_find_column(columns, *c) for c in zip(chosen, _TITLES, strict=True)]
-    found = [list(columns).index(letter) for letter in letters if letter]
-    is_complete = len(set(found)) == len(letters)
-    return found if is_complete and not _has_digit(row[found[1]]) else None
+    return [_find_column(titles, *each) for each in zip(chosen, _TITLES, strict=True)]
+
+
+def _find_new_table(row: list[str], chosen: tuple[str, ...]) -> tuple[int, int] | None:
+    """Return the positions of both columns if a row has their titles."""
+    order_at, tracking_at = _find_positions(row, chosen)
+    if order_at is None or tracking_at is None or order_at == tracking_at:
+        return None
+    return None if _has_digit(row[tracking_at]) else (order_at, tracking_at)
 
 
 def _make_reader(
-    titles: list[str], positions: list[int]
+    titles: list[str], positions: tuple[int, int]
 ) -> Callable[[int, list[str]], Parcel | None]:
     """Return a function that reads a row, given the positions of its main cells."""
     titles = list(map(_simplify, titles))
@@ -197,9 +206,7 @@ def _make_reader(
         flags = _texts(row, marks)
         if is_marked(tracking, IN_NUMBER) or any(map(is_marked, flags, marks.values())):
             parcel.reason = parcel.reason or _VOIDED
-        elif error := next(filter(is_error, flags), None):
-            reason = f"A cell shows the error {error}. Correct its formula."
-            parcel.reason = parcel.reason or reason
+        parcel.reason = parcel.reason or explain_error(flags)
         return parcel
 
     return read
@@ -228,14 +235,12 @@ def _find_title(titles: list[str], patterns: Iterable[str]) -> int | None:
     )
 
 
-def _find_column(
-    columns: dict[str, str], choice: str, known: tuple[str, ...]
-) -> str | None:
-    if choice in columns:
-        return choice
-    letters = {_simplify(title): letter for letter, title in reversed(columns.items())}
+def _find_column(titles: list[str], choice: str, known: tuple[str, ...]) -> int | None:
+    if choice in (letters := list(map(column_letters, range(len(titles))))):
+        return letters.index(choice)
+    simple = list(map(_simplify, titles))
     wanted = [_simplify(choice)] if choice else known
-    return next((letters[title] for title in wanted if title in letters), None)
+    return next((simple.index(title) for title in wanted if title in simple), None)
 
 
 def _simplify(title: str) -> str:

@@ -11,9 +11,10 @@ import msgspec
 
 from cartnet.base.arithmetic import normalise_percent
 from cartnet.base.limits import LABEL_CHARACTERS_MAX
+from cartnet.importer.fields.cells.currencies import currency_in
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.products.values.taxes import to_class_name
-from cartnet.importer.rows.shown_cells import is_error
+from cartnet.importer.rows.shown_cells import ShownRow, explain_error, with_unit
 from cartnet.importer.rows.text import (
     clean_cell,
     one_line,
@@ -32,8 +33,6 @@ from cartnet.shop.tax_table.calls import PostcodePattern, PostcodeRateArgs
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
-
-    from cartnet.importer.rows.sheets import Row
 
 _WOOCOMMERCE: Final = {
     "country": "countrycode country",
@@ -59,6 +58,9 @@ _COLUMNS: Final = {
     for column, titles in [*_WOOCOMMERCE.items(), *_AVALARA.items(), *_MAGENTO.items()]
     for title in titles.split()
 }
+_MAIN: Final = {*_COLUMNS.values()} - {"name", "priority", "compound", "shipping"}
+"""The columns that make a row a rate of its own, even if it shares merged cells."""
+
 _REQUIRED: Final = (
     {"country": "Country", "region": "State", "postcode": "ZIP", "percent": "Rate %"},
     {"region": "State", "postcode": "ZipCode", "fraction": "EstimatedCombinedRate"},
@@ -98,12 +100,14 @@ def column_of(title: str) -> str:
     return _COLUMNS.get(re.sub(r"[\W_]", "", title.lower()), "")
 
 
-def read_rates(rows: Iterable[tuple[int, Row]]) -> Iterator[RateRow | TaxRowError]:
+def read_rates(rows: Iterable[ShownRow]) -> Iterator[RateRow | TaxRowError]:
     """Parse a sheet. It may have several rows of titles, as concatenated files do."""
     columns: list[str] = []
     bad_titles: TaxRowError | None = None
-    cleaned = ((number, list(map(clean_cell, row))) for number, row in rows if any(row))
-    for (number, cells), (_, below) in pairwise(chain(cleaned, [(0, list[str]())])):
+    cleaned = ((row, list(map(clean_cell, row.cells))) for row in rows if any(row.own))
+    end = ShownRow(0, [], []), list[str]()
+    for (row, cells), (_, below) in pairwise(chain(cleaned, [end])):
+        number = row.number
         filled = [cell for cell in cells if cell]
         has_number = any(cell[0].isdigit() for cell in filled)
         if not has_number and (titled := _find_columns(cells, below)):
@@ -111,6 +115,11 @@ def read_rates(rows: Iterable[tuple[int, Row]]) -> Iterator[RateRow | TaxRowErro
             if any(columns.count(each) > 1 for each in set(columns) - {""}):
                 yield TaxRowError(number, "Two titles mean the same. Remove one.")
         elif columns and filled:
+            if row.is_continuation(at for at, c in enumerate(columns) if c in _MAIN):
+                continue
+            for at, column in enumerate(columns[: len(cells)]):
+                if column in ("percent", "fraction"):
+                    cells[at] = clean_cell(with_unit(row.cells[at], currency_in))
             try:
                 yield _parse_row(number, _by_column(columns, cells))
             except BadCell as problem:
@@ -161,11 +170,13 @@ def _by_column(columns: list[str], cells: list[str]) -> dict[str, str]:
             f"The row must have {len(columns)} cells, not {len(cells)}."
             " Complete or remove it, and put quotes around cells that have commas."
         )
-    for column, cell in found.items():
-        if is_error(cell) and column == "name":
+    # Beside a postcode, the city is only a name.
+    has_postcode = any(map(str.isalnum, found["postcode"]))
+    for column in ("name", "city") if has_postcode else ("name",):
+        if explain_error([found[column]]):
             found[column] = ""
-        elif is_error(cell) and column not in ("", "compound"):
-            raise BadCell(f"A cell shows the error {cell}. Correct its formula.")
+    if error := explain_error(found[c] for c in found if c not in ("", "compound")):
+        raise BadCell(error)
     return found if "country" in columns else found | {"country": "US"}
 
 

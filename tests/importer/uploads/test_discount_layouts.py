@@ -25,6 +25,7 @@ TITLES = {
     "minimum": ["Minimum", "Mindestbestellwert"],
     "limit": ["Usage limit", "Max uses"],
     "used": ["Used", "Redeemed"],
+    "spent": ["Spent", "Redeemed", "Eingelöst"],
     "day": ["Last day", "Gültig bis"],
     "note": ["Note", "Bemerkung"],
 }
@@ -34,9 +35,11 @@ STRANGE_TITLES = {
     "minimum": "Basket",
     "limit": "Times",
     "used": "Gone",
+    "spent": "Gone",
     "day": "Deadline",
     "note": "For",
 }
+NUMBERED_TITLES = ["1st use", "Q1 notes", "2027 campaign"]
 CLEAR_DATES = [
     "{:%Y-%m-%d}",
     "{0.day}.{0.month}.{0.year}",
@@ -75,7 +78,8 @@ class RandomFile:
     def _make_page(self, n):
         is_named = self.is_workbook and self._happens()
         page = Page([], self._make_remark() if is_named else f"Sheet{n + 1}")
-        optional = ["minimum", self.random.choice(["limit", "used"]), "day", "note"]
+        uses = self.random.choice([["limit"], ["used"], ["limit", "spent"]])
+        optional = ["minimum", *uses, "day", "note"]
         width = self.random.randint(0, len(optional))
         for table in range(self.random.randint(1, 3)):
             value = self.random.choice(["discount", "percent", "amount"])
@@ -88,17 +92,18 @@ class RandomFile:
                 remarks.append(self._make_remark())
                 page.rows.append([Cell(remarks[-1], width=len(columns))])
             is_strange = table > 0 and self._goes_wrong(0.3)
-            page.rows.append(
-                [
-                    STRANGE_TITLES[each]
-                    if is_strange
-                    else self.random.choice(TITLES[each])
-                    for each in columns
-                ]
-            )
+            page.rows.append([self._make_title(each, is_strange) for each in columns])
+            if self._happens():
+                page.rows[-1].append(self.random.choice(NUMBERED_TITLES))
             for _ in range(self.random.randint(1, 3)):
                 self._add_codes(page, columns, remarks, is_strange)
         return page
+
+    def _make_title(self, column, is_strange):
+        if not is_strange:
+            return self.random.choice(TITLES[column])
+        title = STRANGE_TITLES[column]
+        return f"2027 {title.lower()}" if self._happens() else title
 
     def _add_codes(self, page, columns, remarks, is_strange):
         """Add a few codes with the same terms, some of whose cells are merged."""
@@ -108,6 +113,8 @@ class RandomFile:
             cells[column] = self._make_term(column, terms)
             if self._goes_wrong(0.05):
                 cells[column], terms["is_void"] = Cell("#N/A"), True
+        if "spent" in columns:
+            terms.setdefault("uses", 1)
         merged = [each for each in cells if self.is_workbook and self._happens()]
         is_doubtful = terms.pop("is_doubtful", False) or is_strange
         is_void = terms.pop("is_void", False)
@@ -149,6 +156,11 @@ class RandomFile:
             if word in ("yes", "x"):
                 terms["is_void"] = True
             return Cell(word)
+        if column == "spent":
+            if self._happens(0.5):
+                return Cell(self.random.choice([0, "0.00"]))
+            terms["is_void"] = True
+            return Cell(self.random.choice([30, "50.00", "12.50"]))
         if column == "day":
             day = date(2040, 1, 1) + timedelta(self.random.randrange(999))
             end = datetime(day.year, day.month, day.day, tzinfo=UTC) + timedelta(1)
@@ -197,3 +209,35 @@ def test_a_formula_without_a_result_is_not_an_empty_limit():
     report = plan_upload(as_xlsx(Page(rows)), SHOP, set(), 0, False, None)
 
     assert [each.code for each in report.discounts] == ["B"]
+    assert "save it again" in "".join(report.skipped)
+
+
+@pytest.mark.parametrize("save", [as_xlsx, as_ods])
+@pytest.mark.parametrize(
+    ("rows", "terms"),
+    [
+        ([["A", 10, Cell(50, width=2)]], {"minimum": 5000}),
+        ([["A", Cell(10, width=2)]], {}),
+        (
+            [["A", 10, Cell(50, "€ or more"), Cell(3, "x")]],
+            {"minimum": 5000, "uses": 3},
+        ),
+        (
+            [["A", 10, "", "", Cell("1970-01-02", width=2)]],
+            {"starts_at": 86_400, "ends_at": 2 * 86_400},
+        ),
+        ([[Cell("A", height=2), Cell(10, height=2)], [*[""] * 6, "Flyer"]], {}),
+        (
+            [
+                ["B", "", *[""] * 4, Cell("2027 campaign", height=2)],
+                ["Amount", "Code"],
+                [10, "A"],
+            ],
+            {},
+        ),
+    ],
+)
+def test_merged_cells_and_formats_change_no_other_term(save, rows, terms):
+    titles = ["Code", "Amount", "Minimum", "Usage limit", "Start", "Last day", "Note"]
+    report = plan_upload(save(Page([titles, *rows])), SHOP, set(), 0, False, None)
+    assert report.discounts == [Discount("A", amount=1000, **terms)]

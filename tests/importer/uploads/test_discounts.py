@@ -119,6 +119,24 @@ CREATED = [
     ("Code;Discount\nb;tbd\na;10%", {}),
     ("Code;Percent\nb;200\nAmount;Code\n10;a", AMOUNT),
     ("code,discount_type,coupon_amount,usage_limit\na,percent,10,0", {}),
+    ("Code;Percent;Note\nb;200;\nCode;Amount;1st use\na;10;", AMOUNT),
+    ("Code;Percent;Note\nb;200;\nCode;2027;Amount\na;;10", AMOUNT),
+    ("Code;Amount\n;EUR\na;10", AMOUNT),
+    ("Code;Amount;Note\nFREESHIP;free shipping;for all\na;10;", AMOUNT),
+    ("Code;Amount;Minimum\nWelcome;tbd;none\na;10;", AMOUNT),
+    ("Code;Amount;Minimum\n\nWelcome;tbd;50\na;10;", AMOUNT),
+    ("code,discount_type,coupon_amount,free_shipping\na,percent,10,0", {}),
+    ("code,discount_type,coupon_amount,free_shipping\na,percent,10,No", {}),
+    (
+        "code,discount_type,coupon_amount,free_shipping\na,percent,0,yes",
+        {"percent": None, "free_shipping": True},
+    ),
+    (plain(times_used=""), {}),
+    (plain(times_used="0") + "b;5%;1", {}),
+    (plain(usage_limit="", used="3") + "b;5%;;n/a", {}),
+    (plain(usage_limit="", used="") + "b;5%;;n/a", {}),
+    (plain(usage_limit="", redeemed="0") + "b;5%;;50", {"uses": 1}),
+    (plain() + "Total;10%\nTOTAL;10 EUR", {}),
     (plain(last_day="02.06.2030"), {"ends_at": utc("2030-06-02 22:00")}),
 ]
 SKIPPED = [
@@ -166,6 +184,20 @@ SKIPPED = [
     ("Code;Percent\n;Amount\na;75", "unit"),
     ("Code;Discount;Minimum\nGift card;Worth;Times\na;5%;1", "other titles"),
     ("Code;Discount;Minimum\nPIN;Worth;Times\na;5%;1", "Times"),
+    ("Code;Percent\nCard;2027 value\na;75", "unit"),
+    ("Code;Percent\n;EUR\na;75", "unit"),
+    ("Code;Amount\nWelcome;%\na;75", "unit"),
+    (plain(discount="50 EUR", usage_limit="", used="50.00"), "used up"),
+    ("Code;Percent\n\nTicket;Size\na;75", "unit"),
+    ("Code;Percent\nFor staff\nTicket;Size\na;75", "unit"),
+    ("Code;Amount\n;USD\na;75", "currency"),
+    (plain(usage_limit="", redeemed="50.00"), "has been used"),
+    (plain(usage_limit="", spent="30"), "has been used"),
+    (plain(usage_limit="99", spent="30"), "Times used"),
+    (plain(last_day="31.12.99"), "unclear"),
+    (plain(last_day="26-12-31"), "unclear"),
+    (plain(usage_limit_per_user="0"), "leave its cell empty"),
+    (plain(code="#REF!"), "#REF!"),
     (plain(code="", name="Anna"), "no spaces"),
     (table(name="a", value="-10.0", value_type="percentage"), "missing"),
     (plain(enabled="no"), "Enabled"),
@@ -193,6 +225,19 @@ def test_minimum_of_an_export_needs_confirmation():
         report = plan(file, trusts=False)
         assert (report.discounts, report.has_unclear_minimums) == ([], True)
         assert plan(file).discounts[0].minimum == 200
+
+
+def test_minimum_of_a_list_with_woocommerce_titles_needs_no_confirmation():
+    file = "code,discount_type,coupon_amount,minimum_amount\na,percent,10,2"
+    assert plan(file, trusts=False).discounts[0].minimum == 200
+
+
+@pytest.mark.parametrize(
+    "row", ["VOUCHER,,yes", "VOUCHER,5,,amount", "TOTAL,10%", "SUM,5%", "#SALE!,5%"]
+)
+def test_code_may_look_like_a_title_a_total_or_an_error(row):
+    report = plan(f"Code,Discount,Free shipping,Type\n{row}\nb,5%")
+    assert [each.code for each in report.discounts] == [row.split(",")[0], "B"]
 
 
 def test_amount_above_every_price_gets_a_warning():

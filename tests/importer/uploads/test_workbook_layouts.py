@@ -79,6 +79,52 @@ def test_parcels(save):
     assert len(parcels) == 8
 
 
+def test_name_beside_merged_cells_is_no_second_record(save):
+    def tall(*values):
+        return [Cell(value, height=2) for value in values]
+
+    rows = [
+        [*TAX_TITLES[:4], "Tax name"],
+        [*tall("US", "OH"), "43215", *tall(7), "Columbus"],
+        ["", "", "", "", "(city)"],
+    ]
+    report = tax_plan.plan_upload(save(Page(rows)), Settings()).report
+    assert [each.postcodes for each in report.examples] == [("43215",)]
+    assert not report.errors
+    rows = [["From", "To", "Note"], tall("/a", "/b"), ["", "", "Moved"]]
+    assert len(read_redirects(save(Page(rows)), [], False)) == 1
+    rows = [["Order", "Tracking", "Note"], tall(1, "A1"), ["", "", "Fragile"]]
+    assert len(read_parcels(save(Page(rows)), "", "").rows) == 1
+
+
+def test_error_in_a_city_matters_only_without_a_postcode(save):
+    rows = [
+        [*TAX_TITLES[:4], "City"],
+        ["US", "OH", "43215", 7, "#N/A"],
+        ["US", "OH", "", 7, "#N/A"],
+    ]
+    errors = tax_plan.plan_upload(save(Page(rows)), Settings()).report.errors
+    assert [each.row for each in errors] == [3]
+
+
+def test_redirects_under_german_titles_in_the_other_order(save):
+    rows = [["Alt", "Neu"], ["/a", "/b"], ["Neu", "Alt"], ["/d", "/c"]]
+    found = read_redirects(save(Page(rows)), [], False)
+    assert {each.source: each.target for each in found} == {"/a": "/b", "/c": "/d"}
+
+
+def test_each_table_of_parcels_has_its_own_struck_columns(save):
+    rows = [
+        ["Order", "Tracking"],
+        [Cell(1001, "order"), "A1"],
+        ["Note", "", "Order", "Tracking"],
+        ["", "", 2, Cell("B1", is_struck=True)],
+        [Cell("Late", is_struck=True), "", 3, "A2"],
+    ]
+    parcels = read_parcels(save(Page(rows)), "", "").rows
+    assert [each.order for each in parcels if not each.reason] == ["1001", "3"]
+
+
 def test_catalogue_shares_merged_cells_too(save):
     rows = [["SKU", "Name", "Price"], ["a", "Mug", Cell(5, height=2)], ["b", "Cup", ""]]
     assert [each.price for each in items(save(Page(rows)))] == [500, 500]
