@@ -101,6 +101,11 @@ def test_bad_value_is_a_warning(label: str) -> None:
     assert "left out" in warnings(data)
 
 
+@pytest.mark.parametrize("cell", ["1 May 2040", "May 1, 2040", "1. Mai 2040"])
+def test_date_may_name_its_month(cell: str) -> None:
+    assert items(table({"Pre-order date": cell}))[0].preorder_date == "2040-05-01"
+
+
 def test_bad_date_warns_of_the_consequence() -> None:
     assert "sold as in stock" in warnings(table({"Pre-order date": "soon"}))
     assert parse(table({"preorder_date": "soon"})).errors.count == 1

@@ -25,7 +25,7 @@ _SYNONYMS: Final = {
     " réduction korting descuento sconto",
     "value type": "discounttype",
     "minimum": "minimumamount minimumorder minimumpurchaserequirements minimumspend"
-    " minimumordervalue mindestbestellwert",
+    " minimumordervalue minorder minspend minordervalue mindestbestellwert",
     "start": "startdate firstday validfrom gültigab gültigvon",
     "end": "enddate expires expiry expirydate expirationdate dateexpires ablaufdatum",
     "last day": "validuntil gültigbis",
@@ -101,4 +101,4 @@ def by_column(titled: Iterable[tuple[str, str]], platform: str) -> Cells:
 
 
 def _simplify(title: str) -> str:
-    return re.sub(r"[\s_-]", "", title.lower()).rstrip(":?")
+    return re.sub(r"[\s._-]", "", title.lower()).rstrip(":?")

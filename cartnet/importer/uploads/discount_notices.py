@@ -54,7 +54,7 @@ def list_notices(
         yield f"Codes with a value in these unknown columns are skipped: {titles}."
     if vouchers := list_created(cells["code"] for cells in rows if cells["voucher"]):
         yield (
-            "The column Used seems to mark one-time vouchers, so these work once:"
+            "The file seems to tick off one-time vouchers, so these work once:"
             f" {vouchers}. For more uses, give them a Usage limit."
         )
     if any(each.once_per_customer for each in discounts):
@@ -62,8 +62,8 @@ def list_notices(
             "Codes that work once per customer start afresh: customers who used one in"
             " the old shop can use it once more."
         )
-    if any(each.uses is None for each in discounts):
-        yield "Codes without a usage limit work any number of times."
+    if unlimited := list_created(each.code for each in discounts if each.uses is None):
+        yield f"Codes without a usage limit work any number of times: {unlimited}."
 
 
 def quote(text: str) -> str:

@@ -18,18 +18,22 @@ from cartnet.importer.rows.shown_cells import explain_error
 from cartnet.importer.rows.text import clean_cell
 from cartnet.importer.rows.wxr import is_wxr, read_posts
 from cartnet.importer.uploads.discount_columns import by_column, column_of
-from cartnet.importer.uploads.discount_tables import Remarks, TableReader
+from cartnet.importer.uploads.discount_tables import PLACEHOLDER, Remarks, TableReader
 from cartnet.importer.uploads.discount_terms import Cells, Skipped
 
 _COUNT: Final = re.compile(r"([0-9]+([.,]00?)?)?")
-_PLACEHOLDER: Final = re.compile(r"(?i)[-\u2013?]+|[nk][/.]? ?a\.?|none|unknown|tbd")
 _NOT_UNUSED: Final = ("-1", "draft", "archived", "inactive", "unlisted")
 """Words that mean no in a product's column, but not in the column Used."""
 
+_RENAME_OR_DELETE: Final = (
+    " Give a column a known title, such as Minimum, or delete it if it restricts"
+    " nothing."
+)
 _SHOPIFY_COLUMNS: Final = frozenset(
     "minimum customers used status start end".split()
 ) | {"discount class", "once per customer", "usage limit"}
 _REQUIREMENTS: Final = (
+    ("status", "(?!hidden).*", "The code is hidden or struck out in the file."),
     ("status", "active|scheduled|publish", "The file marks the code as inactive."),
     ("discount class", "order|shipping", "The code is only for certain products."),
     ("customers", "all", "The code is only for certain customers."),
@@ -81,7 +85,7 @@ def limit_vouchers(rows: list[Cells]) -> None:
     for table in tables.values():
         texts = {cells["used"] for cells in table}
         marks = {
-            t for t in texts if not (explain_error([t]) or _PLACEHOLDER.fullmatch(t))
+            t for t in texts if not (explain_error([t]) or PLACEHOLDER.fullmatch(t))
         }
         has_limits = any("usage limit" in cells for cells in table)
         if (
@@ -113,8 +117,14 @@ def check_restrictions(cells: Cells) -> None:
     for column, pattern, reason in _REQUIREMENTS:
         if cells[column] and not re.fullmatch(pattern, cells[column].lower()):
             raise Skipped(reason)
-    if titles := ", ".join(dict.fromkeys(cells["unknown"].splitlines())):
-        advice = "" if cells["platform"] else " If they do not, delete their columns."
+    unknown = dict.fromkeys(cells["unknown"].splitlines())
+    if any(column_of(title.strip('"')) == "code" for title in unknown):
+        raise Skipped(
+            "The row has a second code, which is skipped too. Put tables below each"
+            " other."
+        )
+    if titles := ", ".join(unknown):
+        advice = "" if cells["platform"] else _RENAME_OR_DELETE
         raise Skipped(f"These fields may restrict the code: {titles}.{advice}")
     if cells["used as"] == "mark" and re.fullmatch(r"0*[1-9][\d.,]*", cells["used"]):
         raise Skipped(

@@ -27,6 +27,7 @@ Remarks = defaultdict[str, dict[str, list[str]]]
 """The texts that are not terms, by kind. Each has the codes it belongs to, if known."""
 
 HEADINGS: Final = "Headings and other text"
+PLACEHOLDER: Final = re.compile(r"(?i)[-\u2013?]+|[nk][/.]? ?a\.?|none|unknown|tbd")
 
 _VALUES: Final = ("percent", "amount", "value")
 _WORDS: Final = ("status", "type", "value type")
@@ -137,7 +138,12 @@ class TableReader:
         if re.fullmatch(r"\S*\d\S*", code) or any(map(_is_number, terms)):
             return any(map(_is_title, self._select(row, *_VALUES)))
         texts = set(row).difference(self._select(row, *_WORDS))
-        return follows_gap or any(map(_is_title, texts))
+        values = self._select(row, *_VALUES)
+        return (
+            follows_gap
+            or any(map(_is_title, texts))
+            or any(_are_alike(code, value) for value in values)
+        )
 
     def _distrust_columns(self, number: int, row: list[str]) -> None:
         """Stop trusting the columns to which a row may give a new meaning.
@@ -217,3 +223,11 @@ def _is_title(text: str) -> bool:
     # Free shipping is also what people write as a code's discount.
     columns = set(map(column_of, [text, *words[-1:]])) - {"", "free shipping"}
     return bool(columns or NOTE_TITLE.fullmatch(text))
+
+
+def _are_alike(code: str, value: str) -> bool:
+    """Return whether a row's code and discount are words written as titles would be."""
+    if PLACEHOLDER.fullmatch(value) or column_of(value) or yes_or_no(value) is not None:
+        return False
+    styles = {(text[:1].isupper(), text.isupper()) for text in (code, value)}
+    return bool(code and value) and len(styles) == 1

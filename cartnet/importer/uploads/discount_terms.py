@@ -13,7 +13,7 @@ from msgspec import UNSET
 
 from cartnet.base.arithmetic import normalise_percent
 from cartnet.importer.fields.cells.currencies import can_mean, currency_in
-from cartnet.importer.fields.cells.dates import date_parts, names_month
+from cartnet.importer.fields.cells.dates import parse_named_month
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.money import parse_number, to_minor_units
 from cartnet.importer.products.prices.sale_dates import possible_dates
@@ -48,7 +48,9 @@ def parse_terms(code: str, cells: Cells, shop: Settings, now: float) -> Discount
         raise Skipped("The code has expired.")
     uses = None
     if cells["usage limit"]:
-        uses = _parse_count(cells["usage limit"]) - _parse_count(cells["used"] or "0")
+        if not (limit := _parse_count(cells["usage limit"])):
+            raise Skipped("The usage limit is 0. For no limit, leave its cell empty.")
+        uses = limit - _parse_count(cells["used"] or "0")
         if uses <= 0:
             raise Skipped("The code is used up.")
     columns = "once per customer", "usage limit per user"
@@ -122,9 +124,4 @@ def _with_iso_date(text: str) -> str:
             raise ValueError(text)
         (day,) = set(possible_dates(found[0].replace(" ", ""), date.min)) - {date.min}
         return f"{day}{text[found.end() :]}"
-    text = text.replace(", ", " ")
-    if names_month(text) and re.search(r"\d{4}$", text):
-        first, second, year = date_parts(text)
-        month, day_of_month = (first, second) if text[0].isalpha() else (second, first)
-        return str(date(year, month, day_of_month))
-    return text
+    return str(parse_named_month(text) or text)

@@ -123,6 +123,10 @@ CREATED = [
     ("Code;Percent;Note\nb;200;\nCode;2027;Amount\na;;10", AMOUNT),
     ("Code;Amount\n;EUR\na;10", AMOUNT),
     ("Code;Amount;Note\nFREESHIP;free shipping;for all\na;10;", AMOUNT),
+    ("Code;Amount\nWELCOME;TBD\na;10", AMOUNT),
+    ("Code;Amount\nWELCOME;Ask Anna\na;10", AMOUNT),
+    ("Code;Amount\nShip;Free shipping\na;10", AMOUNT),
+    ("Code;Discount;Min. order\na;10%;50", {"minimum": 5000}),
     ("Code;Amount;Minimum\nWelcome;tbd;none\na;10;", AMOUNT),
     ("Code;Amount;Minimum\n\nWelcome;tbd;50\na;10;", AMOUNT),
     ("code,discount_type,coupon_amount,free_shipping\na,percent,10,0", {}),
@@ -171,7 +175,7 @@ SKIPPED = [
     (table(code="a", percent="10", type="fixed"), "unit"),
     (plain(minimum="3 PCS"), "minimum"),
     (plain(end="03/04/2031"), "unclear"),
-    (plain(usage_limit="0"), "used up"),
+    (plain(usage_limit="0"), "leave its cell empty"),
     (plain(usage_limit="9", used="1.000"), "whole numbers"),
     (plain(once_per_customer="maybe"), "yes or no"),
     (plain(used="yes"), "has been used"),
@@ -190,6 +194,10 @@ SKIPPED = [
     (plain(discount="50 EUR", usage_limit="", used="50.00"), "used up"),
     ("Code;Percent\n\nTicket;Size\na;75", "unit"),
     ("Code;Percent\nFor staff\nTicket;Size\na;75", "unit"),
+    ("Code;Percent\nTicket;Size\na;75", "unit"),
+    ("Code;Percent\nTICKET;SIZE\na;75", "unit"),
+    ("code;percent\nticket;size\na;75", "unit"),
+    ("Code;Percent;;Code;Amount\na;5;;b;75", "below each other"),
     ("Code;Amount\n;USD\na;75", "currency"),
     (plain(usage_limit="", redeemed="50.00"), "has been used"),
     (plain(usage_limit="", spent="30"), "has been used"),
@@ -243,6 +251,11 @@ def test_code_may_look_like_a_title_a_total_or_an_error(row):
 def test_amount_above_every_price_gets_a_warning():
     notice, _ = plan("Code,Amount\na,200\nb,1500").notices
     assert "every price in the shop: B. If the file counts cents" in notice
+
+
+def test_codes_without_a_limit_are_named():
+    (notice,) = plan("Code,Amount,Usage limit\na,5,1\nb,5,").notices
+    assert notice.endswith("any number of times: B.")
 
 
 @pytest.mark.parametrize("text", ["Redeemed", "Minimum,50", ",Staff only"])

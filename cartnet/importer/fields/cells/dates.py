@@ -1,8 +1,9 @@
-"""Recognises the dates that spreadsheets make of prices and SKUs."""
+"""Recognises dates, such as those that spreadsheets make of prices and SKUs."""
 
 from __future__ import annotations
 
 import re
+from datetime import date
 from typing import Final
 
 _MONTH_NAMES: Final = (
@@ -42,3 +43,16 @@ def date_parts(text: str) -> list[int]:
 def names_month(text: str) -> bool:
     """Return whether a text is a date with a month's name, such as "Dez 99"."""
     return any(map(str.isalpha, text)) and bool(date_parts(text))
+
+
+def parse_named_month(text: str) -> date | None:
+    """Return the date of a text such as "1 May 2030", or None for any other form.
+
+    :raises ValueError: if the text has no day, or one that does not exist.
+    """
+    text = text.replace(", ", " ")
+    if not (names_month(text) and re.search(r"\d{4}$", text)):
+        return None
+    first, second, year = date_parts(text)
+    month, day = (first, second) if text[0].isalpha() else (second, first)
+    return date(year, month, day)

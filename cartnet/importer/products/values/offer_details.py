@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from cartnet.base.limits import LABEL_CHARACTERS_MAX
+from cartnet.importer.fields.cells.dates import parse_named_month
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.products.edits import is_exported_date
@@ -114,6 +115,8 @@ def _date_cell(row: ProductRow) -> str:
 
 def _parse_date(text: str) -> str:
     """Also accept a date that a spreadsheet has reformatted, unless it is ambiguous."""
+    if named := parse_named_month(text.strip()):
+        return named.isoformat()
     (day,) = set(possible_dates(text.strip(), date.min))  # Else ValueError.
     return "" if day == date.min else day.isoformat()
 
