@@ -310,12 +310,15 @@ def test_staff_decide_whether_a_reported_transfer_is_a_second_one(browsers, shop
     modal = dialog(page, "Record another payment")
     modal.get_by_role("textbox").fill("T1")
     press(modal.get_by_role("textbox"), "Enter")
-    expect(modal).to_contain_text("already recorded")
-    modal.get_by_role("textbox").fill("T2")
-    press(modal.get_by_role("textbox"), "Enter")
     expect(region(page, "Notifications")).to_contain_text("Payment recorded.")
     (second,) = call("list_unmatched_payments")["payments"]
-    assert (second["reference"], second["amount"]) == ("T2", total)
+    assert (second["reference"], second["amount"]) == ("T1", total)
+
+    call("resolve_unmatched_payment", {**own, "reference": "T1"})
+    page.get_by_role("button", name="Record another payment").click()
+    modal.get_by_role("textbox").fill("T1")
+    press(modal.get_by_role("textbox"), "Enter")
+    expect(modal).to_contain_text("already recorded")
 
 
 def test_revenue_says_that_it_includes_test_payments(browsers, shop):

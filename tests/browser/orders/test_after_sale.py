@@ -258,7 +258,9 @@ def test_a_colleague_does_not_restock_exchanged_units_again(visit, shop):
     expect(dialog(ben, "Exchange items")).to_contain_text("1 left to exchange")
     confirm(dialog(ben, "Exchange items"), "Cancel")
     refund = open_refund_dialog(ben, original)
-    refund.get_by_label("Red cap").fill("1")
+    refund.get_by_label("Red cap").fill("1")  # This is the cap that was not exchanged.
+    expect(refund.get_by_label("Restock")).to_be_checked()
+    refund.get_by_label("Red cap").fill("2")
     expect(refund.get_by_label("Restock")).not_to_be_checked()
     expect(refund).to_contain_text(f"in an exchange (order {exchange['number']})")
     check_accessibility(ben)

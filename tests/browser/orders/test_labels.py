@@ -155,6 +155,7 @@ def test_warnings_of_a_withdrawal_and_a_second_label(browsers, shop):
 
     call("ship_order", {"order": order["id"], "tracking": "A1", "complete": False})
     open_view(page, "Orders")
+    page.reload()  # The list would show its earlier rows until it has loaded.
     field(page, "Select order 1").check()
     click(page, "Download addresses …")
     expect(page.get_by_text("already a parcel for order 1.")).to_be_visible()
