@@ -59,7 +59,7 @@ NEWER_CALLS = {
     "order_numbers/machine.py": 1,
     "orders/app_holds.py": 1,
     "orders/copies.py": 1,
-    "orders/corrections.py": 4,
+    "orders/corrections.py": 7,
     "orders/fulfilment.py": 5,
     "orders/invoicing.py": 4,
     "pages/rules.py": 2,

@@ -27,13 +27,16 @@ async def outcome(call):
 
 
 class CopyTests(DatabaseTestCase):
-    async def open(self, **settings):
-        self.addCleanup(until, is_reactor_idle)
+    async def start_processes(self):
         self.processes = [Process(self.engine, self.folder, []) for _ in range(2)]
         for process in self.processes:
             self.addCleanup(process.groups.stop)
             await process.open()
         self.shop = self.processes[0]
+
+    async def open(self, **settings):
+        self.addCleanup(until, is_reactor_idle)
+        await self.start_processes()
         await self.shop.staff(
             "change_settings", expected_version=0, **GERMANY, **settings
         )
@@ -137,6 +140,7 @@ class CopyTests(DatabaseTestCase):
                 self.connect().execute(sql)
 
         admit(versions.V11)
+        await self.start_processes()  # The others know that a minimum never falls.
         self.assertEqual((await report_twice())[0], ["due", "due"])
         admit(versions.V12)
         refunds, total = await report_twice()
