@@ -34,6 +34,7 @@ def check_totals(
 ) -> None:
     """Compare each order that was entered from a complete draft with its original."""
     drafts = []
+    exempt = _find_cancelled_exchanges(history)
     for each in history.operations:
         if each.outcome != "ok":
             continue
@@ -41,7 +42,8 @@ def check_totals(
             drafts.append(each.response["arguments"].items())
         if each.call == "create_order" and any(d <= each.args.items() for d in drafts):
             old, new = map(_to_key, (each.args["copied_from"], each.response["id"]))
-            if model.tax_terms[old] == model.tax_terms[new]:
+            is_exempt = each.args["copied_from"] in exempt
+            if model.tax_terms[old] == model.tax_terms[new] and not is_exempt:
                 original, copy = model.allocations[old], model.allocations[new]
                 tally.require(
                     "P10 a copy has its original's total and tax",
@@ -51,6 +53,19 @@ def check_totals(
                 tally.reached["a copy kept a discount"] += "discount" in each.response
             is_paid = {"replaces", "paid"} <= each.args.keys()
             tally.reached["a successor was entered as paid"] += is_paid
+
+
+def _find_cancelled_exchanges(history: OperationHistory) -> set[str]:
+    """Return the ids of the exchanges that may be cancelled, whose copies cost more."""
+    calls = history.operations
+    cancelled = {each.args["order"] for each in calls if each.call == "cancel_order"}
+    return {
+        each.response["id"]
+        for each in calls
+        if each.call == "create_order" and each.outcome == "ok"
+        if each.response["staff_entry"].get("returned")
+        if each.response["id"] in cancelled or each.response["status"] == "unpaid"
+    }
 
 
 def _to_key(order: str) -> tuple[str, int]:
