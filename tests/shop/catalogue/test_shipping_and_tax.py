@@ -208,8 +208,8 @@ def test_shopify() -> None:
 
 def test_other_titles_are_read_only_if_mapped() -> None:
     """Release 0.5.0 ignored such columns, whose values cartnet may not accept."""
-    text = "id,name,Tax class,Weight (grams)\na,A,Reduced rate,250\n"
+    text = "id,name,Tax class,Mass (grams)\na,A,Reduced rate,250\n"
     assert shipping_and_tax(text) == [(None, None, None)]
 
-    mapped = ImportOptions({"weight_grams": "Weight (grams)"})
+    mapped = ImportOptions({"weight_grams": "Mass (grams)"})
     assert shipping_and_tax(text, mapped) == [(None, 250, None)]
