@@ -76,7 +76,7 @@ class UpgradeAdmin:
 
     @property
     def is_unfinished(self) -> bool:
-        """Whether the shop is known to be upgraded, but to accept older releases."""
+        """True if an upgraded shop still accepts older releases, False if unknown."""
         if self._first_version is None:
             return False
         return max(self._first_version, self.minimum_version) < versions.NEWEST

@@ -402,7 +402,7 @@ class Comparison:
 
     @property
     def loses_variant_order(self) -> bool:
-        """Whether the file orders variants, but the shop cannot store that yet."""
+        """True if the file changes variant positions that the shop cannot store yet."""
         return self._refuses_positions and "variant_position" in self._changed_fields
 
     @property

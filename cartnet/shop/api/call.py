@@ -203,7 +203,7 @@ class Call(Generic[A, R, P]):
 
     @property
     def is_staff_write(self) -> bool:
-        """Whether staff or their programs change the shop with it."""
+        """True if this call changes the shop, and is for staff or their programs."""
         is_for_staff = self.right is not None or self.access == "operator"
         is_get = self.http is not None and self.http.startswith("GET ")
         is_audited_write = self.audit is not None and not (is_get or self.is_export)
