@@ -25,6 +25,11 @@ export async function matchCode(/** @type {string} */ text, /** @type {boolean} 
   return { all, item: matches?.[0] };
 }
 
+/** Return the words for an item's stock. A pre-order's stock is what customers may still order. */
+export function stockWords(/** @type {{ preorder_date?: string | null }} */ item) {
+  return item.preorder_date ? "left to order" : "in stock";
+}
+
 /** Create an element with an item's thumbnail, name and details, followed by `stock`. */
 export function describeItem(/** @type {any} */ item, /** @type {unknown} */ stock) {
   const src = item.picture && pictureUrl(item.picture, THUMBNAIL_WIDTHS.small);

@@ -19,6 +19,13 @@ export function optionText(pairs) {
   return pairs.map(([, value]) => value).join(" / ");
 }
 
+/** Return an item's name, with its options unless the name has them. */
+export function variantName(item) {
+  const options = optionText(optionsOf(item));
+  const isInName = (value) => lastWordAt(item.name.toLowerCase(), value.toLowerCase()) >= 0;
+  return !options || options.split(" / ").every(isInName) ? item.name : `${item.name} (${options})`;
+}
+
 /** Return the value of each of the form's fields for an item. A new item is `{}`. */
 export function formValues(item) {
   const { description = "", description_markdown: markdown, picture } = item;
@@ -115,7 +122,7 @@ export function nameFor(item, title, options) {
 }
 
 /** Return the position at which `words` last occur in a text as whole words, or -1. */
-export function lastWordAt(text, words) {
+function lastWordAt(text, words) {
   const escaped = words.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&");
   const pattern = new RegExp(`^(.*[^\\p{L}\\p{N}]|)${escaped}(?![\\p{L}\\p{N}])`, "su");
   return pattern.exec(text)?.[1].length ?? -1;

@@ -7,6 +7,7 @@ import { formatInteger, formatMoney, plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { listPromotions } from "../arranging/category_moves.js";
 import { getItems as fetchItems, findAllItems, getRevision } from "../items/item_api.js";
+import { variantName } from "../items/item_values.js";
 import { regularPrice } from "../items/sale_api.js";
 import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
 import { CheckboxField, openFormDialog } from "../widgets/form_dialog.js";
@@ -20,7 +21,6 @@ import {
   removeDialog,
   repriceDialog,
   showDialog,
-  variantName,
 } from "./selection_dialogs.js";
 
 const NAMED_EDITS_MAX = 10;

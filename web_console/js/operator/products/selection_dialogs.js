@@ -16,7 +16,7 @@ import { formatMoney, plural } from "../../lib/format.js";
 import { describeEffects, movedCategories } from "../arranging/category_moves.js";
 import { listCategories } from "../items/item_api.js";
 import { categoryPath } from "../items/item_fields.js";
-import { changesTo, lastWordAt, optionsOf, optionText } from "../items/item_values.js";
+import { changesTo, variantName } from "../items/item_values.js";
 import { regularPrice } from "../items/sale_api.js";
 import { fieldRow, SelectField } from "../widgets/fields.js";
 import { TextField } from "../widgets/form_dialog.js";
@@ -105,7 +105,7 @@ export function repriceDialog(getItems) {
     check: (text) => {
       if (kind().parse(text) === null) return `Enter ${kind().expected()}.`;
       const item = getItems().find((each) => priceOf(each) === null);
-      return item && `The price of ${item.name} would be negative or too high.`;
+      return item && `The price of ${variantName(item)} would be negative or too high.`;
     },
   });
   const free = h("p", { class: "hint warning", role: "status" });
@@ -132,13 +132,6 @@ export function repriceDialog(getItems) {
     }),
     outcome: "repriced",
   };
-}
-
-/** Return an item's name, with its options unless the name has them. */
-export function variantName(item) {
-  const options = optionText(optionsOf(item));
-  const isInName = (value) => lastWordAt(item.name.toLowerCase(), value.toLowerCase()) >= 0;
-  return !options || options.split(" / ").every(isInName) ? item.name : `${item.name} (${options})`;
 }
 
 /** The list of the items that an action will change. */
