@@ -195,3 +195,14 @@ def test_unusable_logo_is_left_out_and_tried_again_later(logos, bad):
 
     first, second = result_of(logos.get("a")), result_of(logos.get("b"))
     assert first.png != second.png
+
+
+def test_customers_mails_say_how_to_reach_the_shop():
+    settings = shop(footer_contact="help@shop.example\n030 1234", footer="Open Mondays")
+    for mail in (
+        customer_mail(settings, ORDER),
+        password_reset_mail(settings, "a@b", "ann", "https://shop.example/#/r", 0),
+    ):
+        for text in ("help@shop.example", "030 1234", "Open Mondays"):
+            assert text in mail.text
+            assert text in Document(mail.html()).text
