@@ -144,6 +144,7 @@ def test_orders_warn_of_a_backlog(browsers: Browsers, shop: ShopHelper) -> None:
     receiver = {"name": "mail to customers", "backlog_seconds": 300}
     page.route("**/receivers", lambda r: r.fulfill(json={"receivers": [receiver]}))
     page.reload()
+    page.get_by_text("Emails are going out late").click()
     expect(warning).to_be_visible()
     assert violations(page) == []
 

@@ -2,67 +2,121 @@
 
 import { MAIL_BACKLOG_SECONDS, MAILS_LISTED_MAX } from "../../../generated/constants.js";
 import { api, newIdempotencyKey } from "../../lib/api.js";
-import { h, setChildren } from "../../lib/dom.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { plural } from "../../lib/format.js";
+import { readStored, writeStored } from "../../lib/storage.js";
 import { toast } from "../../lib/toast.js";
-import { showErrorIn, warningNotice } from "../widgets/error_notice.js";
+import { showErrorIn } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { icon } from "../widgets/icons.js";
 import { attempt, attemptAsBusy } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
+import { todoRow } from "../widgets/todo.js";
 import { CHANGE_LABELS, orderName } from "./order_labels.js";
 
 const RECIPIENTS = { "mail to customers": "Customer", "mail to the owner": "Owner" };
 const ADVICE = {
   "mail to customers":
     "If the address is wrong, click “Correct details” on the order's page. Otherwise retry there, or contact the customer in another way.",
-  "mail to the owner": "Check [mail] owner in cartnet.ini, and then retry on the order's page.",
+  "mail to the owner":
+    "Ask whoever runs your server to check your address in [mail] owner. Then retry on the order's page.",
 };
 const EVENT_LABELS = { ...CHANGE_LABELS, invoice: "Invoice", credit_note: "Credit note" };
 
-/** Create a warning that appears while emails are held back, and can show their list. */
+const SUPPRESSED_ADVICE =
+  "Many unpaid orders had the same email address or network address. If they are real, send " +
+  "the emails from each order's page, and ask whoever runs your server to check " +
+  "[console] proxies and [mail] unpaid_per_client.";
+
+/** Create a to-do row that appears while emails are held back, and can show their list. */
 export function heldBackNotice(shop) {
   const mail = new UndeliveredMail(shop);
-  const list = h("div", { hidden: true }, mail.element);
-  const onclick = ({ currentTarget: button }) => {
-    list.hidden = !list.hidden;
-    button.ariaExpanded = String(!list.hidden);
-  };
-  const element = h(
-    "div",
-    { class: "stack", hidden: true },
-    warningNotice(
-      "Emails to customers were suppressed",
-      "Many unpaid orders had the same email address or network address. If they are real, send " +
-        "the emails from each order's page, and ask whoever runs your server to check " +
-        "[console] proxies and [mail] unpaid_per_client in cartnet.ini.",
-      h(
-        "button",
-        { type: "button", class: "button small", "aria-expanded": "false", onclick },
-        "Show the emails",
-      ),
-    ),
-    list,
-  );
+  const element = h("div", {});
+  const row = todoRow({
+    title: "Emails to customers were suppressed",
+    text: "Check whether their orders are real.",
+    label: "Show the emails",
+    details: [h("p", {}, SUPPRESSED_ADVICE), mail.element],
+  });
+  mail.onChange = (mails) =>
+    toggleRow(
+      element,
+      row,
+      mails.some((each) => each.held_back),
+    );
+  return { element, load: () => mail.load() };
+}
+
+/**
+ * Create a to-do row for all undelivered emails. An email to a wrong address stays listed for weeks,
+ * so the row can be dismissed in this browser until another email is delayed or fails.
+ */
+export function undeliveredNotice(shop) {
+  const mail = new UndeliveredMail(shop);
+  const element = h("div", {});
+  const title = h("span", {});
+  const advice = h("p", {}, SUPPRESSED_ADVICE);
+  const dismiss = h("button", { type: "button", class: "button small" }, "I have dealt with these");
+  const row = todoRow({
+    title,
+    text: "A customer may be missing a confirmation or payment details.",
+    label: "Show the emails",
+    details: [advice, mail.element, h("div", {}, dismiss)],
+  });
   mail.onChange = (mails) => {
-    element.hidden = !mails.some((each) => each.held_back);
+    const keys = mails.map((each) =>
+      [each.order, each.event, each.receiver, !each.retry_at].join(),
+    );
+    const dismissed = readStored("mail.dismissed", []);
+    const atLeast = mails.length < MAILS_LISTED_MAX ? "" : "At least ";
+    setText(title, `${atLeast}${plural(mails.length, "email was", "emails were")} not delivered`);
+    advice.hidden = !mails.some((each) => each.held_back);
+    toggleRow(
+      element,
+      row,
+      keys.some((key) => !dismissed.includes(key)),
+    );
+    dismiss.onclick = () => {
+      writeStored("mail.dismissed", keys);
+      row.remove();
+      document.getElementById("title").focus();
+    };
   };
   return { element, load: () => mail.load() };
 }
 
-/** Create a warning that appears while emails have been waiting for minutes. */
+/** Create a to-do row that appears while emails have been waiting for minutes. */
 export function backlogNotice() {
-  const element = h("div", { hidden: true });
+  const element = h("div", {});
+  const details = h("p", { class: "wrap-anywhere" });
+  const row = todoRow({
+    title: "Emails are going out late",
+    text: "Customers may not have their confirmations or payment details yet.",
+    label: "Details",
+    details,
+  });
   const load = async () => {
     const { receivers } = await api("GET", "/receivers").catch(() => ({}));
     if (!receivers) return; // The page reports outages.
     const seconds = Math.max(0, ...receivers.map((each) => each.backlog_seconds ?? 0));
-    const text =
-      `The oldest has been waiting for ${Math.floor(seconds / 60)} minutes. Nothing is lost, but ` +
-      "customers may not have their confirmations or payment details yet.";
-    element.hidden = seconds < MAIL_BACKLOG_SECONDS;
-    setChildren(element, warningNotice("Emails are going out late", text));
+    const outage = findOutage(receivers);
+    const state = outage
+      ? `Tell whoever runs your server that no email is going out: ${outage}`
+      : `The oldest has been waiting for ${Math.floor(seconds / 60)} minutes.`;
+    setText(details, `Nothing is lost. ${state}`);
+    toggleRow(element, row, outage !== null || seconds >= MAIL_BACKLOG_SECONDS);
   };
   return { element, load };
+}
+
+/** Return the reason why no email is going out, or null. */
+function findOutage(receivers) {
+  return receivers.find(({ name, blocked }) => name in RECIPIENTS && blocked)?.why ?? null;
+}
+
+/** Add or remove a row. A row that stays keeps its focus. */
+function toggleRow(parent, row, isShown) {
+  if (isShown !== parent.contains(row)) setChildren(parent, isShown && row);
 }
 
 /** A card that is hidden while all mail has been delivered. */
@@ -107,8 +161,7 @@ export class UndeliveredMail {
         api("GET", `/mail/undelivered?${new URLSearchParams(this.filter)}`),
         this.order ? api("GET", "/receivers") : { receivers: [] },
       ]);
-      const blockedReceiver = receivers.find(({ name, blocked }) => name in RECIPIENTS && blocked);
-      this.#show(mails, blockedReceiver?.why ?? null);
+      this.#show(mails, findOutage(receivers));
     });
   }
 

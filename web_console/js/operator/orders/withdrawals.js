@@ -6,6 +6,7 @@ import { plural } from "../../lib/format.js";
 import { errorNotice, warningNotice } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
 import { RequestSequence } from "../widgets/requests.js";
+import { todoRow } from "../widgets/todo.js";
 import { withdrawalCard } from "./withdrawal_card.js";
 import { WithdrawalSelection } from "./withdrawal_selection.js";
 
@@ -52,17 +53,18 @@ export function orderWithdrawals(shop, order) {
   return panel;
 }
 
-/** Create the panel that warns of open statements. */
+/** Create the to-do row that warns of open statements. */
 export function openWithdrawalsNotice() {
   return new WithdrawalsPanel(
     { resolved: false },
     ({ withdrawals: { length }, next }) =>
       length > 0 &&
-      warningNotice(
-        `${next ? "More than " : ""}${plural(length, "open withdrawal")}`,
-        "Check before you ship these orders. A refund is usually due within 14 days.",
-        h("a", { class: "button small", href: "#withdrawals" }, "View withdrawals"),
-      ),
+      todoRow({
+        title: `${next ? "More than " : ""}${plural(length, "open withdrawal")}`,
+        text: "Check before you ship these orders. A refund is usually due within 14 days.",
+        label: "View withdrawals",
+        href: "#withdrawals",
+      }),
   );
 }
 
