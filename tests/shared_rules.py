@@ -297,7 +297,7 @@ RULES: Final = {
         lambda price, highest, regular: part_of_card(
             "item-price", price=price, price_max=highest, compare_at_price=regular
         ),
-        "shop/catalogue/live_values.js",
+        "shop/items/live_values.js",
         f"""(m, price, highest, regular) => ({LIVE_CARD})(m, ".item-price", [
           {{ price, compare_at_price: regular, stock: 1 }},
           {{ price: highest, stock: 1 }},
@@ -324,7 +324,7 @@ RULES: Final = {
         lambda prior: part_of_card(
             "item-price", price=500, compare_at_price=900, prior_price=prior
         ),
-        "shop/catalogue/live_values.js",
+        "shop/items/live_values.js",
         f"""(m, prior_price) => ({LIVE_CARD})(m, ".item-price", [
           {{ price: 500, compare_at_price: 900, prior_price, stock: 1 }},
         ])""",
@@ -343,7 +343,7 @@ RULES: Final = {
         lambda price, content: part_of_card(
             "unit-price", price=price, net_content=content
         )[1],
-        "shop/catalogue/live_values.js",
+        "shop/items/live_values.js",
         f"""(m, price, net_content) =>
           ({LIVE_CARD})(m, ".unit-price", [{{ price, net_content, stock: 1 }}])[1]""",
         [
@@ -361,7 +361,7 @@ RULES: Final = {
     ),
     "stock on a card": Rule(
         lambda stock: part_of_card("data-stock", stock=stock),
-        "shop/catalogue/live_values.js",
+        "shop/items/live_values.js",
         f'(m, stock) => ({LIVE_CARD})(m, "[data-stock]", [{{ price: 1, stock }}])',
         [
             (0, ["badge dot bad", "Sold out"]),

@@ -5,13 +5,14 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
+
 from cartnet.base.resources import resource
 
 SCRIPTS = resource("web_console").resolve() / "js"
-OPERATOR = SCRIPTS / "operator"
 IMPORT = re.compile(r'\b(?:from |import |import\(\s*)"(\.[^"]+)"')
 
-LAYERS = (
+OPERATOR_LAYERS = (
     (".",),
     ("new_order",),
     ("accounts", "apps", "books", "settings"),
@@ -25,28 +26,55 @@ LAYERS = (
 )
 """The operator's folders, top first. Those of one layer may not import each other."""
 
-DEPTHS = {
-    (OPERATOR / name).resolve(): depth
-    for depth, layer in enumerate(LAYERS)
-    for name in layer
-}
+SHOP_LAYERS = (
+    ("main.js",),
+    ("pages.js",),
+    ("catalogue", "checkout", "orders"),
+    ("cart",),
+    ("accounts", "items"),
+    (".",),
+    ("../lib",),
+    ("../../generated",),
+)
+"""The storefront's folders, below the two scripts that put its views together."""
+
+LAYERS = {"operator": OPERATOR_LAYERS, "shop": SHOP_LAYERS}
 
 
-def may_import(folder: Path, other: Path) -> bool:
-    return other == folder or (other in DEPTHS and DEPTHS[other] > DEPTHS[folder])
+def layer_depths(page: str) -> dict[Path, int]:
+    return {
+        (SCRIPTS / page / name).resolve(): depth
+        for depth, layer in enumerate(LAYERS[page])
+        for name in layer
+    }
 
 
-def test_layers_list_every_folder() -> None:
-    listed = {folder for folder in DEPTHS if folder.is_relative_to(OPERATOR)}
-    assert listed == {script.parent for script in OPERATOR.rglob("*.js")}
+def may_import(script: Path, imported: Path, depths: dict[Path, int]) -> bool:
+    own, other = (
+        each if each in depths else each.parent for each in (script, imported)
+    )
+    return other == own or (other in depths and depths[other] > depths[own])
 
 
-def test_scripts_import_only_lower_layers() -> None:
+@pytest.mark.parametrize("page", LAYERS)
+def test_layers_list_every_folder(page: str) -> None:
+    root = SCRIPTS / page
+    listed = {
+        path
+        for path in layer_depths(page)
+        if path.is_relative_to(root) and not path.is_file()
+    }
+    assert listed == {script.parent for script in root.rglob("*.js")}
+
+
+@pytest.mark.parametrize("page", LAYERS)
+def test_scripts_import_only_lower_layers(page: str) -> None:
+    depths = layer_depths(page)
     forbidden = [
         f"{script.relative_to(SCRIPTS)} imports {path}"
-        for folder in DEPTHS
-        for script in sorted(folder.glob("*.js"))
+        for script in sorted(SCRIPTS.rglob("*.js"))
+        if script.parent in depths
         for path in IMPORT.findall(script.read_text("utf-8"))
-        if not may_import(folder, (folder / path).resolve().parent)
+        if not may_import(script, (script.parent / path).resolve(), depths)
     ]
     assert forbidden == []

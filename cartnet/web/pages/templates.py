@@ -196,7 +196,7 @@ def _update_from_0_6(source: str) -> str:
 
 
 def _expected_text(day: str, today: str) -> str:
-    """Say when a pre-order is expected, as ``js/shop/catalogue/preorders.js`` does."""
+    """Say when a pre-order is expected, as ``js/shop/items/preorders.js`` does."""
     if day < today:
         text = _("Delayed, was expected on %(date)s")
     else:

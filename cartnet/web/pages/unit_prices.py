@@ -1,7 +1,7 @@
 """Calculates an item's price per kilogram, litre or other unit from its net content.
 
 The base units are those of Directive 98/6/EC, article 2(b), and the piece.
-``js/shop/catalogue/unit_prices.js`` writes the same texts when a price changes.
+``js/shop/items/unit_prices.js`` writes the same texts when a price changes.
 """
 
 from __future__ import annotations

@@ -13,8 +13,6 @@ import {
 import { formatInteger, formatMoney, isolateText } from "../../lib/format.js";
 import { gettext, interpolate, interpolateNodes, ngettext } from "../../lib/i18n.js";
 import { toast } from "../../lib/toast.js";
-import { lowStockText } from "../catalogue/live_values.js";
-import { preorderNote } from "../catalogue/preorders.js";
 import {
   emptyState,
   errorNotice,
@@ -27,7 +25,8 @@ import {
   unavailableState,
 } from "../components.js";
 import { cartErrorText } from "../error_texts.js";
-import { unpaidOrderNotice } from "../orders/unpaid_order_notice.js";
+import { lowStockText } from "../items/live_values.js";
+import { preorderNote } from "../items/preorders.js";
 import { thumbnail } from "../picture.js";
 import { itemUrl } from "../router.js";
 import { isStockPublic } from "../settings.js";
@@ -36,6 +35,7 @@ import { hasTextProblem, lineTexts } from "./line_texts.js";
 import { totalOf } from "./offer.js";
 import { cartPriceNote, freeShippingHint, isTotalOpen } from "./price_notes.js";
 import { shippingPrice } from "./totals.js";
+import { unpaidOrderNotice } from "./unpaid_order_notice.js";
 
 /** Build the cart panel inside the page's cart section. */
 export function cartPanel(shop, section) {

@@ -5,9 +5,9 @@ import { setAttribute, setText } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
 import { interpolate, ngettext } from "../../lib/i18n.js";
 import { cartForm } from "../cart/cart_form.js";
+import { showLiveValues } from "../items/live_values.js";
+import { showPreorderDate } from "../items/preorders.js";
 import { itemIds } from "../server_page.js";
-import { showLiveValues } from "./live_values.js";
-import { showPreorderDate } from "./preorders.js";
 
 /** Adopt the card of one product. */
 export function productCard(shop, element) {

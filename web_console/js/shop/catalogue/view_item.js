@@ -11,10 +11,10 @@ import { toast } from "../../lib/toast.js";
 import { cartForm } from "../cart/cart_form.js";
 import { textBox } from "../cart/text_box.js";
 import { stepper } from "../components.js";
+import { showLiveValues } from "../items/live_values.js";
+import { showPreorderDate } from "../items/preorders.js";
 import { isPlainClick, replaceUrl } from "../router.js";
 import { fetchPage, itemIds, RETRY_MS, replaceContent } from "../server_page.js";
-import { showLiveValues } from "./live_values.js";
-import { showPreorderDate } from "./preorders.js";
 import { productCard } from "./product_card.js";
 
 // Everyone who has the page open sees a change at the same moment, so spread out their requests.

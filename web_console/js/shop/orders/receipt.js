@@ -7,7 +7,7 @@ import { customerLines, labelledValues, paymentMethodName } from "../../lib/invo
 import { trackingLink } from "../../lib/tracking_links.js";
 import { personalText } from "../cart/line_texts.js";
 import { totalRows } from "../cart/totals.js";
-import { preorderNote } from "../catalogue/preorders.js";
+import { preorderNote } from "../items/preorders.js";
 import { statusBadge } from "./order_labels.js";
 
 /**

@@ -3,7 +3,7 @@
 import { announceError } from "../../lib/announce.js";
 import { gettext } from "../../lib/i18n.js";
 import { Store } from "../../lib/store.js";
-import { checkPayment, startPayment } from "../orders/order_api.js";
+import { checkPayment, startPayment } from "./order_api.js";
 
 /**
  * The card payment of the order in the page's URL.
