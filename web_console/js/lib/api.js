@@ -51,8 +51,10 @@ export function newIdempotencyKey() {
 /**
  * Call the API, and resolve to the parsed JSON response, or to null if it is empty.
  *
- * @param {"GET" | "POST" | "PUT" | "PATCH" | "DELETE"} method
- * @param {string} path the path below /api/v1, with a leading slash; the caller must URL-encode
+ * @template {Api.Method} Method
+ * @template {string} Path
+ * @param {Method} method
+ * @param {Path} path the path below /api/v1, with a leading slash; the caller must URL-encode
  *   user input
  * @param {object} [options]
  * @param {unknown} [options.body]
@@ -61,6 +63,7 @@ export function newIdempotencyKey() {
  *   out of the URL
  * @param {AbortSignal} [options.signal]
  * @param {number} [options.timeout] in milliseconds
+ * @returns {Promise<Api.Response<Method, Path>>}
  * @throws ApiError
  */
 export async function api(
