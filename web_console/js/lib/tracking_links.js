@@ -7,8 +7,8 @@ import { parseUrl } from "./input.js";
 /**
  * Return a tracking number as a link, if it is a URL or its shipping method has a tracking URL.
  * @param {string} text
- * @param {{ shipping_method?: { id: string } }} order
- * @param {{ id: string, tracking_url?: string }[]} methods the shop's shipping methods
+ * @param {Pick<Api.Order, "shipping_method">} order
+ * @param {Api.ShippingMethod[]} methods the shop's shipping methods
  */
 export function trackingLink(text, order, methods = []) {
   const template = methods.find(({ id }) => id === order.shipping_method?.id)?.tracking_url;

@@ -68,7 +68,7 @@ export class Staff {
     }, revert);
   }
 
-  #showStaff(/** @type {{ user: string, rights: string[] }[]} */ staff) {
+  #showStaff(/** @type {Api.StaffMember[]} */ staff) {
     if (!staff.length) {
       setChildren(
         this.staff,

@@ -12,12 +12,6 @@ import { Poller } from "../widgets/poller.js";
 import { section, table } from "../widgets/sections.js";
 import { findFreeName, holdsField, paymentsField, SCOPES } from "./app_fields.js";
 
-/**
- * @typedef {{ at: number, request: string, message: string }} Refusal
- * @typedef {{ name: string, scope: string, payments: boolean, used_at: number | null,
- *   holds?: boolean, refusals: Refusal[], ignored?: Refusal[] }} App
- */
-
 /** The Apps view. */
 export class Apps {
   title = "Apps";
@@ -76,7 +70,7 @@ export class Apps {
     this.poller.stop();
   }
 
-  /** @param {{ apps: App[] }} response */
+  /** @param {Api.Apps} response */
   #show({ apps }) {
     this.problem.replaceChildren();
     if (JSON.stringify(apps) === this.#shown) return; // Redrawing would lose the focus.
@@ -100,7 +94,7 @@ export class Apps {
   /**
    * @param {HTMLElement} parent
    * @param {string} label
-   * @param {App[]} apps
+   * @param {Api.App[]} apps
    * @param {"refusals" | "ignored"} list
    */
   #showRequests(parent, label, apps, list) {
@@ -138,7 +132,7 @@ export class Apps {
     });
   }
 
-  /** @param {{ name: string, consumer_key: string, consumer_secret: string }} key */
+  /** @param {Api.NewAppKey} key */
   #showKey(key) {
     this.poller.start();
     const values = { "Consumer key": key.consumer_key, "Consumer secret": key.consumer_secret };

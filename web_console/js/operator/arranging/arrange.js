@@ -17,7 +17,10 @@ import { icon } from "../widgets/icons.js";
 import { Poller } from "../widgets/poller.js";
 import { backLink, section } from "../widgets/sections.js";
 
-/** @typedef {any} Product a result of `findItems` */
+/**
+ * @typedef {Api.Product} Product
+ * @typedef {Product & { index: number }} Row a product with its place in the list
+ */
 
 const DESCRIPTION =
   "Drag products, or use the arrows. Numbered ones come first in the shop and in each category, " +
@@ -26,7 +29,7 @@ const TOO_MANY = `At most ${ITEM_IDS_MAX} products can have a number. Remove one
 const SCROLL_MARGIN_PX = 140;
 
 const keyOf = (/** @type {Product} */ { group, id }) => (group ? `group ${group}` : `item ${id}`);
-const isPlaced = (/** @type {Product} */ product) => product?.position;
+const isPlaced = (/** @type {Product | undefined} */ product) => product?.position;
 
 function describeProduct(/** @type {Product} */ product) {
   const id = product.variants ? plural(product.variants, "variant") : product.id;
@@ -82,9 +85,9 @@ export class Arrange {
     this.rows.show(products.map((each, index) => ({ ...each, index })));
   }
 
-  #createRow = (/** @type {Product} */ product) => {
+  #createRow = (/** @type {Row} */ product) => {
     const name = titleOf(product);
-    /** @type {(label: string, symbol: string, onclick: () => void) => any} */
+    /** @type {(label: string, symbol: string, onclick: () => void) => HTMLElement} */
     const button = (label, symbol, onclick) => {
       const names = { title: label, "aria-label": `${label}: ${name}` };
       return h(
@@ -101,26 +104,26 @@ export class Arrange {
     ];
     const number = h("span", { class: "num" });
     const grip = h("div", { class: "grip" }, icon("grip"), number);
-    const onpointerdown = (/** @type {any} */ event) => {
+    const onpointerdown = (/** @type {PointerEvent & { target: Element }} */ event) => {
       // A finger must still be able to scroll the page.
       const isHandle =
         event.pointerType === "mouse" || (event.isPrimary && grip.contains(event.target));
       if (isHandle && !event.button && !event.target.closest("button")) this.#drag(product, event);
     };
     const element = h("li", { onpointerdown }, grip, describeProduct(product), buttons);
-    const update = (/** @type {Product} */ { index }) => {
+    const update = (/** @type {Row} */ { index }) => {
       product.index = index;
       setText(number, index < this.#count ? index + 1 : "");
-      buttons[0].ariaDisabled = index === 0 && this.#count > 0;
-      buttons[1].ariaDisabled = index === 0;
-      buttons[2].ariaDisabled = index === this.#products.length - 1;
-      buttons[3].ariaDisabled = index >= this.#count;
+      buttons[0].ariaDisabled = String(index === 0 && this.#count > 0);
+      buttons[1].ariaDisabled = String(index === 0);
+      buttons[2].ariaDisabled = String(index === this.#products.length - 1);
+      buttons[3].ariaDisabled = String(index >= this.#count);
     };
     return { element, update };
   };
 
   /** Let a row follow the pointer, and move its product when the pointer is released. */
-  #drag(/** @type {Product} */ product, /** @type {PointerEvent} */ start) {
+  #drag(/** @type {Row} */ product, /** @type {PointerEvent} */ start) {
     const [{ list }, { element }] = [this, this.rows.get(keyOf(product))];
     let [y, to, frame] = [start.clientY, product.index, 0];
     const follow = () => {
@@ -139,7 +142,7 @@ export class Arrange {
     this.stop();
     list.setPointerCapture(start.pointerId);
     const listeners = new AbortController();
-    const track = (/** @type {any} */ { type, pointerId, clientY }) => {
+    const track = (/** @type {PointerEvent} */ { type, pointerId, clientY }) => {
       if (pointerId !== start.pointerId) return;
       y = clientY;
       if (type === "pointermove") return;
@@ -150,7 +153,7 @@ export class Arrange {
       this.#show();
     };
     // The list can lose its capture, and then misses a release outside it.
-    for (const type of ["pointermove", "pointerup", "pointercancel"])
+    for (const type of /** @type {const} */ (["pointermove", "pointerup", "pointercancel"]))
       addEventListener(type, track, { signal: listeners.signal });
     follow();
   }
@@ -167,7 +170,7 @@ export class Arrange {
     this.list.querySelector(":focus-visible")?.scrollIntoView({ block: "nearest" });
   }
 
-  #unplace(/** @type {Product} */ product) {
+  #unplace(/** @type {Row} */ product) {
     if (product.index >= this.#count) return;
     const others = this.#products.toSpliced(product.index, 1);
     this.#set(others.toSpliced(this.#count - 1, 0, product), this.#count - 1);

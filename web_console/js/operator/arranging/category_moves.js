@@ -7,23 +7,21 @@ import { plural } from "../../lib/format.js";
 import { categoryPath } from "../items/item_fields.js";
 import { listSales, regularPrice } from "../items/sale_api.js";
 
-/**
- * @typedef {import("../items/sale_api.js").Item} Item
- * @typedef {import("../items/sale_api.js").Selection &
- *   import("../items/sale_api.js").Exclusions & { sale?: string, code?: string }} Promotion
- */
+/** @typedef {Partial<Omit<Api.ListedSale, keyof Api.Discount> & Api.Discount>} Promotion */
 
-function pathAndAncestors(category = "") {
+function pathAndAncestors(/** @type {Api.Item["category"]} */ category) {
   /** @type {string[]} */
-  const levels = categoryPath(category).split(CATEGORY_SEPARATOR);
+  const levels = categoryPath(category ?? "").split(CATEGORY_SEPARATOR);
   return levels.map((_, index) => levels.slice(0, index + 1).join(CATEGORY_SEPARATOR));
 }
 
 /**
  * Return an item's categories, with `to` in place of those within `from`, or else of the main one.
- * @type {(item: Item, from: string | undefined, to: string) => Partial<Item>}
+ * @type {(item: Api.Item, from: string | undefined, to: string) => Partial<Api.Item>}
  */
-export function movedCategories({ category = "", extra_categories: extra = [] }, from, to) {
+export function movedCategories(item, from, to) {
+  const category = item.category ?? "";
+  const extra = item.extra_categories ?? [];
   const replace = (path = "") => (from && pathAndAncestors(path).includes(from) ? to : path);
   const [main, ...others] = new Set([from ? replace(category) : to, ...extra.map(replace)]);
   return { category: main, extra_categories: others.filter(Boolean) };
@@ -31,7 +29,7 @@ export function movedCategories({ category = "", extra_categories: extra = [] },
 
 /**
  * Return whether a sale or a code includes an item, like the server's `DatedSale.applies_to`.
- * @type {(promotion: Promotion, item: Item) => boolean}
+ * @type {(promotion: Promotion, item: Api.Item) => boolean}
  */
 export function appliesTo(promotion, item) {
   const { categories, groups, items, excluded_categories: excluded } = promotion;
@@ -50,15 +48,15 @@ export function appliesTo(promotion, item) {
 export async function listPromotions(/** @type {boolean} */ withCodes) {
   const [{ sales }, codes] = await Promise.all([
     listSales(),
-    withCodes && api("GET", "/discounts"),
+    withCodes ? api("GET", "/discounts") : null,
   ]);
-  const all = [...sales, ...(codes.discounts ?? [])];
+  const all = [...sales, ...(codes?.discounts ?? [])];
   return all.filter(({ ends_at: end }) => (end ?? Infinity) > Date.now() / 1000);
 }
 
 /**
  * Return a sentence for each promotion that a move takes items out of, or puts items into.
- * @type {(promotions: Promotion[], moves: [before: Item, after: Item][]) => string[]}
+ * @type {(promotions: Promotion[], moves: [before: Api.Item, after: Api.Item][]) => string[]}
  */
 export function describeEffects(promotions, moves) {
   return promotions.flatMap((promotion) => {

@@ -5,15 +5,12 @@ import { CATEGORY_SEPARATOR } from "../../../generated/constants.js";
 import { h } from "../../lib/dom.js";
 import { describeSelection, NameFields } from "./selection_fields.js";
 
-/**
- * @typedef {import("../items/sale_api.js").Sale} Sale
- * @typedef {import("./selection_fields.js").Names} Names
- */
+/** @typedef {import("./selection_fields.js").Names} Names */
 
 /** @type {["categories", "groups", "items"]} */
 const KINDS = ["categories", "groups", "items"];
 
-/** @type {(sale: import("../items/sale_api.js").Exclusions | null) => Names} */
+/** @type {(sale: Api.ListedSale | null) => Names} */
 const exclusionsOf = (sale) => ({
   categories: sale?.excluded_categories ?? [],
   groups: sale?.excluded_groups ?? [],
@@ -21,7 +18,7 @@ const exclusionsOf = (sale) => ({
 });
 
 /** Describe a sale's exclusions, as in "Except Vouchers", or return "" if it has none. */
-export function describeExclusions(/** @type {Sale} */ sale) {
+export function describeExclusions(/** @type {Api.ListedSale} */ sale) {
   const names = exclusionsOf(sale);
   return KINDS.some((kind) => names[kind].length > 0) ? `Except ${describeSelection(names)}` : "";
 }
@@ -35,7 +32,7 @@ export class ExclusionFields {
   );
   fields = this.#names.fields;
 
-  /** @param {Sale | null} sale */
+  /** @param {Api.ListedSale | null} sale */
   constructor(sale) {
     const isRunning = sale?.state === "running";
     this.stored = exclusionsOf(sale);
@@ -70,18 +67,18 @@ export class ExclusionFields {
 
 /**
  * Return whether an item is among some categories, groups and items.
- * @param {import("../items/sale_api.js").Item} item
+ * @param {Api.Item} item
  * @param {Names} names
  */
-export function isNamed({ id, group = "", category = "", extra_categories = [] }, names) {
+export function isNamed({ id, group, category, extra_categories }, names) {
   const levels = (/** @type {string} */ path) =>
     path.split(CATEGORY_SEPARATOR).map((level) => level.trim());
-  const paths = [category, ...extra_categories].flatMap((path) =>
+  const paths = [category ?? "", ...(extra_categories ?? [])].flatMap((path) =>
     levels(path).map((_, at, all) => all.slice(0, at + 1).join(CATEGORY_SEPARATOR)),
   );
   return (
     names.items.includes(id) ||
-    names.groups.includes(group) ||
+    names.groups.includes(group ?? "") ||
     paths.some((path) => names.categories.includes(path))
   );
 }

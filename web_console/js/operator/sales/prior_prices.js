@@ -16,7 +16,7 @@ const PERIOD_SECONDS = 30 * 24 * 3600;
 /**
  * Create a warning if the recorded prices do not cover the last 30 days.
  * @param {Shop} shop
- * @param {import("../items/sale_api.js").SaleList} list
+ * @param {Api.ListedSales} list
  */
 export function historyWarning(shop, { recorded_since: recordedSince }) {
   const now = Date.now() / 1000;
@@ -43,7 +43,7 @@ export function settingWarning(/** @type {Shop} */ { info }) {
   );
 }
 
-/** @param {import("../items/sale_api.js").SaleList} list */
+/** @param {Api.ListedSales} list */
 export function sizeWarning({ large_during_sales: isLarge }) {
   return (
     isLarge &&
@@ -55,7 +55,7 @@ export function sizeWarning({ large_during_sales: isLarge }) {
   );
 }
 
-/** @param {{ shop: Shop, account: any }} context */
+/** @param {{ shop: Shop, account: import("../accounts/account.js").StaffAccount }} context */
 export function reductionsSection({ shop, account }) {
   const field = new CheckboxField("prior_prices", "Show the lowest price of the previous 30 days", {
     hint: "It replaces the struck-through price. If it is not higher, no reduction is shown.",
@@ -82,7 +82,7 @@ export function reductionsSection({ shop, account }) {
       "In the EU, a reduction must be based on the lowest price in the 30 days before it.",
     fields: [field, notice],
     content: [field.element, loss, history, notice.element],
-    update(/** @type {{ prior_prices?: boolean, sale_notice_days?: number | null }} */ saved) {
+    update(/** @type {Api.Settings} */ saved) {
       if (saved.sale_notice_days === null && !notice.input.placeholder) showDefault();
       loss.hidden = !field.value || Boolean(saved.prior_prices);
       if (field.value && history.hidden)

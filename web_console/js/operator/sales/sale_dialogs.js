@@ -14,10 +14,7 @@ import { SalePreview } from "./sale_preview.js";
 import { rejectRenamed, SelectionFields } from "./selection_fields.js";
 import { UnreducedItems } from "./unreduced_items.js";
 
-/**
- * @typedef {import("../widgets/shop.js").Shop} Shop
- * @typedef {import("../items/sale_api.js").Sale} Sale
- */
+/** @typedef {import("../widgets/shop.js").Shop} Shop */
 
 /** No sale has this name, because `nameField` refuses it. */
 const PREVIEW_NAME = "...";
@@ -27,8 +24,8 @@ const path = (/** @type {string} */ name) => `/sales/${encodeURIComponent(name)}
 /**
  * Open the dialog for a sale's terms. A running sale takes only another end, and exclusions.
  * @param {Shop} shop
- * @param {Sale | null} sale null to create one
- * @param {import("../items/sale_api.js").SaleList} list
+ * @param {Api.ListedSale | null} sale null to create one
+ * @param {Api.ListedSales} list
  * @param {() => void} done
  */
 export function editSale(shop, sale, list, done) {
@@ -43,7 +40,7 @@ export function editSale(shop, sale, list, done) {
   const start = new TimeField("starts_at", "Starts", shop, sale?.starts_at, {
     hint: "Leave empty to start now.",
   });
-  const end = new TimeField("ends_at", "Ends", shop, sale?.ends_at, {
+  const end = new TimeField("ends_at", "Ends", shop, sale?.ends_at ?? undefined, {
     missing: (!sale || sale.ends_at) && "Enter a date and a time.", // The API allows no end.
     check: () => end.value <= start.value && "The end must be after the start.",
   });
@@ -68,7 +65,7 @@ export function editSale(shop, sale, list, done) {
   const unreduced = new UnreducedItems();
   const draw = () => {
     setText(period, describePeriod(shop, start.value, end.value));
-    setText(notice, describeNotice(shop, list.notice_days, start.value));
+    setText(notice, describeNotice(shop, list.notice_days ?? Infinity, start.value));
     notice.hidden = sale?.state === "running";
     setText(overlap, describeOverlap(others, start.value, end.value));
     preview.show(selection.isEmpty ? null : selection.value, exclusions.names, percent.value);
@@ -109,7 +106,7 @@ function ignoreEnter(event) {
   if (event.key === "Enter" && event.target instanceof HTMLInputElement) event.preventDefault();
 }
 
-/** @param {Sale[]} others */
+/** @param {Api.ListedSale[]} others */
 function nameField(others) {
   return new TextField("sale", "Name", {
     maxlength: ITEM_ID_CHARACTERS_MAX,
@@ -135,15 +132,15 @@ function describePeriod({ info }, start, end) {
   return `${times} in the shop's time zone (${timeZone}).`;
 }
 
-/** @type {(shop: Shop, days?: number, start?: number) => string} */
-function describeNotice(shop, days = Infinity, start = 0) {
+/** @type {(shop: Shop, days: number, start?: number) => string} */
+function describeNotice(shop, days, start = 0) {
   const time = start - days * 24 * 3600;
   const when = time > Date.now() / 1000 ? `on ${shop.formatDateTime(time)}` : "as soon as you save";
   const reason = ", in the product feed. Set the notice period under Settings → Reductions";
   return `The prices become public ${when}${start ? reason : ""}.`;
 }
 
-/** @type {(others: Sale[], start?: number, end?: number) => string} */
+/** @type {(others: Api.ListedSale[], start?: number, end?: number) => string} */
 function describeOverlap(others, start = Date.now() / 1000, end = 0) {
   const names = others
     .filter((each) => each.starts_at < end && start < (each.ends_at ?? Infinity))
@@ -189,7 +186,7 @@ class TimeField extends TextField {
 
 /**
  * Ask for confirmation, and then remove a scheduled sale or end a running one.
- * @param {Sale} sale
+ * @param {Api.ListedSale} sale
  * @param {() => void} done
  */
 export function removeSale({ sale, state }, done) {

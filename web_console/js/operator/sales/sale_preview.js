@@ -10,9 +10,8 @@ import { attempt, RequestSequence } from "../widgets/requests.js";
 import { isNamed } from "./exclusion_fields.js";
 
 /**
- * @typedef {import("../items/sale_api.js").Item} Item
- * @typedef {Required<import("../items/sale_api.js").Selection>} Selection
- * @typedef {{ items: Item[], next?: string | null }} Page
+ * @typedef {Required<import("./selection_fields.js").Selection>} Selection
+ * @typedef {Pick<Api.FoundItems, "items"> & Partial<Api.FoundItems>} Page
  */
 
 /** A table with the first items of each category and product in a selection. */
@@ -39,7 +38,7 @@ export class SalePreview {
   async show(selection, excluded, percent) {
     this.#percent = percent;
     const isOutdated = this.#loads.start();
-    /** @type {Item[]} */
+    /** @type {Api.Item[]} */
     let items = [];
     let summary = "The preview could not be loaded.";
     const forgetPages = () => this.#pages.clear();
@@ -48,7 +47,7 @@ export class SalePreview {
       const found = new Map(pages.flatMap((page) => page.items).map((item) => [item.id, item]));
       items = [...found.values()].filter((item) => !isNamed(item, excluded)).map(withoutSale);
       if (selection?.exclude_reduced)
-        items = items.filter(({ price, compare_at_price: usual = 0 }) => usual <= price);
+        items = items.filter(({ price, compare_at_price: usual }) => (usual ?? 0) <= price);
       const isSample = pages.some(({ next }) => next);
       summary = `Preview: ${isSample ? "the first " : ""}${plural(items.length, "item")}`;
     }, forgetPages);

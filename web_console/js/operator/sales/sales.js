@@ -11,8 +11,6 @@ import { describeExclusions } from "./exclusion_fields.js";
 import { editSale, removeSale } from "./sale_dialogs.js";
 import { describeSelection } from "./selection_fields.js";
 
-/** @typedef {import("../items/sale_api.js").SaleList} SaleList */
-
 /** Each state's `[tone, label]`. */
 const STATES = {
   running: ["ok", "Running"],
@@ -21,7 +19,7 @@ const STATES = {
 };
 
 export class Sales {
-  /** @type {SaleList} */
+  /** @type {Api.ListedSales} */
   #list = { sales: [] };
 
   /** @param {import("../widgets/shop.js").Shop} shop */
@@ -40,7 +38,7 @@ export class Sales {
     this.element = h("div", { class: "stack" }, this.problem, card);
     this.poller = new Poller(
       () => shop.ready.then(listSales),
-      (/** @type {SaleList} */ list) => this.#show(list),
+      (/** @type {Api.ListedSales} */ list) => this.#show(list),
       (error) => this.problem.firstChild ?? this.problem.append(errorNotice(error, { read: true })),
     );
   }
@@ -59,7 +57,7 @@ export class Sales {
     if (this.element.isConnected) this.poller.start();
   };
 
-  /** @param {SaleList} list */
+  /** @param {Api.ListedSales} list */
   #show(list) {
     this.problem.replaceChildren();
     // An unchanged table is kept, and with it the focus.
@@ -75,7 +73,7 @@ export class Sales {
     );
   }
 
-  /** @param {import("../items/sale_api.js").Sale} sale */
+  /** @param {Api.ListedSale} sale */
   #row(sale) {
     const [tone, state] = STATES[sale.state];
     /** @type {(label: string, onclick: () => void) => Element} */

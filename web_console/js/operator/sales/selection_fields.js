@@ -5,14 +5,14 @@ import { CATEGORY_SEPARATOR, SEARCH_CHARACTERS_MAX } from "../../../generated/co
 import { ApiError } from "../../lib/api.js";
 import { plural } from "../../lib/format.js";
 import { findItems, listCategories } from "../items/item_api.js";
-import { titleOf } from "../items/item_values.js";
+import { titleOf, variantName } from "../items/item_values.js";
 import { ChipsField } from "../widgets/chips_field.js";
 import { SelectField } from "../widgets/fields.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
 import { formatList } from "../widgets/words.js";
 
 /**
- * @typedef {import("../items/sale_api.js").Selection} Selection
+ * @typedef {Pick<Api.ListedSale, "categories" | "groups" | "items" | "exclude_reduced">} Selection
  * @typedef {{ categories: string[], groups: string[], items: string[] }} Names
  * @typedef {import("../widgets/chips_field.js").Choice} Choice
  */
@@ -124,7 +124,7 @@ async function findProducts(text, all) {
     const [title, { group }] = [titleOf(item), item];
     const variants = group === title ? "all variants" : `all variants of ${group}`;
     if (group) choices.set(`groups ${group}`, `${title} (${variants})`);
-    choices.set(`items ${item.id}`, `${item.name} (${item.id})`);
+    choices.set(`items ${item.id}`, `${variantName(item)} (${item.id})`);
   }
   return [...choices];
 }
@@ -142,7 +142,7 @@ export function describeSelection({ categories = [], groups = [], items = [], ex
 
 /**
  * Refuse to save a category that a sale or code has lost since its dialog was opened.
- * @typedef {{ categories?: string[], excluded_categories?: string[] }} Named
+ * @typedef {Pick<Api.ListedSale, "categories" | "excluded_categories">} Named
  * @type {(body: Named, opened: Named, current: Named) => void}
  */
 export function rejectRenamed(body, opened, current) {

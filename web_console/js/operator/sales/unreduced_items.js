@@ -15,8 +15,11 @@ export class UnreducedItems {
   #query = "";
   #timer = 0;
   #list = new AffectedItems([
-    ["Sale", ({ price }) => formatMoney(price)],
-    ["30-day price", ({ prior_price: prior = null }) => formatMoney(prior)],
+    ["Sale", (/** @type {Api.UnreducedItem} */ { price }) => formatMoney(price)],
+    [
+      "30-day price",
+      (/** @type {Api.UnreducedItem} */ item) => formatMoney(item.prior_price ?? null),
+    ],
   ]);
 
   constructor() {
@@ -43,6 +46,7 @@ export class UnreducedItems {
   async #check(terms, query) {
     const isWanted = () => query === this.#query && this.element.isConnected;
     const items = [];
+    /** @type {Api.SalePreview["next"] | undefined} */
     let after;
     try {
       do {

@@ -23,6 +23,7 @@ export class BrandPreview {
 
   element = h("div", { class: "brand-preview" }, this.#panes);
 
+  /** @param {Partial<Api.Settings>} settings */
   show({ name, logo, accent, headline, home_picture: picture, footer }) {
     const content = JSON.stringify([name, logo, headline, picture, footer]);
     if (content !== this.#shown.content)

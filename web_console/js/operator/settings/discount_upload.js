@@ -20,7 +20,7 @@ export class DiscountUpload {
   });
   element = h("div", { class: "stack" }, this.file.elements);
 
-  /** @param {any} shop */
+  /** @param {import("../widgets/shop.js").Shop} shop */
   constructor(shop) {
     this.shop = shop;
   }
@@ -29,8 +29,8 @@ export class DiscountUpload {
 
   /** @type {(content: Blob, check: boolean, trust?: boolean) => Promise<void>} */
   async #send(content, check, trust = false) {
+    /** @type {Api.DiscountReport} */
     const report = await upload(`/discounts.csv?check=${check}&trust_minimums=${trust}`, content);
-    /** @type {{ discounts: any[], skipped: Record<string, string[]>, notices: string[] }} */
     const { discounts, skipped, notices } = report;
     const count = plural(discounts.length, "code");
     const create = () => this.#send(content, false, trust);

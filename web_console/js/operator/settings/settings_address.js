@@ -8,10 +8,10 @@ import { CheckboxField, TextField } from "../widgets/form_dialog.js";
 const POSTCODE_LAST = ["AU", "CA", "GB", "IE", "IN", "NZ", "SG", "US", "ZA"];
 const WITH_REGION = ["AU", "CA", "US"];
 
-/** @param {Record<string, any>} settings */
+/** @param {Partial<Api.Settings>} settings */
 function composeAddress({ street, postcode, city, region, country }) {
-  const town = POSTCODE_LAST.includes(country)
-    ? [city, city && WITH_REGION.includes(country) && region, postcode]
+  const town = POSTCODE_LAST.includes(country ?? "")
+    ? [city, city && WITH_REGION.includes(country ?? "") && region, postcode]
     : [postcode, city];
   return [street, town.filter(Boolean).join(" ")].filter(Boolean).join("\n");
 }
@@ -20,7 +20,7 @@ function composeAddress({ street, postcode, city, region, country }) {
 export class AddressField extends TextField {
   isOwn = new CheckboxField("", "Write the address differently on pages and invoices");
 
-  constructor(/** @type {Record<string, any>} */ draft) {
+  constructor(/** @type {Partial<Api.Settings>} */ draft) {
     super("address", "Business address", {
       lines: 3,
       hint: "E-invoices use the street, postcode and city above, which must also be in this text.",

@@ -6,7 +6,7 @@ import { BrandPreview } from "./brand_preview.js";
 import { HomeCategoryField } from "./home_category_field.js";
 import { PictureField } from "./settings_brand.js";
 
-/** @param {{ draft: any }} context */
+/** @param {{ draft: Partial<Api.Settings> }} context */
 export function homeSection({ draft }) {
   const headline = new TextField("headline", "Headline", { hint: "At the top of the home page." });
   const text = new TextField("home_text", "About the shop", {

@@ -13,7 +13,7 @@ import { loadCategories } from "./home_category_field.js";
 import { linkField } from "./settings_checkout.js";
 
 /**
- * @typedef {{ label: string, path: string, name?: string }} Target a page that the menu can link to
+ * @typedef {Api.MenuLink & { name?: string }} Target a page that the menu can link to
  * @typedef {{ pages: Target[], hasAllCategories: boolean }} Targets
  */
 
@@ -54,12 +54,12 @@ export function footerSection() {
 }
 
 /** Complete a typed address such as instagram.com/greta. */
-function addScheme(/** @type {any} */ { target: input }) {
+function addScheme(/** @type {{ target: HTMLInputElement }} */ { target: input }) {
   input.value = input.value.trim().replace(/^[\w-]+(\.[\w-]+)+(\/|$)/, "https://$&");
   reportEdit(input);
 }
 
-/** @param {{ draft: any }} context */
+/** @param {{ draft: Partial<Api.Settings> }} context */
 export function menuSection({ draft }) {
   /** @type {Targets} */
   const targets = { pages: [], hasAllCategories: false };
@@ -81,7 +81,7 @@ export function menuSection({ draft }) {
         { label: "All products", path: "/products" },
         { label: "Offers", path: "/offers" },
         ...paths.map(categoryTarget),
-        ...(draft.pages ?? []).map((/** @type {any} */ p) => ({ label: p.name, path: p.url })),
+        ...(draft.pages ?? []).map(({ name, url }) => ({ label: name, path: url })),
       ].filter(({ path }) => path.startsWith("/"));
       for (const row of menu.rows) row.find(["path"]).showTarget();
     },
@@ -194,5 +194,5 @@ function decode(text = "") {
 function categoryTarget(/** @type {string} */ name) {
   const levels = name.split(CATEGORY_SEPARATOR);
   const path = `/categories/${levels.map(encodeURIComponent).join("/")}`;
-  return { label: levels.at(-1), name, path };
+  return { label: levels[levels.length - 1], name, path };
 }

@@ -61,7 +61,11 @@ export const PAGES = Object.entries(GROUPS).flatMap(([group, pages]) =>
   }),
 );
 
-/** @typedef {{ name: string, query: URLSearchParams }} Route */
+/**
+ * @typedef {{ name: string, query: URLSearchParams }} Route
+ * @typedef {(typeof PAGES)[number] & { labels?: string[], texts?: string[] }} Page
+ * @typedef {{ name: string, createRow?: (remove: null) => { element: Element } }} Field
+ */
 
 /** Return the menu's page for a route. Plain `#settings` is the first page. */
 export function pageOf(/** @type {Route} */ { name, query }) {
@@ -85,8 +89,8 @@ export function indexPages() {
 }
 
 /** Build a page outside the document, with an empty row for each of its lists, and read it. */
-function describe(/** @type {(typeof PAGES)[number]} */ page) {
-  /** @type {{ description?: string, content?: any, fields?: any[] }} */
+function describe(/** @type {Page} */ page) {
+  /** @type {{ description?: string, content?: unknown, fields?: Field[] }} */
   const {
     description,
     content,
@@ -118,7 +122,7 @@ export class SettingsMenu {
   #list = h("div", {
     class: "settings-links",
     // The browser ignores a link to the current address, but the menu must fold as usual.
-    onclick: (/** @type {any} */ { target }) =>
+    onclick: (/** @type {{ target: HTMLAnchorElement }} */ { target }) =>
       target.hash === location.hash && dispatchEvent(new Event("hashchange")),
   });
   #toggle = h(
@@ -179,13 +183,13 @@ export class SettingsMenu {
   }
 
   /** Create the links to a page and to its fields that match a query. */
-  #links(/** @type {any} */ page, /** @type {string} */ query) {
+  #links(/** @type {Page} */ page, /** @type {string} */ query) {
     const { name, title, href, labels = [], texts = [""] } = page;
-    const hits = labels.filter((/** @type {string} */ label) => matches(query, label));
+    const hits = labels.filter((label) => matches(query, label));
     if (![...labels, ...texts].some((text) => matches(query, `${title} ${text}`))) return [];
     return [
       h("a", { href, "aria-current": name === this.current && "page" }, title),
-      ...hits.map((/** @type {string} */ label) =>
+      ...hits.map((label) =>
         h("a", { class: "hit", href: `${href}&field=${encodeURIComponent(label)}` }, label),
       ),
     ];

@@ -20,7 +20,7 @@ import { UploadPreview } from "../widgets/upload_preview.js";
  */
 export async function warnOfUnusablePostcodes(element, link = null) {
   // If this fails, the shop is still being upgraded, or the page reports an outage anyway.
-  /** @type {{ unusable_count?: number, unusable?: string[] }} */
+  /** @type {Partial<Api.CheckedTaxTable>} */
   const saved = (await attempt(() => api("GET", "/tax-table"))) ?? {};
   const { unusable_count: count = 0, unusable = [] } = saved;
   const list = `${unusable.join(", ")}${count > unusable.length ? " and more" : ""}`;
@@ -37,14 +37,12 @@ export async function warnOfUnusablePostcodes(element, link = null) {
   );
 }
 
-/** @typedef {Record<string, string> & { postcodes: string[] }} Rate */
-
 /** Show some of a file's rates, so that the owner can check how they were read. */
-function exampleTable(/** @type {Rate[]} */ rates) {
+function exampleTable(/** @type {Api.PostcodeRateArgs[]} */ rates) {
   const title = "Examples from the file";
   const rows = rates.map((each) => [
     [each.name, each.region, each.country].filter(Boolean).join(", "),
-    each.postcodes[0] === "*" ? "All" : each.postcodes[0],
+    each.postcodes?.[0] === "*" ? "All" : each.postcodes?.[0],
     each.tax_class ?? "standard",
     `${each.rate} %`,
   ]);
@@ -95,10 +93,13 @@ export class TaxTable {
 
   /** @param {Blob} content */
   async #preview(content) {
-    /** @type {{ rows: number, notices: string[], examples?: Rate[] }} */
+    /** @type {Api.TaxTableReport} */
     const { rows, notices, examples = [] } = await upload("/tax-table?check=true", content);
-    const load = async () =>
-      this.#changed((await upload("/tax-table", content)).rows, "Rates loaded.");
+    const load = async () => {
+      /** @type {Api.TaxTableReport} */
+      const report = await upload("/tax-table", content);
+      this.#changed(report.rows, "Rates loaded.");
+    };
     const replaces = ` This file will replace the ${plural(this.#rows, "rate")} that the shop has, in all states.`;
     this.file.show(
       h("p", {}, "Nothing has changed yet.", this.#rows > 0 && replaces),

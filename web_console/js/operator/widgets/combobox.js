@@ -10,9 +10,10 @@ const SEARCH_DELAY_MS = 200;
 
 /**
  * Create the field. `enter` gets the text if Enter is pressed while no result is highlighted.
+ * @template Result
  * @param {string} label
- * @param {{ placeholder: string, search: (text: string) => Promise<any[]>,
- *   describe: (result: any) => unknown, pick: (result: any) => void,
+ * @param {{ placeholder: string, search: (text: string) => Promise<Result[]>,
+ *   describe: (result: Result) => unknown, pick: (result: Result) => void,
  *   enter?: (text: string) => void }} options
  */
 export function combobox(label, { placeholder, search, describe, pick, enter }) {
@@ -36,7 +37,7 @@ export function combobox(label, { placeholder, search, describe, pick, enter }) 
   }
 
   /** Replace the results, and ignore any search that is under way. */
-  function show(/** @type {any[]} */ results = []) {
+  function show(/** @type {Result[]} */ results = []) {
     clearTimeout(timer);
     timer = 0;
     const options = results.map((result, index) => {

@@ -13,7 +13,7 @@ const DAY_SECONDS = 24 * 3600;
  * until `ready` resolves.
  */
 export class Shop extends Store {
-  /** @type {Record<string, any> | null} */
+  /** @type {Api.ShopInfo | null} */
   info = null; // The response of GET /shop, or null if it has not loaded.
   #appliedAt = -Infinity;
   #withYear = formatter("numeric");

@@ -47,7 +47,7 @@ export class UploadPreview {
     this.elements = [this.zone.element, this.problem, this.preview];
   }
 
-  /** @param {any[]} children */
+  /** @param {unknown[]} children */
   show(...children) {
     const title = h("h2", { class: "card-title wrap-anywhere" }, this.#fileName);
     setChildren(this.preview, title, ...children);
@@ -79,7 +79,7 @@ export class UploadPreview {
     if (this.#submission.isBusy) return;
     this.problem.replaceChildren();
     await this.#submission.run(button, action, (error) => {
-      /** @type {{ row: number, reason: string }[]} */
+      /** @type {Api.TaxRowError[]} */
       const errors = error.details.errors ?? [];
       const texts = errors.map(({ row, reason }) => `Row ${row}: ${reason}`);
       // The message ends with the first error. If there are more, the list has them all.
