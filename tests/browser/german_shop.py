@@ -10,6 +10,7 @@ from playwright.sync_api import Browser, Locator, Page, expect
 
 from tests.browser.browsers import UNREPLICATED, Browsers, ShopHelper, open_browsers
 from tests.browser.operator_page import dialog
+from tests.browser.order_pages import click_action
 from tests.system.clusters import temporary_cluster
 
 SETTINGS = {
@@ -93,7 +94,7 @@ def card(page: Page, title: str) -> Locator:
 
 
 def open_refund_dialog(page: Page, order: Mapping[str, Any]) -> Locator:
-    card(page, "Payment").get_by_role("button", name="Refund …").click()
+    click_action(page, "Refund …")
     return dialog(page, f"Refund order {order['number']}")
 
 

@@ -10,6 +10,7 @@ from typing import Any
 from playwright.sync_api import Locator, Page, expect
 
 from tests.browser.browsers import Browsers, ShopHelper
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import open_page
 
 
@@ -31,10 +32,18 @@ def open_order(browsers: Browsers, shop: ShopHelper, order: Mapping[str, Any]) -
     return page
 
 
+def order_action(page: Page, label: str) -> Locator:
+    """Locate an action of an order's page, even if it is in the closed More menu."""
+    return page.locator(".order-actions [data-step]").filter(has_text=label)
+
+
 def click_action(page: Page, label: str) -> None:
-    """Click one of the action buttons on an order's page."""
-    steps = page.get_by_role("group", name="Actions")
-    steps.get_by_role("button", name=label).click()
+    """Click an action of an order's page, after opening the More menu if necessary."""
+    action = order_action(page, label)
+    expect(action).to_be_attached()
+    if not action.is_visible():
+        in_more_menu(page, label)
+    action.click()
 
 
 def printed_page_count(page: Page) -> int:

@@ -18,7 +18,7 @@ from tests.browser.browsers import (
 )
 from tests.browser.keyboard import press
 from tests.browser.operator_page import UPGRADING, dialog, open_page
-from tests.browser.order_pages import open_order, order_row, private_link
+from tests.browser.order_pages import click_action, open_order, order_row, private_link
 from tests.browser.shops import (
     BERLIN,
     EMAIL,
@@ -306,7 +306,7 @@ def test_staff_decide_whether_a_reported_transfer_is_a_second_one(browsers, shop
     expect(region(page, "Refunds")).to_contain_text(f"Moved to order {copy['number']}")
     expect(notices).not_to_contain_text("paid twice")
 
-    page.get_by_role("button", name="Record another payment").click()
+    click_action(page, "Record another payment")
     modal = dialog(page, "Record another payment")
     modal.get_by_role("textbox").fill("T1")
     press(modal.get_by_role("textbox"), "Enter")
@@ -315,7 +315,7 @@ def test_staff_decide_whether_a_reported_transfer_is_a_second_one(browsers, shop
     assert (second["reference"], second["amount"]) == ("T1", total)
 
     call("resolve_unmatched_payment", {**own, "reference": "T1"})
-    page.get_by_role("button", name="Record another payment").click()
+    click_action(page, "Record another payment")
     modal.get_by_role("textbox").fill("T1")
     press(modal.get_by_role("textbox"), "Enter")
     expect(modal).to_contain_text("already recorded")

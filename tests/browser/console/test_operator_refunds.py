@@ -29,6 +29,7 @@ from tests.browser.order_pages import (
     click_action,
     fetch_order,
     open_order,
+    order_action,
     order_row,
     printed_page_count,
 )
@@ -121,7 +122,7 @@ def test_print_documents(browsers: Browsers, shop: ShopHelper) -> None:
     page.set_viewport_size({"width": 390, "height": 700})
     expect(modal.get_by_role("button", name="Refund", exact=True)).to_be_in_viewport()
     confirm(modal, "Refund")
-    expect(page.get_by_role("button", name="Refund …")).to_have_count(0)
+    expect(order_action(page, "Refund …")).to_have_count(0)
     check_accessibility(page)
 
     for button, texts in {
@@ -144,8 +145,8 @@ def test_extend_the_deadline(browsers: Browsers, shop: ShopHelper) -> None:
     order = place_order(shop, paid=False)
     page = open_order(browsers, shop, order)
     expect(card(page, "Payment")).to_contain_text("Bank transfer")
-    expect(page.get_by_role("button", name="Refund …")).to_have_count(0)
-    page.get_by_role("button", name="Extend deadline …").click()
+    expect(order_action(page, "Refund …")).to_have_count(0)
+    click_action(page, "Extend deadline …")
     modal = page.get_by_role("dialog")
     modal.get_by_label("Additional days").fill("0")
     modal.get_by_role("button", name="Extend").click()
@@ -163,12 +164,12 @@ def test_payment_on_delivery(browsers: Browsers, shop: ShopHelper) -> None:
     order = place_order(shop, "on_delivery", paid=False)
     page = open_order(browsers, shop, order)
     expect(page.locator(".slip")).to_contain_text("To pay on delivery: €68.87")
-    expect(page.get_by_role("button", name="Refund …")).to_have_count(0)
+    expect(order_action(page, "Refund …")).to_have_count(0)
     click_action(page, "Mark as paid …")
     page.get_by_label("Reference").fill("cash")
     confirm(page.get_by_role("dialog"), "Mark as paid")
 
-    expect(page.get_by_role("button", name="Refund …")).to_be_visible()
+    expect(order_action(page, "Refund …")).to_be_attached()
     expect(page.locator(".slip")).not_to_contain_text("To pay on delivery")
 
 

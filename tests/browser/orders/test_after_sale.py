@@ -13,7 +13,7 @@ from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browse
 from tests.browser.german_shop import card, confirm, open_refund_dialog
 from tests.browser.keyboard import press
 from tests.browser.operator_page import dialog, stored
-from tests.browser.order_pages import click_action, fetch_order
+from tests.browser.order_pages import click_action, fetch_order, order_action
 from tests.browser.shops import BERLIN, GERMANY, set_up
 from tests.browser.storefront.steps import mail_with
 from tests.shop.notifications.smtp_server import SmtpServer
@@ -175,10 +175,10 @@ def test_paying_a_replaced_order_needs_a_confirmation(browsers, visit, shop):
     original = place(shop)
     shop.operator.call("cancel_order", {"order": original["id"]})
     ann = visit(original)
-    ann.get_by_role("button", name="Mark as paid").click()
+    click_action(ann, "Mark as paid")
     warning = f"replaced by order {copy_order(shop, original)['number']}"
     ben = visit(original)
-    ben.get_by_role("button", name="Mark as paid").click()
+    click_action(ben, "Mark as paid")
     expect(dialog(ben, "as paid")).to_contain_text(warning)
 
     for page in ben, ann:
@@ -353,7 +353,7 @@ def test_a_sold_out_exchange_can_be_repeated(browsers, visit, shop):
 def test_exchanging_and_restocking_need_their_permissions(visit, shop):
     original = sell_at_counter(shop)
     packer = visit(original, ["orders"])
-    expect(packer.get_by_role("button", name="Exchange")).to_have_count(0)
+    expect(order_action(packer, "Exchange")).to_have_count(0)
     page = visit(original, ["orders", "payments"])
     modal = quote_even(page)
     expect(modal).to_contain_text("Ask someone with the Products permission")

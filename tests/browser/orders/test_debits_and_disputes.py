@@ -16,7 +16,7 @@ from tests.browser.browsers import (
 )
 from tests.browser.german_shop import card, confirm
 from tests.browser.operator_page import open_page
-from tests.browser.order_pages import click_action, open_order
+from tests.browser.order_pages import click_action, open_order, order_action
 from tests.browser.shops import (
     BERLIN,
     GERMANY,
@@ -106,7 +106,7 @@ def test_failed_debit(browsers: Browsers, stripe: FakeStripe, shop: ShopHelper) 
     order = shown_order(customer, shop)
     staff = open_order(browsers, shop, order)
     expect(staff.locator("#payment-notices")).to_contain_text("Do not ship")
-    expect(staff.get_by_role("button", name="Mark as paid")).to_have_count(0)
+    expect(order_action(staff, "Mark as paid")).to_have_count(0)
 
     play_bank(browsers, stripe, shop, order, "Fail")
 

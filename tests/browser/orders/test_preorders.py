@@ -158,7 +158,7 @@ def test_engraved_preorder_from_card_to_erasure(browsers, shop):
     confirm(refund, "Refund")
     click(page, "Mark as refunded")
     confirm(dialog(page, "as refunded?"), "Mark as refunded")
-    expect(page.get_by_text("Awaiting the pre-order")).to_be_visible()
+    expect(page.get_by_text("The whole order waits")).to_be_visible()
     check_accessibility(page)
 
     form.reload()

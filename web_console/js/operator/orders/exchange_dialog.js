@@ -7,7 +7,8 @@ import { openDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
 import { formatInteger, formatMoney, isolateText } from "../../lib/format.js";
 import { findItems, isTracked } from "../items/item_api.js";
-import { describeItem, matchCode } from "../items/item_picker.js";
+import { describeItem, matchCode, stockWords } from "../items/item_picker.js";
+import { variantName } from "../items/item_values.js";
 import { LineTexts, textList } from "../personal_text/line_texts.js";
 import { combobox } from "../widgets/combobox.js";
 import { warningNotice } from "../widgets/error_notice.js";
@@ -172,9 +173,9 @@ function summarise(order, quote, returned, wanted) {
 function productSearch(list, returnedTexts, { account }) {
   const all = account.hasPermission("catalogue");
   const stock = (/** @type {any} */ item) =>
-    isTracked(item) ? ` · ${formatInteger(item.stock)} in stock` : "";
+    isTracked(item) ? ` · ${formatInteger(item.stock)} ${stockWords(item)}` : "";
   const pick = (/** @type {any} */ item) => {
-    const field = list.add({ item: item.id, name: item.name }, stock(item));
+    const field = list.add({ item: item.id, name: variantName(item) }, stock(item));
     field.showValue((field.value ?? 0) + 1);
     if (item.text_field) list.askForTexts(item, returnedTexts);
   };
@@ -259,7 +260,7 @@ function explainUnpaid(/** @type {unknown} */ notice) {
   const warning = warningNotice(
     "The prices or tax classes differ, and there is no payment to refund",
     "If the customer has paid, click “Mark as paid”, and start the exchange again. Otherwise " +
-      "click “Mark as returned” and then “Copy to new order”, and change the products there.",
+      "choose “Mark as returned” and then “Copy to new order” under “More”, and change the products.",
   );
   const close = h("button", { class: "button", onclick: () => dialog.close() }, "Close");
   const title = "This order is not paid yet";

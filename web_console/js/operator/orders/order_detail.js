@@ -2,14 +2,20 @@
 
 import { newIdempotencyKey } from "../../lib/api.js";
 import { copyButton } from "../../lib/clipboard.js";
-import { h, KeyedList, setChildren, setText } from "../../lib/dom.js";
-import { formatMoney, formatPercent, isolateText, plural } from "../../lib/format.js";
+import { h, icon, KeyedList, setChildren, setText } from "../../lib/dom.js";
+import {
+  formatIsoDate,
+  formatMoney,
+  formatPercent,
+  isolateText,
+  plural,
+} from "../../lib/format.js";
 import { labelledValues, paymentMethodName, totalParts } from "../../lib/invoice.js";
 import { trackingLink } from "../../lib/tracking_links.js";
 import { thumbnail } from "../items/thumbnails.js";
 import { textList } from "../personal_text/line_texts.js";
 import { errorNotice } from "../widgets/error_notice.js";
-import { icon } from "../widgets/icons.js";
+import { MoreMenu } from "../widgets/more_menu.js";
 import { attempt, Submission } from "../widgets/requests.js";
 import { requestName, resumeExchange } from "./exchange_request.js";
 import { getOrder } from "./order_api.js";
@@ -29,11 +35,12 @@ import {
   mayNotBeOwed,
   orderName,
   PAID_BY,
+  paymentBadge,
   refundLabel,
   statusBadges,
 } from "./order_labels.js";
-import { paymentNotices } from "./order_payment_notices.js";
-import { mainSteps, paymentSteps, problemSteps, refundSteps } from "./order_steps.js";
+import { describeWaiting, paymentNotices } from "./order_payment_notices.js";
+import { mainSteps, problemSteps, refundSteps } from "./order_steps.js";
 import { Refundable } from "./refund_amounts.js";
 import { UndeliveredMail } from "./undelivered_mail.js";
 import { orderWithdrawals } from "./withdrawals.js";
@@ -53,29 +60,38 @@ export class OrderDetail {
     Object.assign(this, { id, shop, slips, account, retitle });
     this.backLink = h("a", { class: "back-link", href: backUrl }, icon("back"), "Orders");
     this.problem = h("div", { role: "alert" });
-    this.badges = h("div", { class: "row-s" });
-    this.steps = h("div", { class: "row-s", role: "group", "aria-label": "Actions" });
-    this.actions = this.steps;
-    this.stepList = new KeyedList(
-      this.steps,
-      ({ name }) => name,
-      (step) => this.#makeStep(step),
+    this.badges = h("div", { class: "row-s order-badges" });
+    this.withdrawalBadge = h("span", { class: "badge bad", hidden: true }, "Withdrawal");
+    this.menu = new MoreMenu();
+    const buttons = h("div", { class: "order-buttons" });
+    this.actions = h(
+      "div",
+      { class: "row-s order-actions", role: "group", "aria-label": "Actions" },
+      buttons,
+      this.menu.element,
     );
-    this.lines = h("div", { class: "stack" });
-    this.side = h("div", { class: "order-side" });
-    this.body = h("div", { class: "two-columns", hidden: true }, this.lines, this.side);
+    this.buttonSteps = this.#stepList(buttons);
+    this.menuSteps = this.#stepList(this.menu.list);
     this.loading = h("p", { class: "muted", role: "status" }, "Loading order …");
     this.notices = h("div", { class: "stack-s", id: "payment-notices", hidden: true });
     this.mail = new UndeliveredMail(shop, id);
     this.withdrawals = orderWithdrawals(shop, id);
+    this.lines = h("div", {});
+    this.records = h("div", { class: "stack" });
+    this.side = h("div", { class: "order-side" });
+    const main = [this.lines, this.withdrawals.element, this.mail.element, this.records];
+    this.body = h(
+      "div",
+      { class: "two-columns order-cards", hidden: true },
+      h("div", { class: "stack" }, main),
+      this.side,
+    );
     this.element = h(
       "div",
       { class: "stack" },
       this.problem,
       this.loading,
       this.notices,
-      this.withdrawals.element,
-      this.mail.element,
       this.body,
     );
   }
@@ -120,6 +136,11 @@ export class OrderDetail {
       this.#earlierWithdrawals.push(panel);
     }
     await Promise.all([this.withdrawals, ...this.#earlierWithdrawals].map((each) => each.load()));
+    this.withdrawalBadge.hidden = !this.#isWithdrawn;
+  }
+
+  get #isWithdrawn() {
+    return [this.withdrawals, ...this.#earlierWithdrawals].some((each) => each.withdrawn.size > 0);
   }
 
   async #loadOriginal({ staff_entry: entry }) {
@@ -141,8 +162,10 @@ export class OrderDetail {
     this.retitle();
     setChildren(
       this.badges,
+      paymentBadge(order),
       statusBadges(order),
-      h("span", { class: "muted" }, this.shop.formatDateTime(order.placed_at)),
+      this.withdrawalBadge,
+      h("span", { class: "muted small" }, this.shop.formatDateTime(order.placed_at)),
     );
     const problems = exchangeProblems(order, this.original).map((problem) =>
       problemNotice(problem, this.#stepButtons(problemSteps(order, problem, this.account))),
@@ -150,10 +173,13 @@ export class OrderDetail {
     const notices = [paymentNotices(order, this.shop), copiesNotice(order, this.original)];
     setChildren(this.notices, problems, notices);
     this.notices.hidden = !this.notices.hasChildNodes();
-    const focused = this.steps.contains(document.activeElement);
-    this.stepList.show(mainSteps(order, this.account));
-    if (focused && !this.steps.contains(document.activeElement)) this.#focusStep();
-    setChildren(this.lines, this.#lines(order), this.#refunds(order), this.#documents(order));
+    const focused = this.actions.contains(document.activeElement);
+    const { buttons, more } = mainSteps(order, this.account);
+    this.buttonSteps.show(buttons);
+    this.menuSteps.show(more);
+    if (focused && !this.actions.contains(document.activeElement)) this.#focusStep();
+    setChildren(this.lines, this.#lines(order));
+    setChildren(this.records, this.#refunds(order), this.#documents(order));
     setChildren(
       this.side,
       this.#customer(order),
@@ -162,10 +188,18 @@ export class OrderDetail {
       this.#payment(order),
       card("history", "History", historyList(order, this.shop, this.original)),
     );
-    this.slips.show([order]);
+    this.slips.show([order], this.account);
   }
 
   // --- Actions -----------------------------------------------------------------------------------
+
+  #stepList(parent) {
+    return new KeyedList(
+      parent,
+      ({ name }) => name,
+      (step) => this.#makeStep(step),
+    );
+  }
 
   #makeStep(step) {
     const button = h(
@@ -196,8 +230,7 @@ export class OrderDetail {
     if (this.#submission.isBusy) return;
     this.problem.replaceChildren();
     const { shop, account, original } = this;
-    const panels = [this.withdrawals, ...this.#earlierWithdrawals];
-    const withdrawn = new Set(panels.some((each) => each.withdrawn.size > 0) ? [this.id] : []);
+    const withdrawn = new Set(this.#isWithdrawn ? [this.id] : []);
     let [failed, order] = [false, null];
     const done = (updated) => {
       order = updated;
@@ -221,7 +254,7 @@ export class OrderDetail {
   }
 
   #focusStep() {
-    this.steps.firstChild.focus({ preventScroll: true });
+    this.actions.querySelector("button").focus({ preventScroll: true });
   }
 
   // --- Cards -------------------------------------------------------------------------------------
@@ -238,10 +271,12 @@ export class OrderDetail {
       );
     const textButtons = this.#stepButtons(textSteps(order));
     this.thumbnails ??= lines.map(({ item }) => thumbnail(item, this.account));
+    const waiting = describeWaiting(order, this.shop);
     const unitCount = lines.reduce((all, { quantity }) => all + quantity, 0);
     return card(
       "lines",
       plural(unitCount, "item"),
+      waiting && h("p", { class: "notice order-waiting" }, icon("info"), waiting),
       h(
         "table",
         { class: "table order-lines", "aria-label": "Order items" },
@@ -284,7 +319,8 @@ export class OrderDetail {
                     ),
                     left < quantity &&
                       order.status === "placed" &&
-                      h("span", { class: "badge warn" }, `${quantity - left} refunded`),
+                      h("span", { class: "badge" }, `${quantity - left} refunded`),
+                    this.#awaitedGoods(lines[index]),
                     textList(lines[index], left > 0 && left < quantity),
                   ),
                 ),
@@ -303,6 +339,18 @@ export class OrderDetail {
         ),
       ),
       textButtons && h("div", { class: "card-pad" }, textButtons),
+    );
+  }
+
+  /** Create a waiting line's date, and a link to the page on which its arrival is recorded. */
+  #awaitedGoods({ item, waiting, preorder_date: date }) {
+    if (!waiting) return null;
+    const link = h("a", { href: `#items/${encodeURIComponent(item)}` }, "Record arrival");
+    return h(
+      "p",
+      { class: "row-s order-awaited" },
+      h("span", { class: "badge" }, `Pre-order for ${formatIsoDate(date)}`),
+      this.account.hasPermission("catalogue") && link,
     );
   }
 
@@ -394,8 +442,8 @@ export class OrderDetail {
         note &&
           h(
             "div",
-            { class: "notice warn" },
-            icon("warning"),
+            { class: "notice accent" },
+            icon("info"),
             h(
               "div",
               {},
@@ -484,9 +532,8 @@ export class OrderDetail {
             "p",
             { class: "muted small" },
             "Nothing can be refunded before it is paid. To leave out or swap an item, cancel the " +
-              "order, and then click “Copy to new order”.",
+              "order, and then choose “Copy to new order” under “More”.",
           ),
-        this.#stepButtons(paymentSteps(order, this.account)),
       ),
     );
   }

@@ -45,13 +45,14 @@ export function isPickup({ shipping_method: method }) {
 /** Return `[label, tone]` for an order's status. */
 function statusLabel(order) {
   const { status, delivery = "open" } = order;
-  if (order.payment_action) return ["Unpaid", "warn"];
-  if (status === "unpaid") return [order.clearing ? "Payment clearing" : "Unpaid", "warn"];
+  if (order.payment_action) return ["Unpaid", ""];
+  if (status === "unpaid") return [order.clearing ? "Payment clearing" : "Unpaid", ""];
   if (status === "cancelled") {
     return [delivery === "returned" ? "Returned" : "Cancelled", ""];
   }
-  if (order.held_by && !order.refunding) return [holdLabel(order), "warn"];
-  if (isBlocked(order) || (delivery === "open" && isDisputed(order))) return ["On hold", "warn"];
+  if (order.held_by && !order.refunding) return holdLabel(order);
+  if (order.refunding) return ["On hold", ""];
+  if (delivery === "open" && isDisputed(order)) return ["On hold", "warn"];
   if (delivery === "shipped" && order.staff_entry?.handed_over) return ["Handed over", "ok"];
   const [label, tone] = DELIVERY_LABELS[delivery];
   return [(isPickup(order) && PICKUP_LABELS[delivery]) || label, tone];
@@ -67,8 +68,9 @@ export function awaitedLine({ lines }, holder) {
   return lines.find(({ item }) => holder === PREORDER_HOLDER + item);
 }
 
+/** Return `[label, tone]` for an order's holds. Staff must look into those of apps. */
 function holdLabel({ held_by: holders }) {
-  return holders.every(isPreorderHold) ? "Awaiting goods" : "On hold";
+  return holders.every(isPreorderHold) ? ["Awaiting goods", ""] : ["On hold", "warn"];
 }
 
 /** Return whether the shop refuses to pack or ship an order. */
@@ -115,29 +117,44 @@ export function describeChange(before, after) {
   return owesRefund(after) ? "now needs a refund" : "has already been refunded";
 }
 
-/** Create the badges that show an order's status. */
+function badge(label, tone = "") {
+  return h("span", { class: `badge ${tone}` }, label);
+}
+
+/** Create the badge that says whether an order is paid, unless its `statusBadges` say so. */
+export function paymentBadge(order) {
+  const { status, payment, total } = order;
+  if (status === "unpaid" || awaitsPaymentOnDelivery(order)) return null;
+  if (payment?.test || isDisputed(order)) return null;
+  if (total === 0) return badge("Nothing to pay");
+  if (!payment) return badge("No payment recorded");
+  if (status === "placed") return badge("Paid", "ok");
+  const refund = order.refunds?.at(-1);
+  return refund && !refundBadge(order) ? badge(...refundLabel(order, refund)) : null;
+}
+
+/** Create the badges that show an order's status. Amber and red mean that staff must act. */
 export function statusBadges(order) {
-  const [label, tone] = statusLabel(order);
+  const isShipped = order.delivery === "shipped";
+  const isOpen = order.status === "placed" && !isShipped;
   return [
-    h("span", { class: `badge ${tone}` }, label),
-    order.held_by && order.status === "unpaid"
-      ? h("span", { class: "badge warn" }, holdLabel(order))
-      : null,
-    order.payment?.test ? h("span", { class: "badge warn" }, "Test payment") : null,
-    awaitsPaymentOnDelivery(order) ? h("span", { class: "badge warn" }, "Pays on delivery") : null,
+    badge(...statusLabel(order)),
+    order.held_by && order.status === "unpaid" ? badge(...holdLabel(order)) : null,
+    order.payment?.test ? badge("Test payment", isOpen ? "warn" : "") : null,
+    awaitsPaymentOnDelivery(order) ? badge("Pays on delivery", isShipped ? "warn" : "") : null,
     disputeBadge(order),
     refundBadge(order),
-    order.exchange_problem ? h("span", { class: "badge bad" }, "Unsettled exchange") : null,
+    order.exchange_problem ? badge("Unsettled exchange", "bad") : null,
   ];
 }
 
 function disputeBadge(order) {
   if (!isDisputed(order)) return null;
   if (order.disputes.every(({ status, inquiry }) => inquiry || status === "won")) {
-    return h("span", { class: "badge bad" }, "Inquiry");
+    return badge("Inquiry", "bad");
   }
   const isOpen = order.disputes.some(({ status }) => status === "open");
-  return h("span", { class: "badge bad" }, isOpen ? "Disputed" : "Dispute lost");
+  return badge(isOpen ? "Disputed" : "Dispute lost", "bad");
 }
 
 /** Return the id of the order that an order replaces, or is an exchange for, if there is one. */
@@ -198,17 +215,14 @@ export function listOrders(orders) {
 function refundBadge(order) {
   const { status, total, refunds = [] } = order;
   const isOwed = refunds.length > 0 ? refunds.some((r) => isToBePaid(order, r)) : owesRefund(order);
-  if (isOwed) return h("span", { class: "badge bad" }, "Refund due");
-  if (order.refunding) return h("span", { class: "badge warn" }, "Refund pending");
+  if (isOwed) return badge("Refund due", "bad");
+  if (order.refunding) return badge("Refund pending");
   const held = refunds.find((r) => r.status === "due" || isStuck(r));
-  if (held) {
-    const [label, tone] = refundLabel(order, held);
-    return h("span", { class: `badge ${tone}` }, label);
-  }
+  if (held) return badge(...refundLabel(order, held));
   const owed = refunds.filter((refund) => !refund.not_owed);
   if (status === "cancelled" || owed.length === 0) return null;
   const isPartial = owed.reduce((sum, { amount, fee = 0 }) => sum + amount + fee, 0) < total;
-  return h("span", { class: "badge" }, isPartial ? "Partly refunded" : "Refunded");
+  return badge(isPartial ? "Partly refunded" : "Refunded");
 }
 
 /**
@@ -256,7 +270,7 @@ function isStuck({ status, failure, waiting_reason: waitingReason }) {
 /** The `[label, tone]` of each status of a refund. */
 const REFUND_LABELS = {
   due: ["Due", "bad"],
-  pending: ["Pending at Stripe", "warn"],
+  pending: ["Pending at Stripe", ""],
   done: ["Refunded", "ok"],
 };
 

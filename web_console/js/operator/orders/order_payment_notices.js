@@ -1,6 +1,7 @@
 // The notices on an order's page about holds, disputes, and payments and refunds that take days.
 
-import { formatIsoDate, formatMoney, isolateText } from "../../lib/format.js";
+import { h, icon } from "../../lib/dom.js";
+import { formatIsoDate, formatMoney } from "../../lib/format.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { doubtfulMatch, isPreorderHold, mayNotBeOwed } from "./order_labels.js";
 
@@ -8,7 +9,6 @@ import { doubtfulMatch, isPreorderHold, mayNotBeOwed } from "./order_labels.js";
 export function paymentNotices(order, shop) {
   const disputes = (order.disputes ?? []).filter(({ status }) => status !== "won");
   return [
-    order.lines.filter(({ waiting }) => waiting).map(preorderNotice),
     holdNotice(order),
     delayNotice(order),
     refundingNotice(order),
@@ -18,11 +18,21 @@ export function paymentNotices(order, shop) {
   ];
 }
 
-function preorderNotice({ name, preorder_date: date }) {
-  return warningNotice(
-    `Awaiting the pre-order of ${isolateText(name)}`,
-    `The customer was promised ${formatIsoDate(date)}. The whole order waits until the goods' arrival is recorded on the product's page, or you click “Stop waiting”.`,
-  );
+/** Say until when an order waits for its payment and for pre-ordered goods, if it does. */
+export function describeWaiting({ status, clearing, pay_by: payBy, lines }, shop) {
+  const dates = lines.filter(({ waiting }) => waiting).map((line) => line.preorder_date);
+  const sentences = [
+    status === "unpaid" && payBy && !clearing && `Payment is due by ${shop.formatDeadline(payBy)}.`,
+    dates.length > 0 &&
+      `The whole order waits for goods promised for ${formatIsoDate(dates.sort().at(-1))}.`,
+  ];
+  return sentences.filter(Boolean).join(" ");
+}
+
+/** Create a notice about something that needs no action by staff. */
+function neutralNotice(title, text) {
+  const content = h("div", {}, h("p", { class: "title" }, title), h("p", {}, text));
+  return h("div", { class: "notice" }, icon("info"), content);
 }
 
 function holdNotice({ held_by: all = [] }) {
@@ -39,7 +49,7 @@ function holdNotice({ held_by: all = [] }) {
 function refundingNotice({ refunding }) {
   return (
     refunding &&
-    warningNotice(
+    neutralNotice(
       "Stripe is refunding this order",
       "A full refund from Stripe's dashboard is pending, so do not ship. If it succeeds, the order " +
         "is cancelled. If it fails, you can ship again.",
@@ -75,7 +85,7 @@ function matchNotice(order) {
 
 function delayNotice({ status, clearing, payment, payment_action: action, changes = [] }) {
   if (action) {
-    return warningNotice(
+    return neutralNotice(
       action.kind === "voucher"
         ? "The customer has a voucher to pay"
         : "The customer has to complete the payment at Stripe",
@@ -83,7 +93,7 @@ function delayNotice({ status, clearing, payment, payment_action: action, change
     );
   }
   if (clearing) {
-    return warningNotice(
+    return neutralNotice(
       "The payment is clearing",
       status === "cancelled"
         ? "Stripe cannot stop it. If the money arrives, the order will be listed under “Refund due”."
@@ -95,7 +105,7 @@ function delayNotice({ status, clearing, payment, payment_action: action, change
     status === "unpaid" &&
     !payment &&
     changes.some(({ what }) => what === "payment_failed") &&
-    warningNotice(
+    neutralNotice(
       "The payment has failed",
       "No money has arrived. The customer can pay again on the order's page. If they do not, the " +
         "order is cancelled at its deadline. Stripe's dashboard shows the reason.",

@@ -44,6 +44,7 @@ import { openAnotherPaymentDialog } from "./unmatched_payments.js";
 
 const DAY_SECONDS = 24 * 3600;
 const EXTENSION_DAYS_MAX = 365;
+const BUTTONS_MAX = 3;
 
 /** The names of the steps that need the permission `payments`. */
 const PAYMENT_STEPS = [
@@ -58,7 +59,7 @@ const PAYMENT_STEPS = [
 ];
 
 /**
- * Return the steps for an order's header, the most likely one first.
+ * Return the steps for an order's header: `buttons`, the most likely one first, and `more`.
  *
  * Each is `{ name, label, className, run }`. `run(done, options)` starts the step and passes the
  * updated order to `done`. Without a dialog, it throws any ApiError. The options are `key`, `shop`,
@@ -73,39 +74,52 @@ export function mainSteps(order, account) {
   if (status === "unpaid" && !order.clearing) steps.push(CONFIRM_PAYMENT);
   const mayShip = status === "placed" && !isBlocked(order);
   if (mayShip && delivery === "open") steps.push(pack, handOver);
-  if (mayShip && delivery === "packed") steps.push(handOver, UNPACK);
-  if (awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
+  if (mayShip && delivery === "packed") steps.push(handOver);
+  const isShipped = status === "placed" && delivery === "shipped";
+  if (isShipped && awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
   const urgent = bindSteps(steps, order, account);
   if (urgent.length > 0 && !isDisputed(order) && !doubtfulMatch(order))
     urgent[0].className = "primary";
-  const hasUnits = new Refundable(order).lines.some(({ left }) => left > 0);
-  const others = [
-    ...(order.held_by ?? []).map((holder) => releaseStep(order, holder)),
-    status === "placed" && delivery === "shipped" && !isPickup(order) && TRACKING,
-    PRINT,
-    COPY,
-    status === "placed" && delivery === "shipped" && hasUnits && EXCHANGE,
-    status !== "cancelled" && cancelStep(order),
-  ];
-  return [...urgent, ...bindSteps(others, order, account)];
+  const others = bindSteps(otherSteps(order), order, account).filter(
+    ({ name }) => !urgent.some((step) => step.name === name),
+  );
+  const likely = isShipped ? ["refund", "exchange"] : mayShip ? ["print"] : [];
+  if (order.held_by?.length === 1) likely.push(`release-${order.held_by[0]}`);
+  const candidates = [...urgent, ...others.filter(({ name }) => likely.includes(name))];
+  const buttons = candidates.slice(0, BUTTONS_MAX);
+  return { buttons, more: [...urgent, ...others].filter((step) => !buttons.includes(step)) };
 }
 
-/** Return the steps for an order's payment card, in the same form as `mainSteps`. */
-export function paymentSteps(order, account) {
-  const { status, payment } = order;
-  const isAwaited = status === "unpaid" || awaitsPaymentOnDelivery(order);
-  const { amount, lines } = new Refundable(order);
-  const isRefundable = amount > 0 || lines.some(({ left }) => left > 0);
-  const steps = [
-    !payment && !isAwaited && !order.clearing && order.total > 0 && CONFIRM_PAYMENT,
+/** Return the definitions of the steps that are possible, but that the order does not wait for. */
+function otherSteps(order) {
+  const { status, delivery, payment } = order;
+  const isShipped = status === "placed" && delivery === "shipped";
+  const isOwed = order.total > 0 || awaitsPaymentOnDelivery(order);
+  return [
+    ...(order.held_by ?? []).map((holder) => releaseStep(order, holder)),
+    status === "placed" && delivery === "packed" && !isBlocked(order) && UNPACK,
+    isShipped && !isPickup(order) && TRACKING,
+    PRINT,
+    !payment && !order.clearing && isOwed && CONFIRM_PAYMENT,
     order.changes?.some(({ what }) => what === "refund_moved") && ANOTHER_PAYMENT,
     status === "unpaid" && EXTEND,
-    status === "placed" && !isAwaited && !order.refunding && isRefundable && REFUND,
+    isRefundable(order) && REFUND,
+    isShipped && hasUnrefundedUnits(order) && EXCHANGE,
+    COPY,
+    status !== "cancelled" && cancelStep(order),
   ];
-  return bindSteps(steps, order, account);
 }
 
-/** Return the steps for one of an order's refunds, in the same form as `mainSteps`. */
+function hasUnrefundedUnits(order) {
+  return new Refundable(order).lines.some(({ left }) => left > 0);
+}
+
+function isRefundable(order) {
+  if (order.status !== "placed" || awaitsPaymentOnDelivery(order) || order.refunding) return false;
+  return new Refundable(order).amount > 0 || hasUnrefundedUnits(order);
+}
+
+/** Return the steps for one of an order's refunds. See `mainSteps` for their form. */
 export function refundSteps(order, refund, account) {
   const { status, disputed } = refund;
   // The shop settles or sends a refund itself once a dispute that it knows of has ended.
@@ -119,7 +133,7 @@ export function refundSteps(order, refund, account) {
   return bindSteps(steps, order, account);
 }
 
-/** Return the steps that end a problem of an exchange, in the same form as `mainSteps`. */
+/** Return the steps that end a problem of an exchange. See `mainSteps` for their form. */
 export function problemSteps(order, problem, account) {
   const isRefund = problem.reason === "refund_missing";
   const label = `${isRefund ? "Refund" : "Cancel"} ${exchangeName(problem.target)} …`;
@@ -303,7 +317,7 @@ async function settleExchange({ reason, units, target }, { account, reload }) {
   const options = { account, reload, original: returned && (await getOrder(originalId)) };
   if (reason === "original_refunded") {
     cancel(order, reload, options);
-  } else if (paymentSteps(order, account).some(({ name }) => name === "refund")) {
+  } else if (isRefundable(order) && account.hasPermission("payments")) {
     refundUnits(order, thenSettle(order, reload, options), { ...options, units });
   } else {
     const view = () => location.assign(`#orders/${encodeURIComponent(order.id)}`);

@@ -5,7 +5,9 @@ import { h, setChildren } from "../../lib/dom.js";
 import { formatInteger, formatMoney } from "../../lib/format.js";
 import { gettext, interpolate, loadLanguage, locale, pgettext } from "../../lib/i18n.js";
 import { customerAddress, formatDay, labelledValues } from "../../lib/invoice.js";
+import { getItems } from "../items/item_api.js";
 import { markLineBreaks, textList } from "../personal_text/line_texts.js";
+import { attempt } from "../widgets/requests.js";
 import { awaitsPaymentOnDelivery, isGuest, isPreorderHold, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 
@@ -38,6 +40,7 @@ function warningStamp(
 /** The print-only container. If it has any slips, printing the page prints them instead. */
 export class PackingSlips {
   #orders = [];
+  #textLabels = new Map();
   #inLanguage = (create) => create(); // English, until the shop's language has loaded.
 
   constructor(shop) {
@@ -48,12 +51,31 @@ export class PackingSlips {
     shop.subscribe(() => this.#followSettings());
   }
 
-  show(orders) {
+  /** Prepare the slips of some orders. Hidden products' labels need an `account` that sees them. */
+  show(orders, account) {
     this.#orders = orders;
+    if (orders.length === 0) this.#textLabels.clear();
+    this.#draw();
+    this.#loadTextLabels(account?.hasPermission("catalogue") ?? false);
+  }
+
+  #draw() {
     setChildren(
       this.element,
-      this.#inLanguage(() => orders.map((order) => this.#slip(order))),
+      this.#inLanguage(() => this.#orders.map((order) => this.#slip(order))),
     );
+  }
+
+  /** Look up labels such as "Engraving" in the catalogue, because an order does not store them. */
+  async #loadTextLabels(seesHidden) {
+    const unknown = this.#orders
+      .flatMap(({ lines }) => lines)
+      .filter(({ item, texts }) => texts && !this.#textLabels.has(item));
+    const ids = [...new Set(unknown.map(({ item }) => item))];
+    const items = ids.length > 0 && (await attempt(() => getItems(ids, seesHidden)));
+    if (!items) return;
+    for (const id of ids) this.#textLabels.set(id, items.get(id)?.text_field?.label);
+    this.#draw();
   }
 
   async #followSettings() {
@@ -61,7 +83,7 @@ export class PackingSlips {
     const inLanguage = await loadLanguage(info.language ?? "en").catch(() => this.#inLanguage);
     if (info !== this.shop.info) return;
     this.#inLanguage = inLanguage;
-    this.show(this.#orders);
+    this.#draw();
   }
 
   #slip(order) {
@@ -150,6 +172,8 @@ export class PackingSlips {
                 "td",
                 {},
                 h("bdi", {}, name),
+                texts &&
+                  userText(this.#textLabels.get(item) ?? gettext("Personal text"), "slip-label"),
                 textList({ texts, quantity: ordered }, quantity < ordered, TEXT_LINES_MAX),
               ),
               h("td", {}, h("bdi", {}, item)),
