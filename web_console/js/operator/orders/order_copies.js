@@ -7,6 +7,7 @@ import { isolateText, plural } from "../../lib/format.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
+import { todoRow } from "../widgets/todo.js";
 import { findOrders } from "./order_api.js";
 import { exchangesOf, listOrders, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
@@ -138,11 +139,12 @@ export class UnsettledExchanges {
     /** @type {any[]} */
     const orders = page.orders;
     const links = orders.map((order) => orderLink(order, `Order ${orderName(order)}`));
-    const notice = warningNotice(
-      `${page.next ? "More than " : ""}${plural(orders.length, "unsettled exchange")}`,
-      "The customer has either both goods and a refund, or neither.",
-      h("div", { class: "row" }, links),
-    );
+    const notice = todoRow({
+      title: `${page.next ? "More than " : ""}${plural(orders.length, "unsettled exchange")}`,
+      text: "The customer has either both goods and a refund, or neither.",
+      label: "View orders",
+      details: h("div", { class: "row" }, links),
+    });
     setChildren(this.element, orders.length > 0 && notice);
     this.element.hidden = orders.length === 0;
   }

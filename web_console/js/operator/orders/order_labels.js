@@ -10,11 +10,11 @@ const PREORDER_HOLDER = "preorder:";
 export const FILTERS = {
   "to-pack": ["To pack", { status: "placed", delivery: "open" }],
   packed: ["Packed", { status: "placed", delivery: "packed" }],
-  shipped: ["Shipped", { status: "placed", delivery: "shipped" }],
+  "pay-back": ["Refund due", { any_refund: true }],
   "on-hold": ["On hold", { on_hold: true }],
   unpaid: ["Unpaid", { status: "unpaid" }],
   owed: ["Pays on delivery", { owed_on_delivery: true }],
-  "pay-back": ["Refund due", { any_refund: true }],
+  shipped: ["Shipped", { status: "placed", delivery: "shipped" }],
   cancelled: ["Cancelled", { status: "cancelled" }],
   all: ["All", {}],
 };
@@ -286,7 +286,7 @@ export function displayName(user) {
 }
 
 /** Return an order's number, or its id if it comes from an early release and has no number. */
-export function orderName({ number, id }) {
+export function orderName(/** @type {Pick<Api.Order, "id" | "number">} */ { number, id }) {
   return String(number ?? id);
 }
 
