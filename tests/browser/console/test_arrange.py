@@ -10,6 +10,7 @@ from playwright.sync_api import expect
 from tests.browser.accessibility import check_accessibility
 from tests.browser.console.selections import confirm
 from tests.browser.keyboard import keyboard_problems, press
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import (
     add_shirts,
     dialog,
@@ -73,7 +74,7 @@ def test_mouse_and_keyboard(browsers, shop):
     a, b, c = "Item A", "Item B", "Item C"
     shirts = add_shirts(shop, picture=upload_picture(browsers, shop))
     page = open_page(browsers, shop, "items")
-    page.get_by_role("link", name="Arrange").click()
+    in_more_menu(page, "Arrange").click()
     expect_order(page, shop, [a, b, c, "Shirt"], 0)
 
     rows = page.locator(".arrange li")

@@ -6,6 +6,7 @@ from playwright.sync_api import expect
 
 from tests.browser.browsers import PASSWORD, Browsers, ShopHelper, log_in, violations
 from tests.browser.keyboard import press
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import dialog, open_page, open_view, tab_to
 
 NEW_PASSWORD = "a few new words"
@@ -89,7 +90,7 @@ def test_customer_support_actions(browsers: Browsers, shop: ShopHelper) -> None:
     log_in(shopper, user, NEW_PASSWORD)
 
     shop.operator.call("mark_order", {"order": order["id"], "delivery": "shipped"})
-    page.get_by_role("button", name="Delete account …").click()
+    in_more_menu(page, "Delete account …").click()
     modal = dialog(page, f"Delete the account of {user}?")
     modal.get_by_role("textbox").fill("somebody")
     press(modal.get_by_role("textbox"), "Enter")
@@ -143,6 +144,7 @@ def test_staff_change_their_own_account_as_customers_do(
     log_in(page, user)
     page.goto(f"/operator#people/{user.upper()}")
     actions = page.get_by_role("group", name="Actions")
-    expect(actions.get_by_role("button")).to_have_text(["Log out everywhere …"])
+    actions.get_by_role("button", name="More").click()
+    expect(actions.get_by_role("button")).to_have_text(["More", "Log out everywhere …"])
     actions.get_by_role("link", name="Change your password or email").click()
     expect(page.get_by_role("heading", name="Password")).to_be_visible()

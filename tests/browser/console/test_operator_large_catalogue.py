@@ -13,6 +13,7 @@ from playwright.sync_api import Browser, Page, Request, Response, WebSocket, exp
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
 from tests.browser.keyboard import focus, keyboard_problems, press
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import (
     SHOP_VIEWS,
     choose_files,
@@ -171,7 +172,7 @@ def test_export_is_streamed_by_the_browser(
     page = open_page(large_browsers, large_shop, "items")
     check_accessibility(page)
     with page.expect_download() as download:
-        page.get_by_role("link", name="Export").click()
+        in_more_menu(page, "Export").click()
     assert download.value.url.startswith("http:")
     with download.value.path().open(encoding="utf-8-sig", newline="") as file:
         assert len({each["id"] for each in csv.DictReader(file)}) == COUNT

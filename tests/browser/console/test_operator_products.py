@@ -10,6 +10,7 @@ from playwright.sync_api import Route, expect
 
 from tests.browser.browsers import Browsers, ShopHelper, violations
 from tests.browser.keyboard import press
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import (
     choose_files,
     dialog,
@@ -62,7 +63,7 @@ def test_add_edit_and_remove_a_product(browsers: Browsers, shop: ShopHelper) -> 
     expect(row(other, item)).to_contain_text(name)
     expect(row(other, item)).to_contain_text("9.99")
     expect(stock_input(other, item)).to_have_value("40")
-    page.get_by_role("button", name="Remove product …").click()
+    in_more_menu(page, "Remove product …").click()
     modal = dialog(page, "Remove this product?")
     expect(modal).to_contain_text(name)
     expect(page.locator("main img:visible, main b, dialog b")).to_have_count(0)
@@ -225,14 +226,14 @@ def test_import_export_and_reset(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.get_by_text("3 items", exact=True)).to_be_visible()
 
     with page.expect_download() as download:
-        page.get_by_role("link", name="Export").click()
+        in_more_menu(page, "Export").click()
     with download.value.path().open(encoding="utf-8-sig", newline="") as file:
         rows = {each["id"]: each for each in csv.DictReader(file)}
     stocks = {item: each["stock"] for item, each in rows.items()}
     assert stocks == {"SH-S": "4", "SH-M": "3", "BOWL": "7"}
     assert rows["SH-S"]["description"] == "Stonewashed."
 
-    page.get_by_role("button", name="Reset to demo products …").click()
+    in_more_menu(page, "Reset to demo products …").click()
     modal = dialog(page, "Reset the inventory?")
     modal.get_by_role("button", name="Reset").click(force=True)
     assert shop.price("BOWL")

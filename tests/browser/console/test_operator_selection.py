@@ -10,6 +10,7 @@ from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import violations
 from tests.browser.console.selections import confirm
 from tests.browser.keyboard import press
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import add_shirts, dialog, open_page, row, stored
 
 
@@ -17,7 +18,10 @@ def start(page, verb, *ids):
     """Select some more items, and return the dialog of an action on the selection."""
     for item in ids:
         page.get_by_label(f"Select {item}", exact=True).check()
-    page.get_by_role("button", name=f"{verb} …", exact=True).click()
+    if verb == "Reprice":
+        page.get_by_role("button", name="Reprice …").click()
+    else:
+        in_more_menu(page, f"{verb} …").click()
     return dialog(page, verb)
 
 

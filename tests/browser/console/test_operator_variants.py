@@ -9,6 +9,7 @@ from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility
 from tests.browser.keyboard import keyboard_problems, type_text
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import (
     UPGRADING,
     add_chip,
@@ -62,7 +63,7 @@ def test_for_sale_applies_to_all_variants(browsers, shop):
     save_item(page)
     assert values(shop, ids, "hidden") == [True, None, True, True]
 
-    click(page, "Remove product …")
+    in_more_menu(page, "Remove product …").click()
     modal = dialog(page, "Remove this product?")
     expect(modal).to_contain_text("Shirt will be removed with all its 4 variants.")
     modal.get_by_role("button", name="Remove").click()

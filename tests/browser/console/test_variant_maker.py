@@ -9,6 +9,7 @@ from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility
 from tests.browser.keyboard import keyboard_problems, press, type_text
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import (
     UPGRADING,
     add_chip,
@@ -311,7 +312,7 @@ def test_duplicate_during_a_sale(browsers, shop):
     try:
         before = [stored(shop, each) for each in ids]
         page = open_page(browsers, shop, f"items/{small}")
-        page.get_by_role("link", name="Duplicate").click()
+        in_more_menu(page, "Duplicate").click()
         expect(field(page, "Title")).to_have_value("Copy of Shirt")
         field(page, "Title").fill("Blouse")
         add_chip(page, "Values of option 1", "XL")

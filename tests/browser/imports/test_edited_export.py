@@ -12,6 +12,7 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from tests.browser.browsers import ShopHelper, open_browsers, violations
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import open_page
 from tests.importer.files import csv_text
 from tests.system.clusters import temporary_cluster
@@ -89,7 +90,7 @@ def test_prices_rise_while_tax_and_stock_stay(
     with open_browsers(chromium, grocer.cluster) as browsers:
         page = open_page(browsers, grocer, "items")
         with page.expect_download() as download:
-            page.get_by_role("link", name="Export").click()
+            in_more_menu(page, "Export").click()
         with grocer.customer(grocer.create_account()) as customer:
             buy_tea(customer)
             upload(page, raise_prices(download.value.path(), tmp_path, extension))
@@ -142,7 +143,7 @@ def test_unedited_export_offers_to_undo_changes(
         upload(page, grocer.cluster.folder / "out.csv")
         expect(page.get_by_text("This file has no new edits")).to_be_visible()
         page.go_back()
-        expect(page.get_by_role("link", name="Export")).to_be_visible()
+        expect(in_more_menu(page, "Export")).to_be_visible()
         assert page.locator(".toast").count() == 0
         upload(page, grocer.cluster.folder / "out.csv")
         page.get_by_label("Import unedited cells too").check()

@@ -7,6 +7,7 @@ from playwright.sync_api import expect
 
 from tests.browser.browsers import expect_to_fit, violations
 from tests.browser.keyboard import press
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import open_page
 from tests.importer.files import workbook
 
@@ -182,7 +183,7 @@ def test_tables_side_by_side_are_imported_in_turn(browsers, shop):
         field(page, column).select_option(label="Name")
         expect(page.get_by_text(f"The first product is {name}")).to_be_visible()
         page.get_by_role("button", name="Import 1 item").click()
-        page.get_by_role("button", name="Import more from this file").click()
+        in_more_menu(page, "Import more from this file").click()
     assert (shop.price("s-l"), shop.price("s-r")) == (150, 250)
 
 

@@ -7,6 +7,7 @@ from playwright.sync_api import expect
 
 from tests.browser.browsers import log_in, violations
 from tests.browser.console.selections import confirm
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import dialog, open_page, row, stored
 from tests.browser.settings_page import click, fill
 from tests.browser.shops import change_settings
@@ -20,7 +21,7 @@ def filter_by(page, category):
 
 def start_moving_all(page):
     page.get_by_label("Select all on this page").check()
-    click(page, "Move …")
+    in_more_menu(page, "Move …").click()
     return dialog(page, "Move")
 
 

@@ -7,6 +7,7 @@ from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import dialog, open_page
 from tests.browser.settings_page import click
 from tests.shop.books.bookshop import ADDRESS, GERMANY
@@ -40,7 +41,7 @@ def test_feed_and_downloads(chromium, shop):
     call("checkout", buyer, session=guest)
     with open_browsers(chromium, shop.cluster) as browsers:
         page = open_page(browsers, shop, "items")
-        page.get_by_role("link", name="Google").click()
+        in_more_menu(page, "Google").click()
         refused = page.get_by_role("table", name="Refused: no picture")
         expect(refused.get_by_role("link", name="<b>Pot</b>")).to_be_visible()
         unidentified = page.get_by_role("table", name="Sent as having no barcode")

@@ -13,6 +13,7 @@ from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import violations
 from tests.browser.console.selections import confirm
 from tests.browser.keyboard import press
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import (
     UPGRADING,
     add_chip,
@@ -44,7 +45,7 @@ def test_weekend_sale(browsers, shop):
     shop.put_item("POT", "<b>Pot</b>", 1005, category="Home > Kitchen")
     shop.put_item("JUG", "Jug", 900, category="Home", compare_at_price=1200)
     page = open_page(browsers, shop, "items")
-    page.get_by_role("link", name="Sales").click()
+    in_more_menu(page, "Sales").click()
     click(page, "Create sale …")
     modal = dialog(page, "Create sale")
     expect(modal).to_contain_text("Preview: 8 items")
@@ -260,7 +261,7 @@ def test_shop_in_the_eu_is_warned_and_a_scheduled_sale_loses_exclusions(browsers
     sale = {"sale": "Fall", "percent": "20", "starts_at": 4_000_000_000}
     shop.operator.call("put_sale", {**sale, "excluded_items": ["C"]})
     page = open_page(browsers, shop, "items")
-    page.get_by_role("link", name="Sales").click()
+    in_more_menu(page, "Sales").click()
     click(page, "Edit Fall")
     modal = dialog(page, "Edit")
     click(modal, "Remove C")

@@ -12,6 +12,7 @@ import { orderName, statusBadges } from "../orders/order_labels.js";
 import { errorNotice, showErrorIn } from "../widgets/error_notice.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { icon } from "../widgets/icons.js";
+import { MoreMenu } from "../widgets/more_menu.js";
 import { attempt } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
 
@@ -23,6 +24,7 @@ export class CustomerDetail {
     Object.assign(this, { user, shop, account, title: user });
     this.backLink = h("a", { class: "back-link", href: "#people" }, icon("back"), "Customers");
     this.actions = h("div", { class: "row-s", role: "group", "aria-label": "Actions" });
+    this.menu = new MoreMenu();
     this.accountCard = h(
       "div",
       {},
@@ -68,12 +70,17 @@ export class CustomerDetail {
     // Staff change their own account as customers do, with their current password.
     const isOwn = user === this.account.user;
     setChildren(
-      this.actions,
-      isOwn && h("a", { class: "button", href: "/#/account" }, "Change your password or email"),
-      !isOwn && button("Reset password …", () => this.#createResetLink()),
+      this.menu.list,
       !isOwn && button("Change email …", () => this.#changeEmail(email)),
       sessions > 0 && button("Log out everywhere …", () => this.#logOut()),
-      !isOwn && button("Delete account …", () => this.#delete(), "quiet away"),
+      !isOwn && button("Delete account …", () => this.#delete(), "away"),
+    );
+    setChildren(
+      this.actions,
+      isOwn
+        ? h("a", { class: "button", href: "/#/account" }, "Change your password or email")
+        : button("Reset password …", () => this.#createResetLink()),
+      this.menu.element,
     );
     setChildren(
       this.accountCard,

@@ -116,6 +116,11 @@ export class Books {
         const query = new URLSearchParams({ ...this.#period, ...options() });
         toast(`${await downloadFile(`${path}?${query}`)} downloaded.`);
       });
+    const report = download("Tax report (CSV)", "/tax-report.csv", () => ({
+      ...csv(),
+      ...this.#split,
+    }));
+    report.classList.add("primary");
     return section(
       "downloads",
       "Downloads",
@@ -126,7 +131,7 @@ export class Books {
         h(
           "div",
           { class: "row-s" },
-          download("Tax report (CSV)", "/tax-report.csv", () => ({ ...csv(), ...this.#split })),
+          report,
           download("Journal (CSV)", "/documents.csv", csv),
           hasPdfs && download("All documents (ZIP of PDFs)", "/documents.zip"),
         ),

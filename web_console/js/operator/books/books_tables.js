@@ -38,7 +38,7 @@ export function journalTable(entries, linksOrders) {
       [
         documentTitle(entry),
         entry.lost && [" ", h("span", { class: "badge bad" }, "Lost")],
-        entry.test && [" ", h("span", { class: "badge warn" }, "Test: not counted")],
+        entry.test && [" ", h("span", { class: "badge" }, "Test: not counted")],
       ],
       dayFormat.format(new Date(entry.date)),
       href ? h("a", { href }, order) : order,

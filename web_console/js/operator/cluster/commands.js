@@ -23,10 +23,10 @@ export function commandChoices(model, name) {
 
 /** The command buttons of a replica. A button is reused for as long as its command is available. */
 export class CommandButtons {
-  constructor(model, { onselect = () => {}, small = true } = {}) {
+  constructor(model, { onselect = () => {}, small = true, element = null } = {}) {
     this.model = model;
     this.name = null;
-    this.element = h("div", { class: "commands" });
+    this.element = element ?? h("div", { class: "commands" });
     this.list = new KeyedList(
       this.element,
       ([command]) => command,
@@ -49,9 +49,9 @@ export class CommandButtons {
     );
   }
 
-  show(name) {
+  show(name, choices = commandChoices(this.model, name)) {
     this.name = name;
-    this.list.show(commandChoices(this.model, name));
+    this.list.show(choices);
   }
 }
 

@@ -3,10 +3,11 @@
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
 import { icon, stateAppearance } from "../widgets/icons.js";
+import { MoreMenu } from "../widgets/more_menu.js";
 import { formatBytes, formatDuration, formatMilliseconds } from "../widgets/numbers.js";
 import { capitalise } from "../widgets/words.js";
 import { Chart } from "./chart.js";
-import { CommandButtons, NO_CHAOS } from "./commands.js";
+import { CommandButtons, commandChoices, NO_CHAOS } from "./commands.js";
 import { LogViewer } from "./log.js";
 import { groupName, voterCount } from "./quorum.js";
 import { showState } from "./replicas.js";
@@ -48,6 +49,8 @@ export class ReplicaDetail {
     this.badge = h("span", {});
     this.role = h("span", { class: "muted" });
     this.commands = new CommandButtons(model, { small: false });
+    const menu = new MoreMenu();
+    this.rareCommands = new CommandButtons(model, { small: false, element: menu.list });
     this.reason = h("p", { class: "faint small" }, NO_CHAOS);
     this.stopped = h("p", { class: "notice bad wrap-anywhere", role: "status" });
     this.facts = FACTS.map(([label, format, showWhenDown]) => {
@@ -85,7 +88,7 @@ export class ReplicaDetail {
       h(
         "section",
         { "aria-label": "Actions", class: "stack-s" },
-        this.commands.element,
+        h("div", { class: "row-s" }, this.commands.element, menu.element),
         this.reason,
       ),
       h(
@@ -134,7 +137,9 @@ export class ReplicaDetail {
     const problem = replica.stopped ?? replica.not_ready;
     this.stopped.hidden = !problem;
     setText(this.stopped, problem ? `${capitalise(problem)}.` : "");
-    this.commands.show(this.name);
+    const choices = commandChoices(this.model, this.name);
+    this.commands.show(this.name, choices.slice(0, 1));
+    this.rareCommands.show(this.name, choices.slice(1));
     this.reason.hidden = report.chaos;
     for (const { format, showWhenDown, value } of this.facts) {
       setText(value, alive || showWhenDown ? format(replica) : "–");

@@ -15,7 +15,7 @@ const CELL_ADVICE =
   'To say what a cell means, click "Correct cells" below your file. To ignore a column, choose ' +
   '"Not imported" above it.';
 
-const CHANGES = { added: ["New", "accent"], changed: ["Changed", "warn"] };
+const CHANGES = { added: ["New", "accent"], changed: ["Changed", ""] };
 
 /** Button labels for alternative interpretations of the file, by option name and value. */
 const ALTERNATIVES = {

@@ -3,6 +3,7 @@
 import { h } from "../../lib/dom.js";
 import { formatInteger, plural } from "../../lib/format.js";
 import { icon } from "../widgets/icons.js";
+import { MoreMenu } from "../widgets/more_menu.js";
 import { badRowList, importNotices } from "./import_report.js";
 
 const LARGE_IMPORT = 10_000; // The number of items from which search takes a while to catch up.
@@ -40,16 +41,18 @@ export function importResult(report, sheets, onMore, onAnother) {
         h("a", { class: "button", href: "/" }, "View shop"),
         (report.source === "WordPress" || sheets.some(({ fields }) => fields.includes("handle"))) &&
           h("a", { class: "button", href: "#redirects" }, "View redirects"),
-        h(
-          "button",
-          { type: "button", class: "button quiet", onclick: onMore },
-          "Import more from this file",
-        ),
-        h(
-          "button",
-          { type: "button", class: "button quiet", onclick: onAnother },
-          "Import another file",
-        ),
+        new MoreMenu([
+          h(
+            "button",
+            { type: "button", class: "button", onclick: onMore },
+            "Import more from this file",
+          ),
+          h(
+            "button",
+            { type: "button", class: "button", onclick: onAnother },
+            "Import another file",
+          ),
+        ]).element,
       ),
     ),
     badRowList(report),

@@ -5,6 +5,7 @@ import { THUMBNAIL_WIDTHS } from "../../../generated/constants.js";
 import { h, icon } from "../../lib/dom.js";
 import { formatIsoDate } from "../../lib/format.js";
 import { findItems, pictureUrl } from "./item_api.js";
+import { variantName } from "./item_values.js";
 
 /** @returns {Promise<any[]>} the first page of the items that match a text */
 export async function findByText(/** @type {string} */ text, /** @type {boolean} */ withHidden) {
@@ -33,9 +34,8 @@ export function stockWords(/** @type {{ preorder_date?: string | null }} */ item
 /** Create an element with an item's thumbnail, name and details, followed by `stock`. */
 export function describeItem(/** @type {any} */ item, /** @type {unknown} */ stock) {
   const src = item.picture && pictureUrl(item.picture, THUMBNAIL_WIDTHS.small);
-  const option = !item.name.endsWith(item.option) && item.option;
   const preorder = item.preorder_date && `Pre-order for ${formatIsoDate(item.preorder_date)}`;
-  const details = [option, item.id, preorder, item.hidden && "Hidden"].filter(Boolean).join(" · ");
+  const details = [item.id, preorder, item.hidden && "Hidden"].filter(Boolean).join(" · ");
   const note = h("p", { class: "item-id" }, details, stock);
   return h(
     "div",
@@ -45,6 +45,6 @@ export function describeItem(/** @type {any} */ item, /** @type {unknown} */ sto
       { class: "item-thumb" },
       src ? h("img", { loading: "lazy", src, alt: "" }) : icon("box"),
     ),
-    h("div", { class: "wrap-anywhere" }, h("bdi", {}, item.name), note),
+    h("div", { class: "wrap-anywhere" }, h("bdi", {}, variantName(item)), note),
   );
 }

@@ -21,9 +21,9 @@ export function optionText(pairs) {
 
 /** Return an item's name, with its options unless the name has them. */
 export function variantName(item) {
-  const options = optionText(optionsOf(item));
-  const isInName = (value) => lastWordAt(item.name.toLowerCase(), value.toLowerCase()) >= 0;
-  return !options || options.split(" / ").every(isInName) ? item.name : `${item.name} (${options})`;
+  const { name, option } = item;
+  const isInName = (value) => lastWordAt(name.toLowerCase(), value.toLowerCase()) >= 0;
+  return !option || option.split(" / ").every(isInName) ? name : `${name} (${option})`;
 }
 
 /** Return the value of each of the form's fields for an item. A new item is `{}`. */

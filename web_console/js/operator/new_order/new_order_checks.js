@@ -4,6 +4,7 @@
 import { confirmDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
+import { variantName } from "../items/item_values.js";
 import { warningNotice } from "../widgets/error_notice.js";
 
 const PRICE_FACTOR_MAX = 10;
@@ -28,7 +29,11 @@ export async function confirmPrices(lines, { price, method, shop }) {
   return confirmDialog({
     title: "Is this price right?",
     text: absurd.map(({ item, price }) =>
-      h("p", {}, `${item.name}: ${formatMoney(price.value)} instead of ${formatMoney(item.price)}`),
+      h(
+        "p",
+        {},
+        `${variantName(item)}: ${formatMoney(price.value)} instead of ${formatMoney(item.price)}`,
+      ),
     ),
     confirmLabel: "Charge this price",
     cancelLabel: "Correct it",

@@ -8,7 +8,8 @@ import { h, icon, setText } from "../../lib/dom.js";
 import { formatAmount, formatInteger, formatMoney } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { isTracked } from "../items/item_api.js";
-import { describeItem, findByText, matchCode } from "../items/item_picker.js";
+import { describeItem, findByText, matchCode, stockWords } from "../items/item_picker.js";
+import { variantName } from "../items/item_values.js";
 import { LineTexts } from "../personal_text/line_texts.js";
 import { combobox } from "../widgets/combobox.js";
 import { integerField, moneyField, reportEdit } from "../widgets/fields.js";
@@ -31,7 +32,10 @@ export class OrderLines {
       placeholder: "Search or scan",
       search: (text) => findByText(text, context.seesHidden),
       describe: (item) => [
-        describeItem(item, isTracked(item) && ` · ${formatInteger(item.stock)} in stock`),
+        describeItem(
+          item,
+          isTracked(item) && ` · ${formatInteger(item.stock)} ${stockWords(item)}`,
+        ),
         formatMoney(item.price),
       ],
       pick: (item) => this.#pick(item),
@@ -63,9 +67,10 @@ export class OrderLines {
   }
 
   #pick(/** @type {any} */ item) {
+    const name = variantName(item);
     if (!this.list.isConnected || this.search.input.matches(":disabled"))
-      return toast(`“${item.name}” was not added, because the form was locked. Scan it again.`);
-    announce(`${this.add(item).quantity.value} × ${item.name}`);
+      return toast(`“${name}” was not added, because the form was locked. Scan it again.`);
+    announce(`${this.add(item).quantity.value} × ${name}`);
     reportEdit(this.list);
   }
 
@@ -99,6 +104,7 @@ export class OrderLines {
 
 /** @param {any} item @param {() => void} onclick @param {Context} context */
 function createLine(item, onclick, { shop, account, mayCharge }) {
+  const name = variantName(item);
   const limits = {
     min: 1,
     max: QUANTITY_MAX,
@@ -106,7 +112,7 @@ function createLine(item, onclick, { shop, account, mayCharge }) {
     expected: () => "1 or more",
   };
   const quantity = integerField("", "Quantity", limits);
-  const [less, more] = [-1, 1].map((step) => stepButton(quantity, step, item.name));
+  const [less, more] = [-1, 1].map((step) => stepButton(quantity, step, name));
   quantity.unit.parentNode.replaceWith(h("div", { class: "stepper" }, less, quantity.input, more));
   const { decimals } = shop.info;
   const price = moneyField("", "Price", { decimals }, { expected: () => "a price" });
@@ -117,9 +123,9 @@ function createLine(item, onclick, { shop, account, mayCharge }) {
   const shortage = h("span", { class: "field-error" });
   const recount = h("button", { class: "button small" }, "Recount");
   recount.onclick = () => openRecount(item, more);
-  const remove = { class: "button quiet icon-only", "aria-label": `Remove ${item.name}`, onclick };
+  const remove = { class: "button quiet icon-only", "aria-label": `Remove ${name}`, onclick };
   const button = h("button", remove, icon("trash"));
-  const fields = h("div", { role: "group", "aria-label": item.name }, quantity.element);
+  const fields = h("div", { role: "group", "aria-label": name }, quantity.element);
   fields.append(price.element, amount, discount.element);
   const texts = new LineTexts(item, quantity);
   const element = h(
@@ -131,7 +137,9 @@ function createLine(item, onclick, { shop, account, mayCharge }) {
     texts.element,
   );
   const draw = () => {
-    const stock = item.stock ? `Only ${formatInteger(item.stock)} in stock` : "Out of stock";
+    const stock = item.stock
+      ? `Only ${formatInteger(item.stock)} ${stockWords(item)}`
+      : "Out of stock";
     setText(shortage, quantity.value > item.stock ? stock : "");
     recount.hidden = !shortage.textContent || !account.hasPermission("catalogue");
     less.ariaDisabled = String(quantity.value === 1);
@@ -162,8 +170,8 @@ function openRecount(/** @type {any} */ item, /** @type {HTMLElement} */ control
   const hint = "Include the units of this sale. Leave out those that wait in other orders.";
   const options = { min: 0, max: STOCK_MAX, hint, missing: "Enter the number of units." };
   openFormDialog({
-    title: `Recount “${item.name}”`,
-    fields: [integerField("stock", "Units in stock", options)],
+    title: `Recount “${variantName(item)}”`,
+    fields: [integerField("stock", `Units ${stockWords(item)}`, options)],
     confirmLabel: "Save stock",
     send: async (body, { key }) => {
       await api("PATCH", `/inventory/${encodeURIComponent(item.id)}`, { body, key });

@@ -8,7 +8,8 @@ import { formatInteger, formatMoney } from "../../lib/format.js";
 import { normaliseText, parseInteger } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
 import { isTracked, itemUrl, pictureUrl } from "../items/item_api.js";
-import { optionsOf, titleOf } from "../items/item_values.js";
+import { stockWords } from "../items/item_picker.js";
+import { optionsOf, titleOf, variantName } from "../items/item_values.js";
 import { icon } from "../widgets/icons.js";
 import { capitalise } from "../widgets/words.js";
 
@@ -22,6 +23,16 @@ function isLowOnStock({ stock }, shop) {
 /** Return whether an item gets the standard tax rate only because its class has no rate. */
 function lacksTaxRate({ tax, tax_class: taxClass }, { info }) {
   return Boolean(taxClass && !tax && info?.tax_rates?.every((rate) => rate.class !== taxClass));
+}
+
+/** Return the items' units as texts such as "12 in stock" and "5 left to order". */
+function stockTotals(items) {
+  const totals = new Map();
+  for (const item of items.filter(isTracked)) {
+    const words = stockWords(item);
+    totals.set(words, (totals.get(words) ?? 0) + item.stock);
+  }
+  return [...totals].map(([words, units]) => `${formatInteger(units)} ${words}`);
 }
 
 /** Create the cell with a row's checkbox. */
@@ -48,8 +59,6 @@ export class GroupRow {
   }
 
   update({ members }) {
-    const units = members.filter(isTracked).reduce((sum, { stock }) => sum + stock, 0);
-    const stock = members.some(isTracked) ? `, ${formatInteger(units)} in stock` : "";
     const title = titleOf(members[0]);
     const selected = members.filter((item) => this.selection.has(item)).length;
     this.members = members;
@@ -58,7 +67,7 @@ export class GroupRow {
     setAttribute(this.checkbox, "aria-label", `Select the variants of ${title}`);
     setText(this.name, title);
     setAttribute(this.name, "href", itemUrl(members[0].id));
-    setText(this.count, `${members.length} variants${stock}`);
+    setText(this.count, [`${members.length} variants`, ...stockTotals(members)].join(", "));
   }
 }
 
@@ -92,7 +101,7 @@ export class ItemRow {
     });
     this.name = h("a", { href: itemUrl(id), dir: "auto" });
     this.hidden = h("span", { class: "badge" }, "Hidden");
-    this.preorder = h("span", { class: "badge accent" }, "Pre-order: stock left to order");
+    this.preorder = h("span", { class: "badge accent" }, "Pre-order");
     this.taxWarning = h("span", { class: "badge warn" });
     this.category = h("span", { class: "wrap-anywhere", dir: "auto" });
     this.price = h("span", {});
@@ -150,8 +159,10 @@ export class ItemRow {
   update(item) {
     const before = this.item;
     this.item = item;
-    setText(this.name, item.name);
-    const options = optionsOf(item).map((pair) => pair.filter(Boolean).join(": "));
+    setText(this.name, variantName(item));
+    const options = optionsOf(item)
+      .filter(([name]) => name)
+      .map((pair) => pair.join(": "));
     setText(this.options, options.join(" · "));
     this.checkbox.checked = this.selection.has(item);
     this.element.classList.toggle("chosen", this.checkbox.checked);
@@ -217,17 +228,15 @@ export class ItemRow {
     const key = newIdempotencyKey();
     this.#attempt(async () => {
       this.item = (await this.restock(this.item.id, delta, key)) ?? this.item;
+      const change = `${delta > 0 ? "+" : "−"}${formatInteger(Math.abs(delta))}`;
       dismissUndo();
-      dismissUndo = toast(
-        `${this.item.name}: ${delta > 0 ? "+" : "−"}${formatInteger(Math.abs(delta))} in stock.`,
-        [
-          "Undo",
-          () => {
-            this.stock.focus();
-            this.#change(-delta);
-          },
-        ],
-      );
+      dismissUndo = toast(`${variantName(this.item)}: ${change} ${stockWords(this.item)}.`, [
+        "Undo",
+        () => {
+          this.stock.focus();
+          this.#change(-delta);
+        },
+      ]);
     });
   }
 

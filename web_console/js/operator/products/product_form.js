@@ -29,7 +29,7 @@ export class ProductForm {
       isSwitch: true,
     });
     this.forSale.input.addEventListener("input", () => this.#putOnSale(this.forSale.value));
-    this.saleNote = h("p", { class: "hint warning" });
+    this.saleNote = h("p", { class: "hint" });
     const draw = () => this.draw();
     this.element = h(
       "fieldset",

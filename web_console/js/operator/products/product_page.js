@@ -6,10 +6,11 @@ import { confirmDialog } from "../../lib/dialog.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { toast } from "../../lib/toast.js";
 import { itemUrl, listCategories } from "../items/item_api.js";
-import { titleOf } from "../items/item_values.js";
+import { titleOf, variantName } from "../items/item_values.js";
 import { PreorderCard } from "../preorders/preorder_card.js";
 import { errorNotice, warningNotice } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
+import { MoreMenu } from "../widgets/more_menu.js";
 import { Poller } from "../widgets/poller.js";
 import { Submission } from "../widgets/requests.js";
 import { changeItems } from "./item_changes.js";
@@ -65,12 +66,12 @@ export class ProductPage {
     );
     this.shopLink = h("a", { class: "button", target: "_blank", rel: "noopener" }, "View in shop");
     this.copyLink = h("a", { class: "button" }, "Duplicate");
+    const remove = button("Remove product …", () => this.#run(() => this.#remove()), "away");
     this.actions = h(
       "div",
       { class: "row-s", hidden: true },
       this.shopLink,
-      this.copyLink,
-      button("Remove product …", () => this.#run(() => this.#remove()), "quiet away"),
+      new MoreMenu([this.copyLink, remove]).element,
     );
     this.loading = h("div", { class: "muted", role: "status" }, "Loading product …");
     this.notice = h("div", { role: "status", hidden: true });
@@ -198,7 +199,7 @@ export class ProductPage {
     const items = opened.group ? existing.filter(({ group }) => group === opened.group) : [opened];
     for (const { id, touched, item } of stored)
       if (touched && !items.some((each) => each.id === id))
-        toast(`“${item.name}” was removed from this product while you were editing it.`);
+        toast(`“${variantName(item)}” was removed from this product while you were editing it.`);
     this.product.show(items);
     this.#drawHeader();
   }
@@ -312,7 +313,7 @@ export class ProductPage {
       text: h(
         "p",
         { class: "muted wrap-anywhere" },
-        `${variants ? this.title : item.name} will be removed${variants}. ${REMOVAL_WARNING}`,
+        `${variants ? this.title : variantName(item)} will be removed${variants}. ${REMOVAL_WARNING}`,
       ),
       confirmLabel: "Remove",
       danger: true,

@@ -11,6 +11,7 @@ import { variantName } from "../items/item_values.js";
 import { regularPrice } from "../items/sale_api.js";
 import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
 import { CheckboxField, openFormDialog } from "../widgets/form_dialog.js";
+import { MoreMenu } from "../widgets/more_menu.js";
 import { Submission } from "../widgets/requests.js";
 import { changeItems } from "./item_changes.js";
 import { listVariants } from "./product_api.js";
@@ -50,14 +51,22 @@ export class ProductSelection {
     };
     this.hideButton = button("Hide …", hideDialog);
     this.showButton = button("Show …", showDialog);
+    const remove = button("Remove …", removeDialog);
+    remove.classList.add("away");
+    this.menu = new MoreMenu(
+      [
+        this.hideButton,
+        this.showButton,
+        button("Move …", moveDialog, () => this.#collectForMove()),
+        remove,
+      ],
+      { label: "More for the selected items", small: true },
+    );
     this.tools = h(
       "div",
       { class: "row-s" },
-      this.hideButton,
-      this.showButton,
-      button("Move …", moveDialog, () => this.#collectForMove()),
       button("Reprice …", repriceDialog),
-      button("Remove …", removeDialog),
+      this.menu.element,
     );
     this.repriceAll = button("Reprice all pages …", repriceDialog, () => this.#collectAll());
     this.progress = h("span", { class: "muted small" });
@@ -98,6 +107,9 @@ export class ProductSelection {
     );
     this.element.hidden = items.length === 0;
     this.tools.hidden = selected.length === 0;
+    const isInMenu = this.menu.list.contains(this.repriceAll);
+    if (selected.length > 0 && !isInMenu) this.menu.list.prepend(this.repriceAll);
+    if (selected.length === 0 && isInMenu) this.progress.after(this.repriceAll);
     this.hideButton.hidden = selected.every(({ hidden }) => hidden);
     this.showButton.hidden = !selected.some(({ hidden }) => hidden);
   }

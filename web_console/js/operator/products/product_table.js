@@ -28,7 +28,7 @@ export class ProductTable {
           "tr",
           { role: "row" },
           h("td", { role: "cell", class: "item-box" }),
-          ["Product", "Category", "Price", "In stock"].map((label, index) =>
+          ["Product", "Category", "Price", "Stock"].map((label, index) =>
             h("th", { scope: "col", role: "columnheader", class: index > 1 ? "num" : null }, label),
           ),
         ),

@@ -13,6 +13,7 @@ import { findItems, getStockSummary, listCategories, PAGE_SIZE } from "../items/
 import { DropZone } from "../widgets/drop_zone.js";
 import { errorNotice, showErrorIn } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
+import { MoreMenu } from "../widgets/more_menu.js";
 import { Poller } from "../widgets/poller.js";
 import { attempt } from "../widgets/requests.js";
 import { FILE_TYPES } from "../widgets/upload.js";
@@ -35,17 +36,18 @@ export class Products {
 
   constructor(model, socket, shop, account) {
     Object.assign(this, { model, shop });
+    const exportUrl = `${BASE}/catalogue.csv?for_editing=true`;
+    const reset = { type: "button", class: "button away", onclick: () => this.#reset() };
     this.actions = [
       h("a", { class: "button primary", href: "#add-item" }, "Add product"),
-      h("a", { class: "button", href: "#arrange" }, "Arrange"),
-      h("a", { class: "button", href: "#discounts" }, "Sales"),
-      h("a", { class: "button", href: "#google" }, "Google"),
       h("a", { class: "button", href: "#import" }, "Import"),
-      h(
-        "a",
-        { class: "button", href: `${BASE}/catalogue.csv?for_editing=true`, download: true },
-        "Export",
-      ),
+      new MoreMenu([
+        h("a", { class: "button", href: exportUrl, download: true }, "Export"),
+        h("a", { class: "button", href: "#arrange" }, "Arrange"),
+        h("a", { class: "button", href: "#discounts" }, "Sales"),
+        h("a", { class: "button", href: "#google" }, "Google"),
+        h("button", reset, "Reset to demo products …"),
+      ]).element,
     ];
     this.notice = h("div", { class: "notice warn", role: "status", hidden: true });
     this.problem = h("div", { role: "alert" });
@@ -114,17 +116,7 @@ export class Products {
       this.next,
     );
     this.count = h("p", { class: "muted small", role: "status" });
-    return h(
-      "div",
-      { class: "row between" },
-      this.count,
-      this.pager,
-      h(
-        "button",
-        { type: "button", class: "link-button small", onclick: () => this.#reset() },
-        "Reset to demo products …",
-      ),
-    );
+    return h("div", { class: "row between" }, this.count, this.pager);
   }
 
   /** Load the list. A URL such as `#items?show=low` or `#items?find=mug` starts a new query. */

@@ -2,7 +2,7 @@
 
 import { h, icon, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { formatIsoDate } from "../../lib/format.js";
-import { optionText } from "../items/item_values.js";
+import { optionText, variantName } from "../items/item_values.js";
 import { fieldRow, reportEdit } from "../widgets/fields.js";
 import { showThumbnails } from "./pictures_field.js";
 
@@ -71,7 +71,7 @@ export class VariantRow {
     const { isRemoved, isNew, name, price, stock, preorderDate, item } = this.variant;
     const isRenamed = !isNew && !name.touched && name.text !== item.name;
     const notes = isRemoved
-      ? [`Saving will remove ${item.name}.`]
+      ? [`Saving will remove ${variantName(item)}.`]
       : [
           price.hint.textContent,
           preorderDate.text &&

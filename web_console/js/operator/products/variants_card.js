@@ -74,7 +74,8 @@ export class VariantsCard {
     if (!this.#rows) this.#createTable();
     const headings = ["Picture", ...options.columns.map(({ heading }) => heading), "SKU", "Price"];
     const isTracked = variants.some(({ stock }) => !stock.element.hidden);
-    headings.push("In stock", "Visible", "Actions");
+    const labels = new Set(variants.map(({ stock }) => stock.label.textContent));
+    headings.push(labels.size === 1 ? [...labels][0] : "Stock", "Visible", "Actions");
     if (`${isTracked}${headings}` !== this.#headings) {
       this.#headings = `${isTracked}${headings}`;
       const cells = headings.map((text) => h("th", { scope: "col", role: "columnheader" }, text));

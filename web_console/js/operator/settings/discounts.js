@@ -49,9 +49,11 @@ class DiscountCodes {
     Object.assign(this, { shop, account });
     this.create = h(
       "button",
-      { type: "button", class: "button primary", onclick: () => this.#edit(null) },
+      { type: "button", class: "button", onclick: () => this.#edit(null) },
       "Create discount …",
     );
+    // For staff who also see the sales, the page's main button is the one that creates a sale.
+    this.create.classList.toggle("primary", !account.hasPermission("catalogue"));
     this.problem = h("div", { role: "alert" });
     this.search = searchField("Search codes", () => this.draw());
     this.tools = h("div", { class: "list-tools", hidden: true }, this.search);
@@ -180,7 +182,7 @@ function describeValue({ percent, amount, shipping_methods: methods }) {
 function stateOf({ starts_at: start, ends_at: end, uses, used }) {
   const now = Date.now() / 1000;
   if (end !== null && now >= end) return ["", "Expired"];
-  if (uses !== null && used >= uses) return ["warn", "Used up"];
+  if (uses !== null && used >= uses) return ["", "Used up"];
   return start !== null && now < start ? ["accent", "Scheduled"] : ["ok", "Active"];
 }
 
