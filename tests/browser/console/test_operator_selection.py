@@ -21,7 +21,7 @@ def start(page, verb, *ids):
     if verb == "Reprice":
         page.get_by_role("button", name="Reprice …").click()
     else:
-        in_more_menu(page, f"{verb} …").click()
+        in_more_menu(page, re.compile(verb)).click()
     return dialog(page, verb)
 
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
@@ -21,7 +23,7 @@ def filter_by(page, category):
 
 def start_moving_all(page):
     page.get_by_label("Select all on this page").check()
-    in_more_menu(page, "Move …").click()
+    in_more_menu(page, re.compile("Move")).click()
     return dialog(page, "Move")
 
 

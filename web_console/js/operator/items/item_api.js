@@ -13,14 +13,17 @@ export function isTracked(item) {
   return item.track_stock !== false;
 }
 
-/** Fetch one page of matching items, including hidden ones. Each variant is an entry of its own. */
+/**
+ * Fetch one page of matching items, including hidden ones. Each variant is an entry of its own.
+ * @returns {Promise<Api.FoundItems>}
+ */
 export function findItems(query) {
   return get("/search", { all: true, ungrouped: true, limit: PAGE_SIZE, ...query });
 }
 
 /**
  * Fetch pages of matching items, as long as `needsMore` accepts those found so far.
- * @type {(query: object, needsMore: (found: any[]) => unknown) => Promise<any[]>}
+ * @type {(query: object, needsMore: (found: Api.Product[]) => unknown) => Promise<Api.Product[]>}
  */
 export async function findWhile(query, needsMore) {
   const found = [];
@@ -43,7 +46,10 @@ export async function findAllItems(query, onProgress = () => {}) {
   return new Map(items.map((item) => [item.id, item]));
 }
 
-/** Fetch some items, and resolve to a map by id of those that exist. `all` adds hidden ones. */
+/**
+ * Fetch some items, and resolve to a map by id of those that exist. `all` adds hidden ones.
+ * @returns {Promise<Map<string, Api.Item>>}
+ */
 export async function getItems(ids, all = true) {
   const found = new Map();
   for (let start = 0; start < ids.length; start += IDS_PER_URL_MAX) {
@@ -63,12 +69,18 @@ function lookUp(ids, all = true) {
   return api("GET", `/lookup?${query}`);
 }
 
-/** Fetch the catalogue's totals, and the items with the least stock. */
+/**
+ * Fetch the catalogue's totals, and the items with the least stock.
+ * @returns {Promise<Api.StockSummary>}
+ */
 export function getStockSummary() {
   return get("/stock");
 }
 
-/** Fetch the categories, parents first. If there are too many for a menu, fetch the top level. */
+/**
+ * Fetch the categories, parents first. If there are too many for a menu, fetch the top level.
+ * @returns {Promise<Api.Category[]>}
+ */
 export async function listCategories(query = {}) {
   const { categories, next } = await firstCategories(query);
   return next ? (await firstCategories({ parent: "", ...query })).categories : categories;

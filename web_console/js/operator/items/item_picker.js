@@ -7,7 +7,7 @@ import { formatIsoDate } from "../../lib/format.js";
 import { findItems, pictureUrl } from "./item_api.js";
 import { variantName } from "./item_values.js";
 
-/** @returns {Promise<any[]>} the first page of the items that match a text */
+/** Fetch the first page of the items that match a text. */
 export async function findByText(/** @type {string} */ text, /** @type {boolean} */ withHidden) {
   return (await findItems({ text: text || undefined, all: withHidden })).items;
 }
@@ -27,12 +27,15 @@ export async function matchCode(/** @type {string} */ text, /** @type {boolean} 
 }
 
 /** Return the words for an item's stock. A pre-order's stock is what customers may still order. */
-export function stockWords(/** @type {{ preorder_date?: string | null }} */ item) {
+export function stockWords(/** @type {Pick<Api.Item, "preorder_date">} */ item) {
   return item.preorder_date ? "left to order" : "in stock";
 }
 
 /** Create an element with an item's thumbnail, name and details, followed by `stock`. */
-export function describeItem(/** @type {any} */ item, /** @type {unknown} */ stock) {
+export function describeItem(
+  /** @type {Api.Item | Api.Product} */ item,
+  /** @type {unknown} */ stock,
+) {
   const src = item.picture && pictureUrl(item.picture, THUMBNAIL_WIDTHS.small);
   const preorder = item.preorder_date && `Pre-order for ${formatIsoDate(item.preorder_date)}`;
   const details = [item.id, preorder, item.hidden && "Hidden"].filter(Boolean).join(" · ");

@@ -4,7 +4,7 @@ import { isTracked } from "./item_api.js";
 import { withoutSale } from "./sale_api.js";
 
 /** Return the title of an item's product. */
-export function titleOf({ title, group, name }) {
+export function titleOf(/** @type {Partial<Api.Item>} */ { title, group, name }) {
   return title ?? group ?? name ?? "";
 }
 

@@ -3,24 +3,11 @@
 
 import { ApiError, api } from "../../lib/api.js";
 
-/**
- * @typedef {{ categories?: string[], groups?: string[], items?: string[],
- *   exclude_reduced?: boolean }} Selection
- * @typedef {{ excluded_categories?: string[], excluded_groups?: string[],
- *   excluded_items?: string[] }} Exclusions
- * @typedef {Selection & Exclusions & {
- *   sale: string, percent: string, starts_at: number, ends_at?: number,
- *   state: "scheduled" | "running" | "ended" }} Sale
- * @typedef {{ sales: Sale[], recorded_since?: number, large_during_sales?: boolean,
- *   notice_days?: number }} SaleList
- * @typedef {{ id: string, name: string, group?: string, price: number, compare_at_price?: number,
- *   regular_price?: number, prior_price?: number, category?: string,
- *   extra_categories?: string[] }} Item
- */
+/** @typedef {Api.Item | Api.Product} Item */
 
 /**
  * Fetch the sales. There are none while some hosts run a release without sales.
- * @returns {Promise<SaleList>}
+ * @returns {Promise<Api.ListedSales>}
  */
 export async function listSales() {
   try {
@@ -41,8 +28,8 @@ export const regularPrice = (item) => item.regular_price ?? item.price;
  * @returns {Item}
  */
 export function withoutSale({ regular_price: price, prior_price: _, ...item }) {
-  if (price === undefined) return item;
-  const { compare_at_price: usualPrice = 0 } = item;
+  if (typeof price !== "number") return item;
+  const usualPrice = item.compare_at_price ?? 0;
   return { ...item, price, compare_at_price: usualPrice > price ? usualPrice : 0 };
 }
 

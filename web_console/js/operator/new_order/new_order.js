@@ -16,11 +16,11 @@ import { OrderForm } from "./new_order_form.js";
 import { Scanner } from "./scanner.js";
 
 /**
- * @typedef {{ shop: any, account: any, countries: Map<string, string>, mayCharge: boolean,
+ * @typedef {{ shop: { info: Api.ShopInfo }, account: any, countries: Map<string, string>, mayCharge: boolean,
  *   seesHidden: boolean }} Context
  */
 
-/** @type {{ order: any, paidBy: string, notify: boolean } | null} A sale for the next form. */
+/** @type {{ order: Api.Order, paidBy: string, notify: boolean } | null} A sale for the next form. */
 let lastSale = null;
 
 /** The view for `#new-order`, which takes `?buyer=EMAIL` or `?copy=ORDER_ID[&lines=JSON]`. */
@@ -88,9 +88,9 @@ export class NewOrder {
     if (!name) form.lines.search.input.focus();
   }
 
-  #done(/** @type {any} */ order) {
+  #done(/** @type {Api.Order} */ order) {
     const { isConnected } = this.element;
-    if (isConnected && order.staff_entry.handed_over) {
+    if (isConnected && order.staff_entry?.handed_over) {
       const { copy, terms, notify } = this.form;
       const paidBy = copy.name ? "cash" : (order.staff_entry.paid_by ?? terms.paidBy.value);
       const sale = { order, paidBy, notify: notify.value };
@@ -107,7 +107,7 @@ export class NewOrder {
   }
 }
 
-function saleNotice(/** @type {any} */ order) {
+function saleNotice(/** @type {Api.Order} */ order) {
   const link = h("a", { href: `#orders/${order.id}` }, `Order ${orderName(order)}`);
   const text = h("div", {}, link, ` created for ${formatMoney(order.total)}.`);
   announce(text.textContent);

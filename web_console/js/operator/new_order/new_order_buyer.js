@@ -16,6 +16,8 @@ import { CheckboxField, TextField } from "../widgets/form_dialog.js";
 import { placeFields } from "../widgets/place_fields.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
+/** @typedef {Partial<Omit<Api.BuyerSummary, "email"> & Api.FoundAccount>} Customer */
+/** @typedef {Pick<Api.Order, "contact" | "address" | "billing_address" | "vat_id">} BuyerData */
 
 const BUYERS_SHOWN = 10;
 
@@ -47,10 +49,11 @@ export function buyerFields(/** @type {Context} */ context) {
   let fills = 0; // A slow response must not overwrite a later customer.
 
   /** Replace all fields with those of an order, or of the arguments of `create_order`. */
-  function show(/** @type {any} */ order) {
+  function show(/** @type {BuyerData} */ order) {
     fills += 1;
-    for (const [key, field] of Object.entries({ email, phone, note }))
-      field.showValue(order.contact?.[key]);
+    email.showValue(order.contact?.email);
+    phone.showValue(order.contact?.phone);
+    note.showValue(order.contact?.note);
     vatId.showValue(order.vat_id);
     search.showValue("");
     earlier.element.hidden = true;
@@ -58,7 +61,7 @@ export function buyerFields(/** @type {Context} */ context) {
     showAddresses(order);
   }
 
-  function showAddresses(/** @type {any} */ order) {
+  function showAddresses(/** @type {BuyerData} */ order) {
     name.showValue(order.contact?.name ?? order.address?.name);
     address.show(order.address ?? undefined);
     billing.show(order.billing_address ?? undefined);
@@ -66,14 +69,14 @@ export function buyerFields(/** @type {Context} */ context) {
     more.open ||= hasBilling.value;
   }
 
-  async function pick(/** @type {any} */ found) {
+  async function pick(/** @type {Customer} */ found) {
     const fill = ++fills;
     const details = await loadDetails(found);
     if (fill !== fills) return;
-    const { address: own, other_addresses: others = [], vat_id } = details;
-    show({ contact: { ...details, note: note.value }, address: own, vat_id });
+    const { address: own, other_addresses: others = [], vat_id, ...contact } = details;
+    show({ contact: { ...contact, note: note.value }, address: own, vat_id });
     const all = [own, ...others];
-    earlier.setChoices(all.map((each, index) => [index, addressLine(each)]));
+    earlier.setChoices(all.map((each, index) => [index, addressLine(each ?? {})]));
     earlier.showValue(0);
     earlier.element.hidden = others.length === 0;
     earlier.input.oninput = () => {
@@ -98,9 +101,10 @@ export function buyerFields(/** @type {Context} */ context) {
   };
 }
 
-function customerSearch(/** @type {(found: any) => void} */ pick) {
+function customerSearch(/** @type {(found: Customer) => void} */ pick) {
   return combobox("Find a customer", {
     placeholder: "Name, email or phone",
+    /** @returns {Promise<Customer[]>} */
     async search(text) {
       const page = await findBuyers({ text, limit: BUYERS_SHOWN });
       return [...page.buyers, ...page.without_email, ...page.accounts];
@@ -115,17 +119,17 @@ function customerSearch(/** @type {(found: any) => void} */ pick) {
   });
 }
 
-/** @returns {Promise<any>} all that is known about a result of the search */
-async function loadDetails(/** @type {any} */ found) {
+/** @returns {Promise<Customer>} all that is known about a result of the search */
+async function loadDetails(/** @type {Customer} */ found) {
   const { email, user } = found;
   if (user) return loadAccount(found);
   const [buyer] = email ? (await findBuyers({ text: email, limit: 1 })).buyers : [];
-  return buyer && buyer.email === email.toLowerCase() ? buyer : found;
+  return buyer && buyer.email === email?.toLowerCase() ? buyer : found;
 }
 
 /** Take an account's details from its own orders only, since it can give any email address. */
-async function loadAccount(/** @type {any} */ { user, email }) {
-  /** @type {any[]} */
+async function loadAccount(/** @type {Customer} */ { user, email }) {
+  /** @type {Api.Order[]} */
   const orders = (await findOrders({ user })).orders;
   const order = orders.find(({ status }) => status === "placed") ?? orders[0] ?? {};
   const { contact, vat_id, billing_address: address = order.address } = order;
@@ -133,7 +137,9 @@ async function loadAccount(/** @type {any} */ { user, email }) {
   return { name, email: email ?? contact?.email, phone: contact?.phone, address, vat_id };
 }
 
-function addressLine(/** @type {any} */ { name, company, line1, line2, city } = {}) {
+function addressLine(
+  /** @type {Partial<Api.PostalAddress>} */ { name, company, line1, line2, city },
+) {
   return [name, company, line1, line2, city].filter(Boolean).join(", ");
 }
 

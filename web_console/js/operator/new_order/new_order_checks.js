@@ -18,7 +18,7 @@ const GERMAN_SMALL_INVOICE_MAX = 250_00; // § 33 UStDV
  * @param {import("./new_order_terms.js").OrderTerms} terms
  */
 export async function confirmPrices(lines, { price, method, shop }) {
-  const shipping = shop.info.shipping_methods.find((/** @type {any} */ m) => m.id === method.value);
+  const shipping = shop.info.shipping_methods.find((m) => m.id === method.value);
   const item = { name: "Shipping", price: shipping?.price ?? shop.info.shipping ?? 0 };
   const absurd = [...lines.rows.values(), { item, price }].filter(({ item, price }) => {
     const limit = Math.max(item.price * PRICE_FACTOR_MAX || OPEN_PRICE_MAX, HARMLESS_PRICE_MAX);
@@ -41,8 +41,12 @@ export async function confirmPrices(lines, { price, method, shop }) {
   });
 }
 
-/** Return a notice if the invoice of an order will lack the buyer's name or address. */
-export function invoiceNotice(/** @type {any} */ body, total = 0, /** @type {any} */ shop = {}) {
+/**
+ * Return a notice if the invoice of an order will lack the buyer's name or address.
+ * @param {import("./new_order_buyer.js").BuyerData} body
+ * @param {Partial<Api.ShopInfo>} shop
+ */
+export function invoiceNotice(body, total = 0, shop = {}) {
   const { contact, address, billing_address } = body;
   if (!total || billing_address || address?.line1) return null;
   const title = `The invoice will ${contact?.name ? "have no address" : "name nobody"}`;

@@ -11,6 +11,14 @@ import { orderName } from "../orders/order_labels.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { formatList } from "../widgets/words.js";
 
+/**
+ * The arguments of `create_order` in a copy, which the API's schema leaves open.
+ * @typedef {import("./new_order_buyer.js").BuyerData & {
+ *   lines: Api.OrderLineArgs[], handed_over?: boolean, shipping_method?: string,
+ *   shipping_price?: number, discount_code?: string, paid?: Api.PaidArgs, copied_from?: string,
+ *   replaces?: boolean }} CopyArguments
+ */
+
 /** A form's link to the order that it copies, and the notices about that order. */
 export class OrderCopy {
   status = h("div");
@@ -27,27 +35,35 @@ export class OrderCopy {
     const { lines, buyer, terms } = this.form;
     const id = query.get("copy") ?? "";
     const other = query.has("lines") && parseLines(query.get("lines") ?? "");
-    const path = `/orders/${encodeURIComponent(id)}/copy`;
-    const [copy, order] = await Promise.all([api("GET", path), getOrder(id)]);
-    const { handed_over, shipping_method, copied_from } = copy.arguments;
-    const given = other ? { lines: other, handed_over, shipping_method } : copy.arguments;
-    const ids = given.lines.map((/** @type {any} */ line) => line.item);
+    const [copy, order] = await Promise.all([
+      api("GET", `/orders/${encodeURIComponent(id)}/copy`),
+      getOrder(id),
+    ]);
+    const copied = /** @type {CopyArguments} */ (copy.arguments);
+    const { handed_over, shipping_method, copied_from } = copied;
+    const given = /** @type {CopyArguments} */ (
+      other ? { lines: other, handed_over, shipping_method } : copied
+    );
+    const ids = given.lines.map((line) => line.item);
     const items = await getItems(ids, lines.context.seesHidden);
     const missing = other ? [] : [...copy.missing];
     for (const { item, quantity, price, discount, texts } of given.lines) {
-      const isSame = (/** @type {any} */ line) => line.item === item;
-      if (items.has(item)) lines.add(items.get(item), quantity).showAmounts(price, discount);
-      else missing.push(order.lines.find(isSame) ?? { name: item });
+      const isSame = (/** @type {Api.ShownLine} */ line) => line.item === item;
+      const found = items.get(item);
+      if (found) lines.add(found, quantity).showAmounts(price, discount);
+      else missing.push(order.lines.find(isSame) ?? { item, name: item });
       if (texts?.length) lines.rows.get(item)?.texts.showValue(texts);
     }
-    buyer.show(copy.arguments);
+    buyer.show(copied);
     if (order.payment_method?.id === "bank_transfer") terms.paidBy.showValue("transfer");
     terms.show(given);
     this.link = { copied_from, replaces: given.replaces || undefined };
     this.name = `order ${orderName(order)}`;
     this.total = other ? undefined : formatMoney(copy.original_total, order);
     if (terms.mayCharge) lines.list.after(button("Set all prices to 0", () => this.#makeFree()));
-    if (copy.copies.length > 0) this.element.append(copiesNotice(copy.copies));
+    // An exchange has other products, so it neither repeats an order nor is repeated by a copy.
+    const earlier = other ? [] : copy.copies.filter(({ returned }) => !returned);
+    if (earlier.length > 0) this.element.append(copiesNotice(earlier));
     if (copy.refunded && !other) this.element.append(this.#refundedNotice(copy, order));
     const gone = `No longer available: ${formatList(missing.map(({ name }) => `“${name}”`))}.`;
     if (missing.length > 0) this.element.append(warningNotice("Some products were left out", gone));
@@ -67,14 +83,16 @@ export class OrderCopy {
   }
 
   /** Create the notice that offers to leave out the original's refunded units. */
-  #refundedNotice(/** @type {any} */ copy, /** @type {any} */ order) {
-    const units = listUnits(copy.refunded, order.lines);
+  #refundedNotice(/** @type {Api.OrderCopy} */ copy, /** @type {Api.Order} */ order) {
+    const refunded = copy.refunded ?? [];
+    const unrefunded = /** @type {Api.OrderLineArgs[]} */ (copy.unrefunded_lines);
+    const units = listUnits(refunded, order.lines);
     const leaveOut = () => {
       const { form } = this;
       if (form.inputs.disabled) return;
-      for (const { item } of copy.refunded) {
+      for (const { item } of refunded) {
         const row = form.lines.rows.get(item);
-        const line = copy.unrefunded_lines.find((/** @type {any} */ each) => each.item === item);
+        const line = unrefunded.find((each) => each.item === item);
         if (!row || !line) {
           form.lines.remove(item);
           continue;
@@ -126,7 +144,7 @@ function button(/** @type {string} */ label, /** @type {() => void} */ onclick) 
   return h("div", {}, h("button", { class: "button small", onclick }, label));
 }
 
-function copiesNotice(/** @type {any[]} */ copies) {
+function copiesNotice(/** @type {Api.ListedCopy[]} */ copies) {
   const links = copies.map((copy) => {
     const label = `Order ${orderName(copy)}${copy.status === "cancelled" ? " (cancelled)" : ""}`;
     return h("a", { href: `#orders/${copy.id}` }, label);

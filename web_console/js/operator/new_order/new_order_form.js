@@ -23,7 +23,7 @@ const NOT_REPLACEABLE =
 
 /** The form. It has no `form` element, so that a scanner's Enter cannot submit it. */
 export class OrderForm {
-  /** @type {any} The latest quote, or null. */
+  /** @type {Api.Quote | null} The latest quote. */
   quote = null;
   /** @type {import("../orders/new_order_request.js").OrderRequest | null} The request whose outcome is unknown. */
   #unconfirmed = null;
@@ -38,7 +38,7 @@ export class OrderForm {
 
   /**
    * @param {import("./new_order.js").Context} context
-   * @param {(order: any) => void} done called with the created order
+   * @param {(order: Api.Order) => void} done called with the created order
    */
   constructor(context, done) {
     this.done = done;
@@ -116,7 +116,7 @@ export class OrderForm {
     });
     this.delivery.hidden = terms.handedOver.value;
     this.buyer.address.hidden = terms.isPickup;
-    const row = (/** @type {any[]} */ [label, amount], style = "muted") =>
+    const row = (/** @type {unknown[]} */ [label, amount], style = "muted") =>
       h("div", { class: style }, h("dt", {}, label), h("dd", {}, formatMoney(amount)));
     const shown = {
       lines: [],
@@ -128,7 +128,7 @@ export class OrderForm {
       this.totals,
       totalParts(shown).map((part) => row(part)),
       row([quote?.needs ? "Estimated total" : "Total", quote?.total], "order-name"),
-      quote && includedTaxes(shown).map((/** @type {any} */ part) => row(part, "hint")),
+      quote && includedTaxes(shown).map((/** @type {unknown[]} */ part) => row(part, "hint")),
     );
     const needsAddress = hasParcel && !terms.handedOver.value && !terms.isPickup;
     const notice = !needsAddress && invoiceNotice(this.#read(), quote?.total, terms.shop.info);
@@ -186,7 +186,7 @@ export class OrderForm {
     if (this.copy.link.replaces && NOT_REPLACEABLE.test(reason))
       return setChildren(this.problem, this.copy.refusal(error.message));
     const name = { address: "address.line1", "address.name": "contact.name" }[String(path)] ?? path;
-    const isNamed = (/** @type {any} */ each) => each.name === name;
+    const isNamed = (/** @type {{ name: string }} */ each) => each.name === name;
     const field = this.#fields.find(isNamed) ?? this.buyer.fields.findLast(isNamed);
     field?.element.removeAttribute("hidden");
     if (!field || field.element.closest("[hidden]"))
@@ -268,7 +268,7 @@ export class OrderForm {
 }
 
 /** Fetch a quote, with the cheapest shipping method if the chosen one is not available. */
-async function fetchQuote(/** @type {any} */ body) {
+async function fetchQuote(/** @type {Record<string, unknown>} */ body) {
   try {
     return await api("POST", "/orders/quote", { body });
   } catch (error) {

@@ -17,6 +17,7 @@ import { openFormDialog } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
+/** @typedef {Api.Item | Api.Product} Item */
 
 /** The search field and the order's lines. Each edit by staff fires an `input` event. */
 export class OrderLines {
@@ -48,7 +49,7 @@ export class OrderLines {
   }
 
   /** Add units of an item, and return its line. */
-  add(/** @type {any} */ item, count = 1) {
+  add(/** @type {Item} */ item, count = 1) {
     const remove = () => {
       this.remove(item.id);
       this.list.closest("section").querySelector("h2").focus();
@@ -66,7 +67,7 @@ export class OrderLines {
     this.rows.delete(id);
   }
 
-  #pick(/** @type {any} */ item) {
+  #pick(/** @type {Item} */ item) {
     const name = variantName(item);
     if (!this.list.isConnected || this.search.input.matches(":disabled"))
       return toast(`“${name}” was not added, because the form was locked. Scan it again.`);
@@ -102,7 +103,7 @@ export class OrderLines {
   }
 }
 
-/** @param {any} item @param {() => void} onclick @param {Context} context */
+/** @param {Item} item @param {() => void} onclick @param {Context} context */
 function createLine(item, onclick, { shop, account, mayCharge }) {
   const name = variantName(item);
   const limits = {
@@ -146,7 +147,7 @@ function createLine(item, onclick, { shop, account, mayCharge }) {
     price.input.placeholder = formatAmount(item.price);
     setText(amount, formatMoney((price.value ?? item.price) * (quantity.value ?? 0)));
   };
-  const showAmounts = (/** @type {number} */ unitPrice, /** @type {number} */ amountOff) => {
+  const showAmounts = (/** @type {number | null} */ unitPrice, /** @type {number} */ amountOff) => {
     price.showValue(unitPrice);
     discount.showValue(amountOff || undefined);
     discount.element.hidden = !amountOff;
@@ -154,7 +155,7 @@ function createLine(item, onclick, { shop, account, mayCharge }) {
   return { item, quantity, price, discount, texts, element, draw, showAmounts };
 }
 
-/** @param {any} quantity the field @param {number} step @param {string} name */
+/** @param {ReturnType<typeof integerField>} quantity the field @param {number} step @param {string} name */
 function stepButton(quantity, step, name) {
   const onclick = () => {
     quantity.showValue(Math.min(QUANTITY_MAX, Math.max(1, (quantity.value ?? 0) + step)));
@@ -166,7 +167,7 @@ function stepButton(quantity, step, name) {
 }
 
 /** Ask for an item's real stock and save it. Then focus `control`, which belongs to its line. */
-function openRecount(/** @type {any} */ item, /** @type {HTMLElement} */ control) {
+function openRecount(/** @type {Item} */ item, /** @type {HTMLElement} */ control) {
   const hint = "Include the units of this sale. Leave out those that wait in other orders.";
   const options = { min: 0, max: STOCK_MAX, hint, missing: "Enter the number of units." };
   openFormDialog({

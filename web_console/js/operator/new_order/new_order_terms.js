@@ -48,8 +48,11 @@ export class OrderTerms {
     });
   }
 
-  /** Fill in arguments of `create_order`. */
-  show(/** @type {any} */ { handed_over, shipping_method, shipping_price, discount_code, paid }) {
+  /**
+   * Fill in arguments of `create_order`.
+   * @param {import("./new_order_copy.js").CopyArguments} copied
+   */
+  show({ handed_over, shipping_method, shipping_price, discount_code, paid }) {
     this.handedOver.showValue(this.mayCharge && handed_over);
     this.wanted = shipping_method ?? undefined;
     this.price.showValue(shipping_price);
@@ -67,17 +70,18 @@ export class OrderTerms {
   }
 
   get isPickup() {
-    const isChosen = (/** @type {any} */ { id, pickup }) => pickup && id === this.method.value;
+    const isChosen = (/** @type {Api.ShippingMethod} */ { id, pickup }) =>
+      pickup && id === this.method.value;
     return !this.method.element.hidden && this.shop.info.shipping_methods.some(isChosen);
   }
 
   /** Offer the shipping and payment methods of a quote. */
-  showQuote(/** @type {any} */ quote) {
+  showQuote(/** @type {Api.Quote} */ quote) {
     this.price.input.placeholder = formatAmount(quote.shipping ?? 0);
     this.payment.setChoices(
-      quote.payment_methods.map((/** @type {any} */ each) => [each.id, paymentMethodName(each)]),
+      quote.payment_methods.map((each) => [each.id, paymentMethodName(each)]),
     );
-    if (quote.payment_methods.some((/** @type {any} */ { id }) => id === this.#wantedPayment))
+    if (quote.payment_methods.some(({ id }) => id === this.#wantedPayment))
       this.payment.showValue(this.#wantedPayment);
     if (this.handedOver.value || !quote.requires_shipping) return;
     const none = quote.shipping_method ? [] : [[undefined, "Enter the address first"]];
@@ -111,6 +115,8 @@ export class OrderTerms {
   }
 }
 
-function describeMethod(/** @type {any} */ { id, name, price, pickup }) {
+function describeMethod(
+  /** @type {Api.ShippingMethod | Api.ShippingOption} */ { id, name, price, pickup },
+) {
   return [id, `${name}${pickup ? " (pickup)" : ""} · ${formatMoney(price)}`];
 }

@@ -38,12 +38,6 @@ const PROBLEMS = {
   no_brand: ["May be shown less: no brand", "Enter the brand, or your own name if you make them."],
 };
 
-/**
- * @typedef {{ count: number, examples: Record<string, string> }} Problem
- * @typedef {{ url: string, items: number, prices_include_tax: boolean,
- *   problems: Record<string, Problem> }} Report
- */
-
 /** The Google view. */
 export class GoogleFeed {
   title = "Google";
@@ -63,7 +57,7 @@ export class GoogleFeed {
   }
 }
 
-/** @param {Report} report */
+/** @param {Api.FeedReport} report */
 function feedSection({ url, items, problems, prices_include_tax: includesTax }) {
   const lines = [
     h("code", { class: "wrap-anywhere" }, url),
@@ -82,7 +76,7 @@ function feedSection({ url, items, problems, prices_include_tax: includesTax }) 
   );
 }
 
-/** @param {Report} report */
+/** @param {Api.FeedReport} report */
 function problemSections({ problems }) {
   return Object.entries(PROBLEMS).map(([reason, [title, advice]]) => {
     if (!problems[reason]) return null;
