@@ -16,7 +16,12 @@ from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browse
 from tests.browser.german_shop import card
 from tests.browser.keyboard import focus, keyboard_problems, press, type_text
 from tests.browser.operator_page import open_page, open_view, stored
-from tests.browser.order_pages import fetch_order, open_order
+from tests.browser.order_pages import (
+    click_action,
+    fetch_order,
+    open_order,
+    order_action,
+)
 from tests.browser.shops import BERLIN, BROOKLYN, GERMANY, set_up
 from tests.browser.storefront.steps import mail_with
 from tests.shop.notifications.smtp_server import SmtpServer
@@ -114,7 +119,7 @@ def open_form(browsers, shop, *codes, width=1280):
 
 def open_copy(browsers, shop, order):
     page = open_order(browsers, shop, order)
-    page.get_by_role("button", name="Copy to new order").click()
+    click_action(page, "Copy to new order")
     expect(page.get_by_text("A copy of order")).to_be_visible()
     return page
 
@@ -620,11 +625,11 @@ def test_a_replacement_is_free_and_an_exchange_has_another_item(browsers, shop):
     assert (replacement["status"], replacement["delivery"]) == ("placed", "open")
     assert replacement["address"] == BERLIN
     expect(card(page, "Payment")).to_contain_text("Nothing to pay.")
-    expect(card(page, "Payment").get_by_role("button")).to_have_text(["Refund …"])
+    expect(order_action(page, "Mark as paid")).to_have_count(0)
 
     # A refund is the only way to restock single units.
     stock = stored(shop, "MUG")["stock"]
-    page.get_by_role("button", name="Refund …").click()
+    click_action(page, "Refund …")
     refund = page.get_by_role("dialog")
     expect(refund).to_contain_text("The order cost nothing, so no money is sent.")
     refund.get_by_role("button", name="Select everything").click()

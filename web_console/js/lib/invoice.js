@@ -49,7 +49,7 @@ export function testPaymentNote({ payment }, className) {
 }
 
 /** Return the label of a payment method: the shop's own, or else the usual one. */
-export function paymentMethodName({ id, name, dashboard }) {
+export function paymentMethodName(/** @type {Api.PaymentMethod} */ { id, name, dashboard }) {
   const usualNames = {
     stripe: dashboard ? gettext("Online payment") : gettext("Card"),
     bank_transfer: gettext("Bank transfer"),
