@@ -579,7 +579,7 @@ def test_change_of_currency(browsers: Browsers, shop: ShopHelper) -> None:
     save(page)
 
     assert saved(shop)["shipping_methods"] == [PARCEL | {"price": 800}]
-    expect(page.locator("#currency")).to_contain_text("now costs ¥1,250")
+    expect(page.locator("#shop-notices")).to_contain_text("now costs ¥1,250")
 
 
 def test_staff_need_the_settings_right(browsers: Browsers, shop: ShopHelper) -> None:

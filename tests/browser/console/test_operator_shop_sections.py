@@ -44,7 +44,7 @@ def test_every_host_warns_and_the_form_is_saved_as_shown(
             open_browsers(chromium, cluster) as browsers,
         ):
             page = open_page(browsers, ShopHelper(cluster, operator), "settings")
-            notice = page.locator("#shop-section")
+            notice = page.locator("#shop-notices")
             expect(notice).to_contain_text("other values for name and shipping on 127")
             assert violations(page) == []
 

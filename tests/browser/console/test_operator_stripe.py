@@ -13,6 +13,7 @@ from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import UNREPLICATED, Browsers, ShopHelper, open_browsers
 from tests.browser.german_shop import SETTINGS, card, confirm, place_order
 from tests.browser.order_pages import open_order
+from tests.browser.shop_notices import open_shop_notices
 from tests.fake_stripe.server import LIVE_KEY, TEST_KEY, FakeStripe
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
@@ -70,8 +71,10 @@ def test_test_mode_and_wrong_secrets(
 ) -> None:
     shop.cluster.warnings.append(r"warning  Stripe is in test mode.*\n")
     page = open_order(browsers, shop, order)
-    notices = page.locator("#stripe-notices")
-    expect(notices.locator(".title")).to_have_text(["Stripe is in test mode"])
+    notices = page.locator("#shop-notices")
+    expect(notices.locator("summary")).to_have_text(
+        "Stripe is in test mode: no card is charged"
+    )
     expect(page.get_by_text("Test payment", exact=True)).to_be_visible()
 
     stripe.expired_keys.add(TEST_KEY)
@@ -129,7 +132,7 @@ def test_chargeback_that_the_key_may_not_read(
     page = open_order(browsers, shop, order)
 
     refunds = card(page, "Refunds")
-    expect(page.locator("#stripe-notices")).to_contain_text("Refunds are stuck")
+    expect(page.locator("#shop-notices")).to_contain_text("Refunds are stuck")
     expect(refunds).to_contain_text("charge_disputed")
     expect(refunds).to_contain_text("do not pay")
     expect(page.get_by_role("button", name="Mark as refunded")).to_have_count(0)
@@ -150,7 +153,7 @@ def test_refund_that_waits_for_funds(browsers, shop, stripe, order):
 
     page = open_order(browsers, shop, order)
 
-    expect(page.locator("#stripe-notices")).to_contain_text("Refunds are stuck")
+    expect(page.locator("#shop-notices")).to_contain_text("Refunds are stuck")
     expect(card(page, "Refunds")).to_contain_text("Refund stuck")
     expect(card(page, "Refunds")).to_contain_text("balance at Stripe is too low")
 
@@ -163,7 +166,7 @@ def test_server_error(
 
     page = open_order(browsers, shop, order)
 
-    link = page.locator("#stripe-notices").get_by_role("link")
+    link = open_shop_notices(page).get_by_role("link")
     expect(link).to_have_attribute("href", f"#orders/{order['id']}")
     refunds = card(page, "Refunds")
     expect(refunds).to_contain_text("api_error: [req_")

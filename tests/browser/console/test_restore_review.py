@@ -14,6 +14,7 @@ from cartnet.tools.backup.dropped import find_losses
 from cartnet.tools.backup.dropped_report import describe_losses
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers, violations
 from tests.browser.operator_page import dialog, open_page
+from tests.browser.shop_notices import open_shop_notices
 from tests.system.clusters import temporary_cluster
 from tests.system.line_clients import ErrorResponse
 
@@ -95,7 +96,7 @@ def test_the_notice_leads_to_the_review(chromium: Browser, restored: Restored) -
 
     with open_browsers(chromium, shop.cluster) as tabs:
         page = open_page(tabs, shop, "sales")
-        page.get_by_role("link", name="Open the review").click()
+        open_shop_notices(page).get_by_role("link", name="Open the review").click()
         for verb, order in (("paid", unpaid), ("shipped", unshipped)):
             table = page.get_by_role("table", name=f"Orders that may have been {verb}")
             expect(table.get_by_role("link")).to_contain_text([str(order["number"])])
@@ -114,7 +115,7 @@ def test_the_notice_leads_to_the_review(chromium: Browser, restored: Restored) -
         dialog(page, "Finish the review?").get_by_role("button", name="Finish").click()
         expect(page).to_have_url(re.compile("#orders"))
         assert shop.operator.call("get_restore_review")["review"] is None
-        expect(page.locator("#restore-notice")).to_be_hidden()
+        expect(page.locator("#shop-notices")).to_be_hidden()
 
         page.goto("/operator#settings?show=invoices")
         page.get_by_role("button", name="Start a new series").click()

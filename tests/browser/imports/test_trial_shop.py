@@ -95,7 +95,7 @@ def test_a_new_shop_at_the_same_address_gets_no_currency_warning(browsers, shop)
 
     page.reload()
 
-    notice = page.locator("#currency")
+    notice = page.locator("#shop-notices")
     eventually(
         lambda: notice.text_content() or not page.evaluate(stored)["currency"],
         "the page has compared the currencies",

@@ -17,6 +17,7 @@ from tests.browser.browsers import (
 from tests.browser.german_shop import card, confirm
 from tests.browser.operator_page import open_page
 from tests.browser.order_pages import click_action, open_order, order_action
+from tests.browser.shop_notices import open_shop_notices
 from tests.browser.shops import (
     BERLIN,
     GERMANY,
@@ -130,8 +131,10 @@ def test_lost_dispute(browsers: Browsers, stripe: FakeStripe, shop: ShopHelper) 
     play_bank(browsers, stripe, shop, order, "Dispute")
 
     staff = open_page(browsers, shop)
-    warning = staff.locator("#stripe-notices")
-    warning.get_by_role("link", name=f"order {order['number']}").click()
+    warning = staff.locator("#shop-notices")
+    open_shop_notices(staff).get_by_role(
+        "link", name=f"order {order['number']}"
+    ).click()
     notice = staff.locator("#payment-notices")
     expect(notice).to_contain_text("Respond in Stripe's dashboard by")
     assert violations(staff) == []

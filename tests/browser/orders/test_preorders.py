@@ -407,6 +407,7 @@ def test_dates_of_variants_and_reminders(browsers, shop):
     reminders = card(page, "Pre-orders").get_by_role("group")
     expect(reminders).to_contain_text(["No longer a pre-order", "The date has come"])
     check_accessibility(page)
+    page.get_by_text("Orders still wait for").click()
     click(page, "Release orders")
     confirm(dialog(page, "Release the orders"), "Release")
     expect(reminders).to_have_count(1)

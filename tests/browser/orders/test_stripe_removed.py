@@ -42,7 +42,7 @@ def test_cards_are_not_offered_and_the_owner_is_warned(
         eventually(lambda: WARNING in cluster.logs(), "the shop warns at start")
         with cluster.operator() as operator, open_browsers(chromium, cluster) as tabs:
             owner = open_page(tabs, ShopHelper(cluster, operator), "sales")
-            expect(owner.locator("#stripe-notices")).to_contain_text(WARNING)
+            expect(owner.locator("#shop-notices")).to_contain_text(WARNING)
 
             page = open_filled_checkout(tabs)
             page.get_by_role("button", name="Place order for $82.20").click()

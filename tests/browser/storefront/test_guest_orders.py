@@ -17,6 +17,7 @@ from tests.browser.browsers import (
     violations,
 )
 from tests.browser.operator_page import dialog, open_page
+from tests.browser.shop_notices import open_shop_notices
 from tests.system.clusters import temporary_cluster
 
 SHOP = """[shop]
@@ -121,17 +122,17 @@ def test_an_order_is_shown_in_its_own_currency(browsers, shop):
 
 def test_operator_is_warned_of_a_new_currency(browsers, shop):
     page = open_page(browsers, shop, "items")
-    expect(page.locator("#currency")).to_be_empty()
+    expect(page.locator("#shop-notices")).to_be_empty()
     stored = '{"currency": "CHF", "decimals": 2}'
     page.evaluate("text => localStorage.setItem('cartnet.currency', text)", stored)
 
     page.reload()
 
     example = re.compile(r"CHF\s12\.50 now costs RWF\s1,250")
-    expect(page.locator("#currency")).to_contain_text(example)
+    expect(open_shop_notices(page)).to_contain_text(example)
     assert violations(page) == []
     page.get_by_role("button", name="I have checked the prices").click()
-    expect(page.locator("#currency")).to_be_empty()
+    expect(page.locator("#shop-notices")).to_be_empty()
 
 
 def test_page_works_until_the_decimals_are_known(browsers, shop):

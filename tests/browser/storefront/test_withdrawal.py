@@ -236,7 +236,7 @@ def test_staff_discard_the_mails_of_a_guest_behind_a_proxy(
     staff = open_page(browsers, shop, "orders")
     warning = staff.get_by_text("Emails to customers were suppressed")
     expect(warning).to_be_visible()
-    staff.get_by_role("button", name="Show the emails").click()
+    warning.click()
     card = staff.get_by_role("region", name="Undelivered email")
     expect(card.get_by_text("same network address")).to_have_count(2)
     expect(card.get_by_text("Suppressed to prevent spam")).to_have_count(2)

@@ -22,10 +22,10 @@ import { watchStripe } from "./orders/stripe_notices.js";
 import { showCurrencyNotice } from "./settings/currency_notice.js";
 import { SettingsMenu } from "./settings/settings_menu.js";
 import { showShopSectionNotice } from "./settings/shop_section_notice.js";
-import { SetupChecklist } from "./setup.js";
 import { Views } from "./views.js";
 import { icon } from "./widgets/icons.js";
 import { Shop } from "./widgets/shop.js";
+import { shopNotices } from "./widgets/shop_notices.js";
 
 const ANNOUNCED_KINDS = [
   "leader",
@@ -102,7 +102,7 @@ class OperatorPage {
     setText(byId("shop-name"), this.#shopName);
     this.#setTitle(byId("title").textContent);
     this.#views?.current?.draw();
-    if (this.#stopWatches.length) showCurrencyNotice(this.shop, byId("currency"));
+    if (this.#stopWatches.length) showCurrencyNotice(this.shop);
   }
 
   async #start() {
@@ -135,12 +135,10 @@ class OperatorPage {
         "Log out",
       ),
     );
-    if (account.user !== this.#account?.user) {
-      this.#views = new Views(this, account);
-      this.setup = account.isOperator ? new SetupChecklist(this.model, this.shop) : null;
-      setChildren(byId("setup"), this.setup?.element);
-      showCurrencyNotice(this.shop, byId("currency"));
-    }
+    if (account.user !== this.#account?.user) this.#views = new Views(this, account);
+    shopNotices.clear();
+    setChildren(byId("shop-notices"), shopNotices.element);
+    showCurrencyNotice(this.shop);
     this.#account = account;
     this.#stopWatches = this.#startWatches(account);
     this.#route();
@@ -164,9 +162,9 @@ class OperatorPage {
       ),
     ];
     if (account.hasPermission("orders") || account.hasPermission("payments"))
-      stops.push(watchRestoreReview(byId("currency")));
-    if (account.hasPermission("orders")) stops.push(watchStripe(byId("currency")));
-    if (account.isOperator) stops.push(watchTokenExpiry(this.shop, byId("currency")));
+      stops.push(watchRestoreReview());
+    if (account.hasPermission("orders")) stops.push(watchStripe());
+    if (account.isOperator) stops.push(watchTokenExpiry(this.shop));
     if (account.hasPermission("cluster")) {
       stops.push(
         socket.watch(
@@ -189,8 +187,8 @@ class OperatorPage {
     this.#views?.leave(false);
     this.navigation.hide();
     this.settingsMenu.element.remove();
-    byId("setup").hidden = true;
-    showShopSectionNotice(null, byId("shop-section"));
+    shopNotices.element.remove();
+    showShopSectionNotice(null);
     this.#updateSubtitle();
     byId("pill").replaceChildren();
     byId("account").replaceChildren();
@@ -234,6 +232,7 @@ class OperatorPage {
     const before = this.#views.current;
     const { view, isSubpage } = this.#views.show(route);
     this.settingsMenu.show(route);
+    shopNotices.collapse();
     if (view === before) {
       view.opened?.(route.query); // The view is unchanged, so keep its DOM and focus.
       return;
@@ -242,7 +241,6 @@ class OperatorPage {
     if (this.navigation.current === "settings")
       byId("cluster-nav").after(this.settingsMenu.element);
     else this.settingsMenu.element.remove();
-    byId("setup").hidden = route.name !== "sales";
     this.#setHeader(view.title, view);
     setChildren(byId("view"), view.element);
     this.#updateSubtitle();
@@ -310,7 +308,7 @@ class OperatorPage {
     this.#updateSubtitle();
     this.navigation.warn(clusterProblem(report));
     const isOpen = this.#stopWatches.length > 0;
-    showShopSectionNotice(isOpen ? report.shop_differences : null, byId("shop-section"));
+    showShopSectionNotice(isOpen ? report.shop_differences : null);
     const newest = timeline.at(-1);
     const before = this.#announcedUntil;
     this.#announcedUntil = newest?.at ?? 0;

@@ -1,24 +1,21 @@
-// The owner's overview: orders that need attention, takings, sales, and low stock.
+// The owner's overview: figures, things to do, takings, sales, and low stock.
 
 import { ORDERS_COUNTED_MAX } from "../../generated/constants.js";
 import { api } from "../lib/api.js";
 import { h, setAttribute, setChildren, svg } from "../lib/dom.js";
 import { formatInteger, formatMoney, plural } from "../lib/format.js";
-import { needsSeries, noSeriesNotice } from "./books/books_notices.js";
-import { findOrders } from "./orders/order_api.js";
-import { isPreorderHold } from "./orders/order_labels.js";
+import { getItems } from "./items/item_api.js";
+import { variantName } from "./items/item_values.js";
 import { listUnmatchedPayments } from "./orders/unmatched_payments.js";
-import { openWithdrawalsNotice } from "./orders/withdrawals.js";
-import { PreorderCard } from "./preorders/preorder_card.js";
-import { warnOfUnusablePostcodes } from "./settings/tax_table.js";
-import { errorNotice, warningNotice } from "./widgets/error_notice.js";
+import { SetupChecklist } from "./setup.js";
+import { TodoCard } from "./todo_card.js";
+import { errorNotice } from "./widgets/error_notice.js";
 import { attempt, RequestSequence } from "./widgets/requests.js";
 import { section, tile } from "./widgets/sections.js";
 
 const REFRESH_MS = 30_000;
 const PERIODS = [7, 30, 90];
 const DEFAULT_PERIOD = 30;
-const HELD_ORDERS_COUNTED = 20;
 const TAKINGS_ORDERS_MAX = 10_000; // Adding up more would delay the whole overview.
 const LOW_STOCK_URL = "#items?show=low";
 const LOW_STOCK_ROWS = 5;
@@ -52,14 +49,16 @@ export class SalesOverview {
   #shownSignature = "";
   #timer = 0;
   #loads = new RequestSequence();
-  #withdrawals = openWithdrawalsNotice();
 
-  constructor({ shop, account }) {
-    this.preorders = new PreorderCard(shop, account, () => this.preorders.showReminders());
-    this.preorders.onRelease = () => this.#load();
+  constructor({ model, shop, account }) {
+    this.setup = account.isOperator ? new SetupChecklist(model, shop) : null;
+    this.todos = new TodoCard(shop, account, this.setup?.element);
+    this.todos.preorders.onRelease = () => this.#load();
+    this.shop = shop;
     this.account = account;
     this.problem = h("div", { role: "alert" });
-    this.body = h(
+    this.body = h("div", { class: "two-columns" });
+    this.figures = h(
       "div",
       { class: "stack" },
       h("p", { class: "muted", role: "status" }, "Loading the overview …"),
@@ -71,21 +70,19 @@ export class SalesOverview {
         h("a", { class: "chip", href: `#sales?days=${days}`, "data-days": days }, `${days} days`),
       ),
     );
-    this.seriesNotice = h("div", { hidden: true }, noSeriesNotice(account));
-    this.taxNotice = h("div", { hidden: true });
     this.element = h(
       "div",
       { class: "stack" },
       this.problem,
-      this.#withdrawals.element,
-      this.seriesNotice,
-      this.taxNotice,
-      this.preorders.element,
+      this.figures,
+      this.todos.element,
       this.body,
     );
   }
 
-  draw() {}
+  draw() {
+    this.setup?.draw();
+  }
 
   opened(query) {
     this.#days = PERIODS.find((days) => String(days) === query.get("days")) ?? DEFAULT_PERIOD;
@@ -93,94 +90,80 @@ export class SalesOverview {
       setAttribute(chip, "aria-current", Number(chip.dataset.days) === this.#days && "true");
     }
     this.#load();
-    this.preorders.load();
-    this.#checkSeries();
-    if (this.account.hasPermission("settings")) {
-      const link = h("a", { class: "button small", href: "#tax-table" }, "Rates by postcode");
-      warnOfUnusablePostcodes(this.taxNotice, link);
-    }
+    this.todos.preorders.load();
+    this.todos.checkSettings();
     clearInterval(this.#timer);
     this.#timer = setInterval(() => document.hidden || this.#load(), REFRESH_MS);
   }
 
   stop() {
-    this.preorders.poller.stop();
+    this.todos.preorders.poller.stop();
     clearInterval(this.#timer);
-  }
-
-  async #checkSeries() {
-    this.seriesNotice.hidden = !(await needsSeries(this.account));
   }
 
   async #load() {
     const isOutdated = this.#loads.start();
-    this.#withdrawals.load();
+    this.todos.load();
     const showError = (error) => {
       setChildren(this.problem, errorNotice(error, { read: true }));
-      if (!this.#shownSignature) this.body.replaceChildren();
+      if (!this.#shownSignature) this.figures.replaceChildren();
     };
     await attempt(async () => {
-      const [overview, unmatched, held] = await Promise.all([
+      const [overview, unmatched] = await Promise.all([
         api("GET", `/overview?days=${2 * this.#days}`),
         listUnmatchedPayments(this.account),
-        describeHeldOrders(),
+        this.shop.ready,
       ]);
       const period = overview.sales.flatMap(({ days }) => days.slice(-this.#days));
       const isBusy = period.reduce((sum, { orders }) => sum + orders, 0) > TAKINGS_ORDERS_MAX;
       // A shard runs one read at a time, so asking earlier could make the overview time out.
-      const takings = await loadTakings(isBusy ? 1 : this.#days);
+      const [takings, lowStock] = await Promise.all([
+        loadTakings(isBusy ? 1 : this.#days),
+        withVariantNames(overview.low_stock),
+      ]);
       if (isOutdated()) return;
       this.problem.replaceChildren();
-      this.#show({ ...overview, takings }, unmatched.length, held);
+      this.#show({ ...overview, takings, low_stock: lowStock }, unmatched.length);
     }, showError);
   }
 
-  #show(overview, unmatchedCount, held) {
-    const signature = JSON.stringify([overview, unmatchedCount, held, this.#days]);
+  #show(overview, unmatchedCount) {
+    const signature = JSON.stringify([overview, unmatchedCount, this.#days]);
     if (signature === this.#shownSignature) return;
+    if (!this.#shownSignature && overview.sales.length === 0) this.setup?.expand();
     this.#shownSignature = signature;
     const { sales, takings, low_stock: lowStock, timezone } = overview;
     const canEditItems = this.account.hasPermission("catalogue");
     const refundCount = overview.refunds_due + unmatchedCount;
     setChildren(
-      this.body,
-      held &&
-        warningNotice(
-          held,
-          "Orders on hold are not listed under To pack, and must not be shipped yet.",
-          h("a", { class: "button small", href: "#orders?show=on-hold" }, "View held orders"),
-        ),
+      this.figures,
       h(
         "ul",
-        { class: "tiles", "aria-label": "Needs attention" },
+        { class: "key-figures", "aria-label": "Key figures" },
+        revenueTile("Revenue today", sales, 1),
+        revenueTile(`Revenue, ${this.#days} days`, sales, this.#days),
         tile("To pack", formatCount(overview.to_pack), "#orders?show=to-pack"),
         tile("Unpaid", formatCount(overview.unpaid), "#orders?show=unpaid"),
         tile("Refunds due", formatCount(refundCount), "#orders?show=pay-back", refundCount > 0),
         tile("Low stock", formatInteger(lowStock.count), canEditItems && LOW_STOCK_URL),
       ),
+    );
+    setChildren(
+      this.body,
       h(
         "div",
-        { class: "two-columns" },
-        h(
-          "div",
-          { class: "stack" },
-          takingsCard(takings),
-          sales.map((each, index) => salesCard(each, index, sales.length > 1, timezone)),
-          sales.length === 0 &&
-            section(
-              "sales",
-              "Revenue",
-              `The last ${this.#days} days.`,
-              h("p", { class: "card-pad muted" }, "No paid orders in this period."),
-            ),
-        ),
-        h(
-          "div",
-          { class: "stack" },
-          bestSellersCard(takings),
-          lowStockCard(lowStock, canEditItems),
-        ),
+        { class: "stack" },
+        takingsCard(takings),
+        sales.map((each, index) => salesCard(each, index, sales.length > 1, timezone)),
+        sales.length === 0 &&
+          section(
+            "sales",
+            "Revenue",
+            `The last ${this.#days} days.`,
+            h("p", { class: "card-pad muted" }, "No paid orders in this period."),
+          ),
       ),
+      h("div", { class: "stack" }, bestSellersCard(takings), lowStockCard(lowStock, canEditItems)),
     );
   }
 }
@@ -195,16 +178,22 @@ async function loadTakings(days) {
   return days > 1 ? loadTakings(1) : null;
 }
 
-/** Resolve to a text such as "2 orders on hold", or to null if there are none. */
-async function describeHeldOrders() {
-  // This fails during an upgrade, while the shop does not know the filter.
-  const page = await attempt(() => findOrders({ on_hold: true, limit: HELD_ORDERS_COUNTED }));
-  if (!page?.orders.length) return null;
-  const { orders, next } = page;
-  const arePreorders =
-    !next && orders.every(({ held_by: holders }) => holders?.every(isPreorderHold));
-  const state = arePreorders ? "awaiting goods" : "on hold";
-  return `${next ? "More than " : ""}${plural(orders.length, "order")} ${state}`;
+/** Resolve to the low stock with the items that are shown, each under its full name. */
+async function withVariantNames(lowStock) {
+  const shown = lowStock.items.slice(0, LOW_STOCK_ROWS);
+  const ids = shown.map(({ id }) => id);
+  const found = await attempt(() => getItems(ids, false));
+  const items = shown.map((each) => ({ ...each, name: variantName(found?.get(each.id) ?? each) }));
+  return { ...lowStock, items };
+}
+
+/** Create the tile for the revenue of the last `dayCount` days, with an amount for each currency. */
+function revenueTile(label, sales, dayCount) {
+  const amounts = sales.flatMap((each) => {
+    const sum = each.days.slice(-dayCount).reduce((total, { amount }) => total + amount, 0);
+    return sum === 0 ? [] : formatMoney(sum, each);
+  });
+  return tile(label, amounts.join(" + ") || formatMoney(0));
 }
 
 function formatCount(count) {
@@ -286,7 +275,7 @@ function salesCard(sales, index, namesCurrency, timezone) {
 /** Create a badge such as "+12%", or null if there is nothing to compare with. */
 function changeBadge(now, before) {
   if (before <= 0) return null;
-  const tone = now > before ? "ok" : now < before ? "warn" : "";
+  const tone = now > before ? "ok" : "";
   return h("span", { class: `badge ${tone}` }, changeFormat.format(now / before - 1));
 }
 
@@ -355,12 +344,10 @@ function bestSellersCard(takings) {
 function lowStockCard({ threshold, count, items }, canEditItems) {
   const link = (href, ...text) =>
     h(canEditItems ? "a" : "span", canEditItems ? { href } : {}, text);
-  const rows = items
-    .slice(0, LOW_STOCK_ROWS)
-    .map(({ id, name, stock }) => [
-      link(`#items/${encodeURIComponent(id)}`, h("bdi", {}, name)),
-      stock === 0 ? h("span", { class: "badge bad" }, "Sold out") : formatInteger(stock),
-    ]);
+  const rows = items.map(({ id, name, stock }) => [
+    link(`#items/${encodeURIComponent(id)}`, h("bdi", {}, name)),
+    stock === 0 ? h("span", { class: "badge bad" }, "Sold out") : formatInteger(stock),
+  ]);
   return section("low-stock", "Low stock", `Products with ${threshold} or fewer in stock.`, [
     count > 0
       ? figuresTable(["Product", "Stock"], rows)

@@ -3,13 +3,14 @@
 import { SAMPLE_BRAND, SAMPLE_CURRENCY, SAMPLE_SETTINGS } from "../../generated/constants.js";
 import { api } from "../lib/api.js";
 import { copyButton } from "../lib/clipboard.js";
-import { h, isRendered, setChildren } from "../lib/dom.js";
+import { h, isRendered, setChildren, setText } from "../lib/dom.js";
 import { plural } from "../lib/format.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { getStockSummary } from "./items/item_api.js";
 import { SampleCatalogue } from "./products/sample_catalogue.js";
 import { icon } from "./widgets/icons.js";
 import { attempt } from "./widgets/requests.js";
+import { todoRow } from "./widgets/todo.js";
 
 /** The steps on the Settings page, by section, each as `[title, explanation, isDone(settings)]`. */
 const SETTINGS_STEPS = {
@@ -61,7 +62,9 @@ owner = you@example`;
 /** The setup guide, which updates itself. */
 export class SetupChecklist {
   #sample = new SampleCatalogue();
-  #guide = h("div", {});
+  #title = h("span", {});
+  #steps = h("ul", {});
+  #guide = this.#createGuide();
   #settings = null;
   #hasMail = false;
   #summary = null;
@@ -72,8 +75,8 @@ export class SetupChecklist {
 
   constructor(model, shop) {
     this.model = model;
-    this.element = h("div", {}, this.#sample.element, this.#guide);
-    model.subscribe(() => this.#draw());
+    this.element = h("div", {}, this.#sample.element);
+    model.subscribe(() => this.draw());
     shop.subscribe(() => this.#load());
     this.#load();
   }
@@ -89,7 +92,7 @@ export class SetupChecklist {
       if (settings.version < this.#settings?.version) return;
       this.#settings = settings;
       this.#hasMail = receivers.some(({ name }) => name.startsWith("mail to "));
-      this.#draw();
+      this.draw();
     });
   }
 
@@ -102,10 +105,10 @@ export class SetupChecklist {
     await attempt(async () => {
       this.#summary = await getStockSummary();
     });
-    this.#draw();
+    this.draw();
   }
 
-  #draw() {
+  draw() {
     if (this.#isDismissed || this.#isComplete || !this.model.inventory.received) return;
     this.#loadSummary();
     if (this.#settings === null || this.#summary === null) return;
@@ -124,35 +127,34 @@ export class SetupChecklist {
     const steps = links.map(([href, ...texts]) => h("a", { href }, label(...texts), icon("arrow")));
     if (!this.#hasMail) steps.push(mailStep());
     this.#isComplete = steps.length === 0;
+    setText(this.#title, `Setup guide: ${plural(steps.length, "step")} left`);
+    setChildren(
+      this.#steps,
+      steps.map((step) => h("li", {}, step)),
+    );
     if (this.#isComplete) this.element.replaceChildren();
-    else setChildren(this.#guide, this.#card(steps));
+    else this.element.prepend(this.#guide);
   }
 
-  #card(steps) {
-    return h(
-      "section",
-      { class: "card setup", "aria-labelledby": "setup-title" },
-      h(
-        "header",
-        { class: "card-head" },
-        h(
-          "div",
-          { class: "grow" },
-          h("h2", { class: "card-title", id: "setup-title" }, "Setup guide"),
-          h("p", { class: "muted small" }, `${plural(steps.length, "step")} left`),
-        ),
-        h(
-          "button",
-          { type: "button", class: "button small quiet", onclick: () => this.#dismiss() },
-          "Dismiss",
-        ),
+  /** Show the steps without waiting for a click. */
+  expand() {
+    this.#guide.open = true;
+  }
+
+  #createGuide() {
+    const onclick = () => this.#dismiss();
+    return todoRow({
+      title: this.#title,
+      text: "Get your shop ready for customers.",
+      calmIcon: "shop",
+      label: "Steps",
+      details: h(
+        "section",
+        { class: "setup", "aria-label": "Setup guide" },
+        this.#steps,
+        h("button", { type: "button", class: "button small", onclick }, "Dismiss the guide"),
       ),
-      h(
-        "ul",
-        {},
-        steps.map((step) => h("li", {}, step)),
-      ),
-    );
+    });
   }
 
   #dismiss() {
@@ -218,9 +220,9 @@ function mailStep() {
       h(
         "p",
         {},
-        "Add these lines to ",
+        "Whoever runs your server adds these lines to ",
         h("code", {}, "cartnet.ini"),
-        " with your own values, and restart cartnet.",
+        " with your own values, and restarts cartnet.",
       ),
       h("pre", { tabindex: "0" }, MAIL_SECTION),
       h("div", {}, copyButton(MAIL_SECTION, "Copy lines")),

@@ -4,6 +4,7 @@ import { api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { attempt } from "../widgets/requests.js";
+import { todoRow } from "../widgets/todo.js";
 
 /** Create the notice that tells an upgraded shop to start its first series. */
 export function noSeriesNotice(account) {
@@ -16,6 +17,16 @@ export function noSeriesNotice(account) {
     canStart &&
       h("a", { class: "button small", href: "#settings?show=invoices" }, "Set up invoices"),
   );
+}
+
+/** Create the to-do row for a shop without a series. */
+export function noSeriesRow() {
+  return todoRow({
+    title: "Start an invoice series to keep books",
+    text: "Until then, invoices are not stored, and there is no journal or tax report.",
+    label: "Set up invoices",
+    href: "#settings?show=invoices",
+  });
 }
 
 /** Resolve to whether the shop lacks a series that `account` could start now. */

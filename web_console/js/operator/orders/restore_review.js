@@ -8,6 +8,7 @@ import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
+import { shopNotices } from "../widgets/shop_notices.js";
 import { orderName } from "./order_labels.js";
 import { UnmatchedPayments } from "./unmatched_payments.js";
 
@@ -23,37 +24,33 @@ const ACCESS_KINDS = {
 
 const isOnPage = () => /^#\/?restore-review/.test(location.hash);
 
-/** Show a notice above `anchor` while a review is open. Returns the function that removes it. */
-export function watchRestoreReview(anchor) {
-  const element = h(
-    "div",
-    { id: "restore-notice", role: "status", hidden: true },
-    warningNotice(
-      "This shop may have lost its last changes",
+/** Show a notice while a review is open. Returns the function that stops watching. */
+export function watchRestoreReview() {
+  const notice = {
+    title: "This shop may have lost its last changes",
+    text:
       "Some orders may have been paid, shipped, cancelled or refunded already. Check before you " +
-        "ship, cancel or refund them.",
-      h("a", { class: "button small", href: "#restore-review" }, "Open the review"),
-    ),
-  );
+      "ship, cancel or refund them.",
+    action: h("a", { class: "button small", href: "#restore-review" }, "Open the review"),
+    isUrgent: true,
+  };
   let isOpen = false;
   const refresh = async () => {
     await attempt(async () => {
       isOpen = (await api("GET", "/restore-review?with_orders=false")).review !== null;
     });
-    element.hidden = !isOpen || isOnPage();
+    shopNotices.set("restore", isOpen && !isOnPage() ? [notice] : []);
   };
   const onRoute = () => {
-    if (isOnPage()) element.hidden = true;
+    if (isOnPage()) shopNotices.set("restore", []);
     else if (isOpen) refresh();
   };
-  anchor.before(element);
   refresh();
   const timer = setInterval(() => document.hidden || refresh(), REFRESH_MS);
   addEventListener("hashchange", onRoute);
   return () => {
     clearInterval(timer);
     removeEventListener("hashchange", onRoute);
-    element.remove();
   };
 }
 

@@ -1,42 +1,31 @@
 // The warnings above every view about Stripe's test mode, keys, webhooks, refunds and disputes.
 
 import { api } from "../../lib/api.js";
-import { h, setChildren } from "../../lib/dom.js";
-import { warningNotice } from "../widgets/error_notice.js";
+import { h } from "../../lib/dom.js";
 import { attempt } from "../widgets/requests.js";
+import { shopNotices } from "../widgets/shop_notices.js";
 import { orderName } from "./order_labels.js";
 
 // Each refresh makes a request to Stripe, which limits an account's reads per month.
 const REFRESH_MS = 5 * 60_000;
 
-/** Keep the warnings above `anchor` up to date. Returns the function that removes them. */
-export function watchStripe(anchor) {
-  const element = h("div", {
-    id: "stripe-notices",
-    class: "stack-s",
-    role: "status",
-    hidden: true,
-  });
-  let [shownSignature, loadedAt] = ["", -Infinity];
+/** Keep the warnings up to date. Returns the function that stops watching. */
+export function watchStripe() {
+  let loadedAt = -Infinity;
   const refresh = async () => {
     if (document.hidden || performance.now() - loadedAt < REFRESH_MS) return;
     await attempt(async () => {
       const status = await api("GET", "/payments/stripe");
       if (status.mode !== null) loadedAt = performance.now();
-      if (JSON.stringify(status) === shownSignature) return;
-      shownSignature = JSON.stringify(status);
-      setChildren(element, notices(status));
-      element.hidden = !element.hasChildNodes();
+      shopNotices.set("stripe", notices(status));
     });
   };
-  anchor.before(element);
   refresh();
   const timer = setInterval(refresh, 30_000);
   document.addEventListener("visibilitychange", refresh);
   return () => {
     clearInterval(timer);
     document.removeEventListener("visibilitychange", refresh);
-    element.remove();
   };
 }
 
@@ -51,27 +40,24 @@ function orderLinks(entries) {
 function notices({ mode, problems, stuck_refunds: stuck, disputes = [] }) {
   const open = disputes.filter(({ status }) => status === "open");
   const lost = disputes.filter(({ status }) => status === "lost");
+  const urgent = (title, text) => ({ title, text, isUrgent: true });
   return [
-    problems.map((problem) => warningNotice("Stripe needs your attention", problem)),
+    ...problems.map((problem) => urgent("Stripe needs your attention", problem)),
     open.length > 0 &&
-      warningNotice("Payments are disputed", ["See what to do on ", ...orderLinks(open), "."]),
+      urgent("Payments are disputed", ["See what to do on ", ...orderLinks(open), "."]),
     lost.length > 0 &&
-      warningNotice("Payments have been taken back", [
+      urgent("Payments have been taken back", [
         "Cancel ",
         ...orderLinks(lost),
         ", or ship once the customer has paid again.",
       ]),
     stuck.length > 0 &&
-      warningNotice("Refunds are stuck at Stripe", [
-        "See the reason on ",
-        ...orderLinks(stuck),
-        ".",
-      ]),
-    mode === "test" &&
-      warningNotice(
-        "Stripe is in test mode",
-        "Card payments bring in no money, so do not ship their orders. Set [stripe] secret_key " +
-          "to a live key before you open the shop.",
-      ),
-  ];
+      urgent("Refunds are stuck at Stripe", ["See the reason on ", ...orderLinks(stuck), "."]),
+    mode === "test" && {
+      title: "Stripe is in test mode: no card is charged",
+      text:
+        "Card payments bring in no money, so do not ship their orders. Before you open the shop, " +
+        "ask whoever runs your server to enter your live Stripe key.",
+    },
+  ].filter(Boolean);
 }

@@ -6,7 +6,9 @@ import { h, setChildren } from "../../lib/dom.js";
 import { formatIsoDate, plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { itemUrl } from "../items/item_api.js";
+import { variantName } from "../items/item_values.js";
 import { Poller } from "../widgets/poller.js";
+import { todoRow } from "../widgets/todo.js";
 import { openArrival, openRelease } from "./arrival_dialog.js";
 import { openWaitingCustomers, SILENT_SHARD } from "./waiting_customers.js";
 
@@ -18,11 +20,7 @@ const NO_PERMISSION = "Recording the arrival needs the Products and Orders permi
 export class PreorderCard {
   /** @type {Map<string, any>} The entries of `list_preorders`, by item. */
   awaited = new Map();
-  element = h("section", {
-    class: "card card-pad stack",
-    "aria-label": "Pre-orders",
-    hidden: true,
-  });
+  element = h("section", { "aria-label": "Pre-orders", hidden: true });
   onRelease = () => {};
   hasUnsavedEdits = () => false;
   #isPartial = false;
@@ -54,12 +52,12 @@ export class PreorderCard {
 
   /** Show the pre-orders among a product's items. @param {any[]} items */
   showProduct(items) {
-    const entries = items.map(({ id, name, preorder_date, track_stock }) => ({
-      name,
-      ...this.awaited.get(id),
-      item: id,
-      preorder_date,
-      track_stock,
+    const entries = items.map((item) => ({
+      ...this.awaited.get(item.id),
+      item: item.id,
+      name: variantName(item),
+      preorder_date: item.preorder_date,
+      track_stock: item.track_stock,
     }));
     this.#show(
       entries.filter((each) => each.preorder_date || each.orders),
@@ -87,11 +85,13 @@ export class PreorderCard {
     const rowKey = (/** @type {any} */ each) => each.preorder_date || `item ${each.item}`;
     const keys = [...new Set(entries.map(rowKey))];
     const rows = keys.map((key) => entries.filter((each) => rowKey(each) === key));
+    const warning = isOverview ? "todo todo-details hint warning" : "hint warning";
+    this.element.className = isOverview ? "" : "card card-pad stack";
     setChildren(
       this.element,
-      h("h2", { class: "card-title" }, "Pre-orders"),
-      this.#isPartial && h("p", { class: "hint warning" }, SILENT_SHARD),
-      this.#isTruncated && h("p", { class: "hint warning" }, TRUNCATED),
+      !isOverview && h("h2", { class: "card-title" }, "Pre-orders"),
+      this.#isPartial && h("p", { class: warning }, SILENT_SHARD),
+      this.#isTruncated && h("p", { class: warning }, TRUNCATED),
       rows.map((row) => this.#row(row, isOverview)),
     );
   }
@@ -133,6 +133,18 @@ export class PreorderCard {
           ),
       ordered.length > 0 && button("Customers", () => openWaitingCustomers(ordered)),
     ];
+    if (isOverview)
+      return todoRow({
+        title: h(
+          "span",
+          {},
+          date ? "Pre-order due: " : "Orders still wait for ",
+          h("bdi", {}, name),
+        ),
+        text: `${state}. ${notes.filter(Boolean).join("")}`,
+        label: "Next steps",
+        details: h("div", { class: "row-s" }, buttons),
+      });
     return h(
       "div",
       { class: "row between wrap-anywhere", role: "group", "aria-label": name },

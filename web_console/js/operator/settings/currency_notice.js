@@ -1,14 +1,14 @@
 // Warns that prices were not converted when the shop's currency has changed.
 
-import { h, setChildren } from "../../lib/dom.js";
+import { h } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
 import { readStored, writeStored } from "../../lib/storage.js";
-import { warningNotice } from "../widgets/error_notice.js";
+import { shopNotices } from "../widgets/shop_notices.js";
 
 const EXAMPLE_PRICE = 1250;
 
-/** Compare the currency with the one that this browser saw last, and warn in `element`. */
-export async function showCurrencyNotice(shop, element) {
+/** Compare the currency with the one that this browser saw last, and warn of a change. */
+export async function showCurrencyNotice(shop) {
   await shop.ready;
   if (shop.info === null) return;
   const { currency, decimals, settings_version } = shop.info;
@@ -16,7 +16,7 @@ export async function showCurrencyNotice(shop, element) {
   const before = readStored("currency", now);
   const accept = () => {
     writeStored("currency", now);
-    element.replaceChildren();
+    shopNotices.set("currency", []);
   };
   // If the saved settings are gone, a new shop has replaced a trial at the same address.
   const isOtherShop = before.isSaved && !now.isSaved;
@@ -24,18 +24,21 @@ export async function showCurrencyNotice(shop, element) {
     accept();
     return;
   }
-  setChildren(
-    element,
-    warningNotice(
-      "The currency has changed, and prices are not converted",
-      conversionWarning(before, now, "now costs"),
-      h(
-        "button",
-        { type: "button", class: "button small", onclick: accept },
-        "I have checked the prices",
-      ),
+  const onclick = () => {
+    accept();
+    document.getElementById("title").focus();
+  };
+  const notice = {
+    title: "New currency: prices are not converted",
+    text: conversionWarning(before, now, "now costs"),
+    action: h(
+      "button",
+      { type: "button", class: "button small", onclick },
+      "I have checked the prices",
     ),
-  );
+    isUrgent: true,
+  };
+  shopNotices.set("currency", [notice]);
 }
 
 /** Return whether a change of currency changes what prices mean. Naming the first one does not. */

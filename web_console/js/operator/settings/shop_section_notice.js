@@ -1,23 +1,22 @@
 // Warns that hosts sell on different terms, because their [shop] sections differ.
 
-import { setChildren } from "../../lib/dom.js";
-import { warningNotice } from "../widgets/error_notice.js";
+import { shopNotices } from "../widgets/shop_notices.js";
 import { formatList } from "../widgets/words.js";
 
 let disputedKeys = [];
 
-/** Show a report's `shop_differences` in `element`, or clear it if there are none. */
-export function showShopSectionNotice(differences, element) {
+/** Show a report's `shop_differences`, or remove the notice if there are none. */
+export function showShopSectionNotice(differences) {
   disputedKeys = differences?.keys ?? [];
-  const text = differences
-    ? `The [shop] section of cartnet.ini has other values for ${formatList(differences.keys)} ` +
-      `on ${formatList(differences.processes)} than on this server. Give all servers the same ` +
-      "section and restart them. Or check these values under Settings: the next save there " +
-      "applies them to all servers."
-    : "";
-  if (text === element.dataset.text) return; // Screen readers would repeat it.
-  element.dataset.text = text;
-  setChildren(element, text ? warningNotice("Your servers sell on different terms", text) : null);
+  const notice = differences && {
+    title: "Your servers sell on different terms",
+    text:
+      `Customers get other values for ${formatList(differences.keys)} on ` +
+      `${formatList(differences.processes)} than on this server. Check these values under ` +
+      "Settings: the next save there applies them to all servers.",
+    isUrgent: true,
+  };
+  shopNotices.set("servers", notice ? [notice] : []);
 }
 
 /**

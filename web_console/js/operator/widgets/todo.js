@@ -8,7 +8,7 @@ import { icon } from "./icons.js";
  * @typedef {object} Todo
  * @property {string | Node} title
  * @property {string} text an explanation, which a compact list leaves out on a phone
- * @property {"box" | "check" | "shop"} [calmIcon] replaces the warning sign if nothing is wrong
+ * @property {"box" | "shop"} [calmIcon] replaces the warning sign if nothing is wrong
  * @property {string} label says what a click on the row does
  * @property {string} [href] the page that the row links to
  * @property {Node | Node[]} [details] the content that a row without a link reveals

@@ -1,0 +1,110 @@
+// @ts-check
+// The overview's list of things to do.
+
+import { api } from "../lib/api.js";
+import { h, setChildren } from "../lib/dom.js";
+import { plural } from "../lib/format.js";
+import { needsSeries, noSeriesRow } from "./books/books_notices.js";
+import { findOrders } from "./orders/order_api.js";
+import { isPreorderHold } from "./orders/order_labels.js";
+import { backlogNotice, undeliveredNotice } from "./orders/undelivered_mail.js";
+import { openWithdrawalsNotice } from "./orders/withdrawals.js";
+import { PreorderCard } from "./preorders/preorder_card.js";
+import { attempt } from "./widgets/requests.js";
+import { todoRow } from "./widgets/todo.js";
+
+const HELD_ORDERS_COUNTED = 20;
+
+/** The card that lists what needs the owner's attention, apart from the daily work on orders. */
+export class TodoCard {
+  #settings = h("div", {});
+  #held = h("div", {});
+
+  /**
+   * @param {import("./widgets/shop.js").Shop} shop
+   * @param {{ hasPermission(name: string): boolean }} account
+   * @param {HTMLElement} [setupGuide]
+   */
+  constructor(shop, account, setupGuide) {
+    this.account = account;
+    /** @type {PreorderCard} */
+    this.preorders = new PreorderCard(shop, account, () => this.preorders.showReminders());
+    this.notices = [openWithdrawalsNotice(), undeliveredNotice(shop), backlogNotice()];
+    this.element = h(
+      "section",
+      { class: "card todo-list", "aria-labelledby": "todo-title" },
+      h(
+        "header",
+        { class: "card-head" },
+        h("h2", { id: "todo-title", class: "card-title" }, "To do"),
+      ),
+      this.notices.map(({ element }) => element),
+      this.preorders.element,
+      this.#settings,
+      this.#held,
+      setupGuide,
+      h("p", { class: "todo-none card-pad muted" }, "Nothing else needs your attention."),
+    );
+  }
+
+  /** Refresh the rows about orders and emails. */
+  load() {
+    return Promise.all([this.#loadHeldOrders(), ...this.notices.map((each) => each.load())]);
+  }
+
+  /** Refresh the rows about settings. */
+  async checkSettings() {
+    if (!this.account.hasPermission("settings")) return;
+    const [lacksSeries, taxTable] = await Promise.all([
+      needsSeries(this.account),
+      attempt(() => api("GET", "/tax-table")),
+    ]);
+    const unusable = taxTable?.unusable_count ?? 0;
+    setChildren(
+      this.#settings,
+      lacksSeries && noSeriesRow(),
+      unusable > 0 &&
+        todoRow({
+          title: `The tax rates of ${plural(unusable, "postcode")} are never charged`,
+          text: "No address has such a postcode. Correct your rate file.",
+          label: "Rates by postcode",
+          href: "#tax-table",
+        }),
+    );
+  }
+
+  async #loadHeldOrders() {
+    // This fails during an upgrade, while the shop does not know the filter.
+    const page = await attempt(() => findOrders({ on_hold: true, limit: HELD_ORDERS_COUNTED }));
+    const rows = h("div", {}, page && heldRows(page));
+    if (!rows.isEqualNode(this.#held)) setChildren(this.#held, ...rows.children);
+  }
+}
+
+/**
+ * Create a warning about the orders that an app holds, and a calm row for the pre-orders.
+ * @param {{ orders: { held_by?: string[] }[], next?: string | null }} page
+ */
+function heldRows({ orders, next }) {
+  const waiting = orders.filter((order) => order.held_by?.every(isPreorderHold)).length;
+  const held = orders.length - waiting;
+  const atLeast = next ? "At least " : "";
+  const href = "#orders?show=on-hold";
+  return [
+    held > 0 &&
+      todoRow({
+        title: `${atLeast}${plural(held, "order")} on hold`,
+        text: "Orders on hold are not listed under To pack, and must not be shipped yet.",
+        label: "View held orders",
+        href,
+      }),
+    waiting > 0 &&
+      todoRow({
+        title: `${atLeast}${plural(waiting, "order")} awaiting goods`,
+        text: "When the goods come, record their arrival on the product's page.",
+        calmIcon: "box",
+        label: "View pre-orders",
+        href,
+      }),
+  ];
+}
