@@ -180,7 +180,9 @@ def test_links_in_the_owners_email_open_their_pages(
         return open_page(browsers, shop, view)
 
     page = follow_link(owner_mail(settings, SENDER, placed))
-    expect(page.get_by_role("button", name="Cancel order")).to_be_visible()
+    expect(page.get_by_role("heading", level=1)).to_contain_text(
+        f"Order {placed.number}"
+    )
 
     alert = AlertRow("disk", "", "The disk is full.", None, began_at=0)
     page = follow_link(alert_mail(settings, SENDER, [alert], 0))

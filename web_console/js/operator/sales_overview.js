@@ -60,7 +60,7 @@ export class SalesOverview {
     this.body = h("div", { class: "two-columns" });
     this.figures = h(
       "div",
-      { class: "stack" },
+      { class: "key-figures-space" },
       h("p", { class: "muted", role: "status" }, "Loading the overview …"),
     );
     this.actions = h(
@@ -193,7 +193,8 @@ function revenueTile(label, sales, dayCount) {
     const sum = each.days.slice(-dayCount).reduce((total, { amount }) => total + amount, 0);
     return sum === 0 ? [] : formatMoney(sum, each);
   });
-  return tile(label, amounts.join(" + ") || formatMoney(0));
+  const hasTests = sales.some(({ days }) => days.slice(-dayCount).some((day) => day.test_amount));
+  return tile(hasTests ? `${label} (with tests)` : label, amounts.join(" + ") || formatMoney(0));
 }
 
 function formatCount(count) {

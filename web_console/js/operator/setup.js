@@ -133,7 +133,7 @@ export class SetupChecklist {
       steps.map((step) => h("li", {}, step)),
     );
     if (this.#isComplete) this.element.replaceChildren();
-    else this.element.prepend(this.#guide);
+    else this.element.append(this.#guide);
   }
 
   /** Show the steps without waiting for a click. */

@@ -83,7 +83,7 @@ export class TodoCard {
 
 /**
  * Create a warning about the orders that an app holds, and a calm row for the pre-orders.
- * @param {{ orders: { held_by?: string[] }[], next?: string | null }} page
+ * @param {Api.Response<"GET", "/orders/search">} page
  */
 function heldRows({ orders, next }) {
   const waiting = orders.filter((order) => order.held_by?.every(isPreorderHold)).length;

@@ -11,12 +11,12 @@ const REFRESH_MS = 600_000;
 /** The event with which the API tokens view passes on a new list of tokens. */
 export const TOKENS_LOADED = "tokens-loaded";
 
-/** @typedef {{name: string, ends_at: number, expiring?: boolean}} Token */
+/** @typedef {Api.Response<"GET", "/tokens">["tokens"][number]} Token */
 
 /**
  * Show a notice for each such token. Returns the function that stops watching.
  *
- * @param {{ready: Promise<unknown>, formatDate(seconds: number): string}} shop
+ * @param {{ready: Promise<unknown>, formatDate(seconds: Token["ends_at"]): string}} shop
  */
 export function watchTokenExpiry(shop) {
   /** @param {Token} token */

@@ -27,13 +27,16 @@ const HOW_TO_COUNT =
   "Count all unpacked units that are on the shelf now, including those for orders. Leave out " +
   "those that you have packed, shipped or handed over.";
 
+/** @typedef {Api.AwaitedItem & Partial<Pick<Api.Item, "track_stock">>} Entry */
+
 /** Read an item's date, and the units that are expected on the shelf and needed for orders. */
 async function readShelf(/** @type {string} */ item) {
   const listed = await listWaiting(item);
   const { preorder_date: date, units: waiting } = listed.items[0] ?? {};
-  const { expected_on_hand: expected, lost_shards: lost } = listed;
-  const stock = listed.expected - waiting;
-  return { date, expected, ordered: expected - stock, isPartial: Boolean(lost) };
+  const expected = listed.expected_on_hand ?? undefined;
+  const stock = (listed.expected ?? 0) - (waiting ?? 0);
+  const ordered = (expected ?? 0) - stock;
+  return { date, expected, ordered, isPartial: Boolean(listed.lost_shards) };
 }
 
 /** One item in the arrival dialog. It has a count, or a checkbox if its stock is not tracked. */
@@ -45,7 +48,7 @@ class Arrival {
   #loading = null;
   #result = h("p", { class: "small", role: "status" });
 
-  /** @param {any} awaited @param {boolean} isAlone @param {HTMLElement} lostWarning */
+  /** @param {Entry} awaited @param {boolean} isAlone @param {HTMLElement} lostWarning */
   constructor(awaited, isAlone, lostWarning) {
     this.awaited = awaited;
     this.lostWarning = lostWarning;
@@ -158,7 +161,7 @@ async function offerPartialRelease({ awaited: { item }, field }, onRelease) {
     await showWaiting(orders, [item]);
   };
   const onclick = () =>
-    submission.run(button, release, (/** @type {any} */ error) =>
+    submission.run(button, release, (/** @type {ApiError} */ error) =>
       setChildren(outcome, errorNotice(error)),
     );
   const button = h(
@@ -171,7 +174,7 @@ async function offerPartialRelease({ awaited: { item }, field }, onRelease) {
 }
 
 /**
- * @param {any[]} entries the awaited variants of one product
+ * @param {Entry[]} entries the awaited variants of one product
  * @param {() => void} done
  * @param {() => void} onRelease called when some orders are released while the dialog stays open
  */
@@ -216,7 +219,7 @@ export function openArrival(entries, done, onRelease) {
   });
 }
 
-/** @param {{ item: string, name: string }} awaited @param {() => void} done */
+/** @param {Entry} awaited @param {() => void} done */
 export function openRelease({ item, name }, done) {
   openFormDialog({
     title: `Release the orders for “${name}”?`,

@@ -6,8 +6,8 @@ import { ApiError, api } from "../../lib/api.js";
 const CALLS_MAX = 10;
 
 /** Read a page of an item's waiting orders, with its totals. */
-export function listWaiting(/** @type {string} */ item, after = "0") {
-  return api("GET", `/preorders?${new URLSearchParams({ item, after })}`);
+export function listWaiting(/** @type {string} */ item, after = 0) {
+  return api("GET", `/preorders?${new URLSearchParams({ item, after: String(after) })}`);
 }
 
 /**
@@ -15,29 +15,34 @@ export function listWaiting(/** @type {string} */ item, after = "0") {
  * @param {string} item @param {number} [onHand]
  */
 export function releaseOrders(item, onHand) {
-  return postUntilFinished("/preorders/release", { item, on_hand: onHand });
+  return postUntilFinished(() =>
+    api("POST", "/preorders/release", { body: { item, on_hand: onHand } }),
+  );
 }
 
 /** Resolve to whether the shop emails customers about their orders. */
 export async function sendsMail() {
   const { receivers } = await api("GET", "/receivers");
-  return receivers.some((/** @type {any} */ { name }) => name.startsWith("mail to "));
+  return receivers.some(({ name }) => name.startsWith("mail to "));
 }
 
 /** Email an item's date to the customers who lack it. @param {string} item @param {string} [note] */
 export function announceDelay(item, note) {
-  return postUntilFinished("/preorders/announce-delay", { item, note });
+  return postUntilFinished(() =>
+    api("POST", "/preorders/announce-delay", { body: { item, note } }),
+  );
 }
 
 /**
  * Repeat a call while it times out, because each attempt changes some more orders.
- * @param {string} path @param {object} body @returns {Promise<any>}
+ * @template T
+ * @param {() => Promise<T>} post @returns {Promise<T>}
  */
-async function postUntilFinished(path, body, callsLeft = CALLS_MAX) {
+async function postUntilFinished(post, callsLeft = CALLS_MAX) {
   try {
-    return await api("POST", path, { body });
+    return await post();
   } catch (error) {
     if (!(error instanceof ApiError) || error.code !== "timeout" || callsLeft === 1) throw error;
-    return postUntilFinished(path, body, callsLeft - 1);
+    return postUntilFinished(post, callsLeft - 1);
   }
 }

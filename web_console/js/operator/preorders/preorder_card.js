@@ -16,9 +16,11 @@ const REFRESH_MS = 30_000;
 const TRUNCATED = "Too many items are awaited to count them all. The latest dates are left out.";
 const NO_PERMISSION = "Recording the arrival needs the Products and Orders permissions.";
 
+/** @typedef {import("./arrival_dialog.js").Entry} Entry */
+
 /** Lists the items that are awaited, in one row for each date, with buttons for the next step. */
 export class PreorderCard {
-  /** @type {Map<string, any>} The entries of `list_preorders`, by item. */
+  /** @type {Map<string, Api.AwaitedItem>} The entries of `list_preorders`, by item. */
   awaited = new Map();
   element = h("section", { "aria-label": "Pre-orders", hidden: true });
   onRelease = () => {};
@@ -27,17 +29,21 @@ export class PreorderCard {
   #isTruncated = false;
   #shownSignature = "";
 
-  /** @param {any} shop @param {any} account @param {() => void} onLoad */
+  /**
+   * @param {import("../widgets/shop.js").Shop} shop
+   * @param {{ hasPermission(name: string): boolean }} account
+   * @param {() => void} onLoad
+   */
   constructor(shop, account, onLoad) {
     this.shop = shop;
     this.account = account;
-    const store = (/** @type {any} */ { items, missing_shards: missing, truncated }) => {
-      this.awaited = new Map(items.map((/** @type {any} */ each) => [each.item, each]));
-      this.#isPartial = missing.length > 0;
+    const store = (/** @type {Api.Preorders} */ { items, missing_shards: missing, truncated }) => {
+      this.awaited = new Map(items.map((each) => [each.item, each]));
+      this.#isPartial = Boolean(missing?.length);
       this.#isTruncated = Boolean(truncated);
       onLoad();
     };
-    const warn = (/** @type {any} */ { isTransient }) => {
+    const warn = (/** @type {import("../../lib/api.js").ApiError} */ { isTransient }) => {
       this.#isPartial = isTransient;
       onLoad();
     };
@@ -50,13 +56,15 @@ export class PreorderCard {
     if (this.element.isConnected && this.account.hasPermission("orders")) await this.poller.start();
   };
 
-  /** Show the pre-orders among a product's items. @param {any[]} items */
+  /** Show the pre-orders among a product's items. @param {Api.Item[]} items */
   showProduct(items) {
     const entries = items.map((item) => ({
+      units: 0,
+      orders: 0,
       ...this.awaited.get(item.id),
       item: item.id,
       name: variantName(item),
-      preorder_date: item.preorder_date,
+      preorder_date: item.preorder_date ?? null,
       track_stock: item.track_stock,
     }));
     this.#show(
@@ -70,19 +78,19 @@ export class PreorderCard {
     this.#show([...this.awaited.values()].filter(this.#needsAttention), true);
   }
 
-  #needsAttention = (/** @type {any} */ { preorder_date: date }) =>
+  #needsAttention = (/** @type {Entry} */ { preorder_date: date }) =>
     !date || date <= this.shop.formatDay(new Date());
 
   #mayHaveOrders = (/** @type {string} */ item) =>
-    this.awaited.has(item) ? this.awaited.get(item).orders > 0 : this.#isTruncated;
+    this.awaited.has(item) ? Boolean(this.awaited.get(item)?.orders) : this.#isTruncated;
 
-  #show(/** @type {any[]} */ entries, /** @type {boolean} */ isOverview) {
+  #show(/** @type {Entry[]} */ entries, /** @type {boolean} */ isOverview) {
     const signature = JSON.stringify([entries, this.#isPartial, this.#isTruncated]);
     if (signature === this.#shownSignature) return;
     this.#shownSignature = signature;
     this.element.hidden = entries.length === 0 && !(isOverview && this.#isPartial);
     // Without a date, nothing suggests that two items arrive together.
-    const rowKey = (/** @type {any} */ each) => each.preorder_date || `item ${each.item}`;
+    const rowKey = (/** @type {Entry} */ each) => each.preorder_date || `item ${each.item}`;
     const keys = [...new Set(entries.map(rowKey))];
     const rows = keys.map((key) => entries.filter((each) => rowKey(each) === key));
     const warning = isOverview ? "todo todo-details hint warning" : "hint warning";
@@ -96,15 +104,15 @@ export class PreorderCard {
     );
   }
 
-  #row(/** @type {any[]} */ entries, /** @type {boolean} */ isOverview) {
+  #row(/** @type {Entry[]} */ entries, /** @type {boolean} */ isOverview) {
     const [entry] = entries;
     const { preorder_date: date, orders } = entry;
     const isAlone = entries.length === 1;
     const name = isAlone ? entry.name : plural(entries.length, isOverview ? "item" : "variant");
     const ordered = entries.map(({ item }) => item).filter(this.#mayHaveOrders);
-    const units = entries.reduce((sum, each) => sum + (each.units ?? 0), 0);
+    const units = entries.reduce((sum, each) => sum + each.units, 0);
     // One order can wait for several items, so their numbers of orders do not add up.
-    const where = isAlone ? plural(orders ?? 0, "order") : "orders";
+    const where = isAlone ? plural(orders, "order") : "orders";
     const state = date ? `Expected ${formatIsoDate(date)}` : "No longer a pre-order";
     const badge = h("span", { class: `badge ${this.#needsAttention(entry) ? "warn" : ""}` }, state);
     const notes = [
@@ -158,7 +166,7 @@ export class PreorderCard {
     );
   }
 
-  #openArrival(/** @type {any[]} */ entries) {
+  #openArrival(/** @type {Entry[]} */ entries) {
     // Saving an edited stock afterwards would correct it a second time.
     if (this.hasUnsavedEdits())
       toast("Save your changes first, or reload the page to discard them.");
@@ -172,7 +180,7 @@ export class PreorderCard {
   };
 
   /** List the customers who wait for the items that were just given a new date. */
-  async reportNewDates(/** @type {[string, any][]} */ changes) {
+  async reportNewDates(/** @type {[string, Partial<Api.Item>][]} */ changes) {
     const dated = changes.filter(([, fields]) => "preorder_date" in fields);
     if (dated.length > 0) await this.load();
     const moved = dated.filter(([id, fields]) => fields.preorder_date && this.#mayHaveOrders(id));

@@ -60,7 +60,7 @@ function openAnnouncement(ids, done) {
       for (const id of ids) results.push(await announceDelay(id, values.note));
       return results;
     },
-    done: (/** @type {{ announced: number, unreachable: number }[]} */ results) => {
+    done: (/** @type {Api.Response<"POST", "/preorders/announce-delay">[]} */ results) => {
       const reached = results.some((each) => each.announced)
         ? "The emails are on their way."
         : "No further emails were needed.";
@@ -74,22 +74,22 @@ function openAnnouncement(ids, done) {
 /**
  * Fill an element with the orders that wait for some items, each item's oldest first.
  * @param {HTMLElement} element @param {string[]} ids
- * @returns {Promise<any[]>} the items' entries in `list_preorders`
+ * @returns {Promise<Api.AwaitedItem[]>} the items' entries in `list_preorders`
  */
 export async function showWaiting(element, ids) {
-  /** @type {any[]} */
+  /** @type {Api.Preorders[]} */
   const pages = [];
   const items = [];
   for (const id of ids) {
-    do pages.push(await listWaiting(id, pages.at(-1)?.next));
-    while (pages.at(-1).next);
-    items.push(...pages.at(-1).items);
+    do pages.push(await listWaiting(id, pages.at(-1)?.next ?? 0));
+    while (pages.at(-1)?.next);
+    items.push(...pages[pages.length - 1].items);
   }
-  const orders = pages.flatMap((page) => page.orders);
+  const orders = pages.flatMap((page) => page.orders ?? []);
   const emails = new Set(orders.flatMap(({ email }) => email ?? []));
   setChildren(
     element,
-    pages.some((page) => page.missing_shards.length) &&
+    pages.some((page) => page.missing_shards?.length) &&
       h("p", { class: "field-error" }, SILENT_SHARD),
     pages.some((page) => page.lost_shards) && h("p", { class: "hint warning" }, LOST_SHARD),
     emails.size > 0 && h("div", {}, copyButton([...emails].join(", "), "Copy email addresses")),
@@ -100,7 +100,7 @@ export async function showWaiting(element, ids) {
   return items;
 }
 
-/** Say that the list is cut, with a button that shows the rest. @param {any[]} orders */
+/** Say that the list is cut, with a button that shows the rest. @param {Api.WaitingOrder[]} orders */
 function furtherOrders(orders) {
   const showRest = () => {
     const rest = orders.slice(ORDERS_SHOWN_AT_FIRST).map(waitingOrder);
@@ -117,7 +117,7 @@ function furtherOrders(orders) {
   return element;
 }
 
-function waitingOrder(/** @type {any} */ order) {
+function waitingOrder(/** @type {Api.WaitingOrder} */ order) {
   const { id, number, status, name, email, units, announced_date: announced } = order;
   const link = h("a", { href: `#orders/${id}`, target: "_blank" }, `Order ${number}`);
   const facts = [

@@ -29,8 +29,8 @@ export async function showCurrencyNotice(shop) {
     document.getElementById("title").focus();
   };
   const notice = {
-    title: "New currency: prices are not converted",
-    text: conversionWarning(before, now, "now costs"),
+    title: "New currency: check your prices",
+    text: `Prices are not converted. ${conversionWarning(before, now, "now costs")}`,
     action: h(
       "button",
       { type: "button", class: "button small", onclick },

@@ -1,0 +1,73 @@
+"""The owner's overview and the line of shop notices, in a busy shop on a phone."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+from playwright.sync_api import Browser, expect
+
+from tests.browser.browsers import violations
+from tests.browser.busy_shop import MUG, OTHER_MUG, BusyShop, open_busy_shop
+from tests.browser.operator_page import open_page
+from tests.browser.shop_notices import open_shop_notices
+
+
+@pytest.fixture(scope="module")
+def busy(
+    chromium: Browser, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[BusyShop]:
+    with open_busy_shop(chromium, tmp_path_factory.mktemp("overview")) as busy:
+        yield busy
+
+
+def test_only_work_is_amber(busy: BusyShop) -> None:
+    page = open_page(busy.browsers, busy.shop, "sales", width=390)
+    todos = page.get_by_role("region", name="To do")
+    expect(todos).to_contain_text("1 order awaiting goods")
+    expect(todos.locator(".todo-line:has(.warn) strong")).to_have_text(
+        ["1 open withdrawal", "1 email was not delivered", "1 order on hold"]
+    )
+    expect(page.get_by_role("list", name="Key figures")).to_be_in_viewport(ratio=1)
+
+
+def test_dismissed_mail_returns_with_the_next_refusal(busy: BusyShop) -> None:
+    page = open_page(busy.browsers, busy.shop, "sales", width=390)
+    row = page.get_by_text("1 email was not delivered")
+    row.click()
+    expect(page.get_by_text("the address is unknown")).to_be_visible()
+    assert violations(page) == []
+    page.get_by_role("button", name="I have dealt with these").click()
+    expect(row).to_be_hidden()
+
+    (mail,) = busy.shop.operator.call("list_undelivered_mail")["mails"]
+    mails = {"mails": [mail, {**mail, "event": "shipped"}]}
+    page.route("**/mail/undelivered*", lambda route: route.fulfill(json=mails))
+    page.reload()
+    expect(page.get_by_text("2 emails were not delivered")).to_be_visible()
+
+
+def test_notices_share_a_line_with_the_urgent_one_first(busy: BusyShop) -> None:
+    page = open_page(busy.browsers, busy.shop, "sales", width=390)
+    stored = '{"currency": "CHF", "decimals": 2}'
+    page.evaluate("text => localStorage.setItem('cartnet.currency', text)", stored)
+    page.reload()
+    line = page.locator("#shop-notices summary")
+    expect(line).to_contain_text("1 more")
+    expect(line).to_contain_text("New currency")
+    assert line.evaluate("line => line.offsetHeight") <= 40
+
+    open_shop_notices(page).get_by_role("button", name="I have checked").click()
+    expect(line).to_have_text("Stripe is in test mode: no card is charged")
+
+
+def test_variants_have_their_full_names(busy: BusyShop) -> None:
+    ids = [MUG["item"], OTHER_MUG["item"]]
+    change = {"ids": ids, "preorder_date": "2099-01-02", "quantity": 1}
+    busy.shop.operator.call("change_items", {"items": [change]})
+    page = open_page(busy.browsers, busy.shop, "sales", width=390)
+    page.get_by_role("link", name="Stoneware mug (Sage)").click()
+    page.get_by_role("button", name="Goods have arrived").click()
+    expect(
+        page.get_by_role("dialog").get_by_label("Stoneware mug (Sage)")
+    ).to_be_visible()
