@@ -16,7 +16,7 @@ from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.field_types import Timestamp
 from cartnet.shop.overview import queries, takings
 from cartnet.shop.overview.results import (
-    OrderCounts,
+    OrderListCounts,
     Overview,
     SalesPart,
     Takings,
@@ -93,11 +93,22 @@ GET_TAKINGS: Final = Call(
     group="router",
 )
 
+GET_ORDER_COUNTS: Final = Call(
+    "get_order_counts",
+    NoArguments,
+    "staff",
+    "Count the orders that are to pack, packed, on hold, unpaid or due a refund",
+    OrderListCounts,
+    http="GET /order-counts",
+    right="orders",
+    group="router",
+)
+
 COUNT_ORDERS: Final = Call(
     "count_orders",
     NoArguments,
     "replica",
-    response=OrderCounts,
+    response=OrderListCounts,
     is_read=True,
     group="shard",
     query=lambda tables, _: queries.count_orders(tables),
@@ -140,6 +151,6 @@ SUM_TAKINGS: Final = Call(
 )
 
 CALLS: Final = (
-    *(GET_OVERVIEW, GET_TAKINGS),
+    *(GET_OVERVIEW, GET_TAKINGS, GET_ORDER_COUNTS),
     *(COUNT_ORDERS, COUNT_USERS, SUM_SALES, SUM_TAKINGS),
 )

@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.orders.responses import stored_currency
-from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE
+from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE, on_hold_sql
 from cartnet.shop.orders.statuses import IS_TEST_PAYMENT
 from cartnet.shop.orders.tables import PAYMENT_METHOD, OrderRow
-from cartnet.shop.overview.results import OrderCounts, SalesPart, Subtotal
+from cartnet.shop.overview.results import OrderListCounts, SalesPart, Subtotal
 from cartnet.shop.refunds.shipping_hold import held_orders
 
 if TYPE_CHECKING:
@@ -25,9 +25,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 ORDERS_COUNTED_MAX: Final = 1000
-"""The number at which the overview stops counting orders to pack, unpaid orders and
-refunds due.
-"""
+"""The number at which each count of the orders that need attention stops."""
 
 ORDERS_PER_PART: Final = 2000
 """The number of orders that one query adds up."""
@@ -35,6 +33,7 @@ ORDERS_PER_PART: Final = 2000
 _TO_PACK: Final = (
     "orders WHERE delivery IS NULL AND status IS NULL AND placed_at IS NOT NULL"
 )
+_PACKED: Final = "orders WHERE delivery = 'packed' AND status IS NULL"
 _UNPAID: Final = "holds WHERE ends_at > 0"
 _REFUND_DUE: Final = f"orders WHERE {HAS_REFUND_DUE}"
 
@@ -67,7 +66,7 @@ class _Sale(NamedTuple):
     is_test: int
 
 
-def count_orders(tables: Tables) -> OrderCounts:
+def count_orders(tables: Tables) -> OrderListCounts:
     """Count the orders that need attention, up to ``ORDERS_COUNTED_MAX`` per kind."""
 
     def count(rows: str) -> int:
@@ -77,8 +76,15 @@ def count_orders(tables: Tables) -> OrderCounts:
         )
         return int(tables.cursor.fetchone()[0])
 
-    to_pack = f"{_TO_PACK} AND log_index NOT IN ({held_orders(group.version(tables))})"
-    return OrderCounts(count(to_pack), count(_UNPAID), count(_REFUND_DUE))
+    version = group.version(tables)
+    has_packed_index = version >= versions.V11
+    return OrderListCounts(
+        to_pack=count(f"{_TO_PACK} AND log_index NOT IN ({held_orders(version)})"),
+        unpaid=count(_UNPAID),
+        refunds_due=count(_REFUND_DUE),
+        packed=count(_PACKED) if has_packed_index else None,
+        on_hold=count(f"orders WHERE placed_at IS NOT NULL AND {on_hold_sql(version)}"),
+    )
 
 
 def count_users(tables: Tables) -> int:

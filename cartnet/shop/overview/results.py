@@ -70,6 +70,18 @@ class OrderCounts(msgspec.Struct, frozen=True):
     refunds_due: int
 
 
+class OrderListCounts(OrderCounts, frozen=True):
+    """The number of orders in each list that means work. Counting stops at 1,000.
+
+    :ivar packed: The orders that are packed but not shipped. It and ``on_hold`` may be
+        null during an upgrade.
+    :ivar on_hold: The unshipped orders on hold, including waiting pre-orders.
+    """
+
+    packed: int | None = None
+    on_hold: int | None = None
+
+
 class Overview(OrderCounts, frozen=True):
     """The state of the business. The counts of orders stop at 1,000.
 

@@ -22,7 +22,7 @@ from cartnet.shop.overview.results import (
     LowItem,
     LowStock,
     MethodTakings,
-    OrderCounts,
+    OrderListCounts,
     Overview,
     Sales,
     SalesPart,
@@ -37,6 +37,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.api.arguments import NoArguments
     from cartnet.shop.api.call import BoundCall
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.catalogue.cache import CatalogueCache
@@ -72,6 +73,7 @@ class OverviewRoutes:
         self._environment = environment
         routes.add(calls.GET_OVERVIEW, self._get_overview)
         routes.add(calls.GET_TAKINGS, self._get_takings)
+        routes.add(calls.GET_ORDER_COUNTS, self._get_order_counts)
 
     async def _get_overview(
         self, context: RequestContext[calls.GetOverviewArgs]
@@ -88,15 +90,12 @@ class OverviewRoutes:
             _read_shard(shard, midnights, deadline)
             for shard in await self._forwarder.shards.all(deadline)
         )
-        counts = [msgspec.structs.astuple(each) for each, _ in shards]
-        to_pack, unpaid, refunds_due = [
-            min(sum(kind), ORDERS_COUNTED_MAX) for kind in zip(*counts, strict=True)
-        ]
+        counts = _add_counts(each for each, _ in shards)
         parts = [part for _, each in shards for part in each]
         return Overview(
-            to_pack,
-            unpaid,
-            refunds_due,
+            counts.to_pack,
+            counts.unpaid,
+            counts.refunds_due,
             settings.timezone,
             _sales_by_currency(parts, dates, midnights),
             await self._read_low_stock(settings.low_stock, deadline),
@@ -115,6 +114,17 @@ class OverviewRoutes:
             for shard in await self._forwarder.shards.all(deadline)
         )
         return totals.to_response()
+
+    async def _get_order_counts(
+        self, context: RequestContext[NoArguments]
+    ) -> OrderListCounts:
+        deadline = context.deadline
+        await self._rights.require(context.request.session, "orders", deadline)
+        counts = await gather(
+            _ask(shard, calls.COUNT_ORDERS(), deadline)
+            for shard in await self._forwarder.shards.all(deadline)
+        )
+        return _add_counts(counts)
 
     def _last_days(self, days: int, timezone: str) -> tuple[list[date], list[int]]:
         """Return the dates up to today, and their starts followed by today's end."""
@@ -183,7 +193,7 @@ async def _ask(shard: Client, call: BoundCall[T], deadline: float) -> T:
 
 async def _read_shard(
     shard: Client, midnights: Sequence[int], deadline: float
-) -> tuple[OrderCounts, list[SalesPart]]:
+) -> tuple[OrderListCounts, list[SalesPart]]:
     """Read a shard's figures in parts, so that its other reads run in between."""
     counts = await _ask(shard, calls.COUNT_ORDERS(), deadline)
     parts = []
@@ -193,6 +203,17 @@ async def _read_shard(
         parts.append(part)
         if (after := part.next) is None:
             return counts, parts
+
+
+def _add_counts(shards: Iterable[OrderListCounts]) -> OrderListCounts:
+    """Add up the shards' counts. A sum is null if any shard lacks that count."""
+    rows = [msgspec.structs.asdict(each) for each in shards]
+    totals = {
+        name: min(sum(row[name] for row in rows), ORDERS_COUNTED_MAX)
+        for name in OrderListCounts.__struct_fields__
+        if all(row[name] is not None for row in rows)
+    }
+    return OrderListCounts(**totals)
 
 
 def _sales_by_currency(

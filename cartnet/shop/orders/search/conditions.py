@@ -89,7 +89,7 @@ def sql_conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list
         # This search lists the orders to pack, so leave out those on hold.
         conditions.append(f"log_index NOT IN ({held_orders(version)})")
     if criteria.on_hold:
-        conditions += [_IS_UNSHIPPED, f"log_index IN ({held_orders(version)})"]
+        conditions.append(on_hold_sql(version))
     if criteria.user is not None:
         conditions.append("username = ?")
         values.append(criteria.user)
@@ -129,6 +129,11 @@ def sql_conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list
         conditions.append(condition)
         values += texts
     return conditions, values
+
+
+def on_hold_sql(version: int) -> str:
+    """Return the SQL condition for the unshipped orders that are on hold."""
+    return f"{_IS_UNSHIPPED} AND log_index IN ({held_orders(version)})"
 
 
 def join(operator: str, conditions: list[Sql]) -> Sql:

@@ -47,6 +47,18 @@ async function findText(filters) {
   return text && text !== filters.text ? find({ ...filters, text }) : page;
 }
 
+/** Resolve to the number of orders that each filter lists, for the filters that mean work. */
+export async function countOrders() {
+  const counts = await api("GET", "/order-counts");
+  return {
+    "to-pack": counts.to_pack,
+    packed: counts.packed,
+    "pay-back": counts.refunds_due,
+    "on-hold": counts.on_hold,
+    unpaid: counts.unpaid,
+  };
+}
+
 export function getOrder(id) {
   return api("GET", `/orders/${encodeURIComponent(id)}`);
 }

@@ -7,6 +7,16 @@ import { displayName, isWithdrawn, orderName, statusBadges } from "./order_label
 
 const THUMBNAILS_MAX = 3;
 
+/** Create the badges that tell the packer what is special about an order. */
+function marks({ lines, staff_entry: entry }) {
+  const labels = [
+    lines.some(({ texts }) => texts) && "Personal text",
+    entry?.returned && "Exchange",
+    entry?.replaces && "Replacement",
+  ];
+  return labels.map((label) => label && h("span", { class: "badge order-mark" }, label));
+}
+
 /** The row of one order. `onselect(order, selected)` is called when its checkbox changes. */
 export class OrderRow {
   #shownSignature = "";
@@ -61,7 +71,7 @@ export class OrderRow {
       lines.map(({ quantity, name }) => `${quantity} × ${name}`).join("\n"),
     );
     setText(this.total, formatMoney(total, order));
-    setChildren(this.state, statusBadges(order), withdrawn && this.withdrawal);
+    setChildren(this.state, statusBadges(order), withdrawn && this.withdrawal, marks(order));
   }
 
   select(selected) {

@@ -19,10 +19,11 @@ export class OrderSelection {
 
   /**
    * @param withdrawals the panel of open withdrawals
+   * @param mainButton the page's main button, unless selected orders can be packed or shipped
    * @param reload an async function that reloads the order list
    */
-  constructor(slips, withdrawals, reload) {
-    Object.assign(this, { slips, withdrawals, reload });
+  constructor({ slips, withdrawals, account, mainButton }, reload) {
+    Object.assign(this, { slips, withdrawals, account, mainButton, reload });
     this.all = h("input", {
       type: "checkbox",
       onchange: () => this.select(this.#orders, this.all.checked),
@@ -57,7 +58,7 @@ export class OrderSelection {
           onclick: () => print(),
         },
         icon("print"),
-        "Print packing slips",
+        h("span", { class: "long-label" }, "Print packing slips"),
       ),
       this.pack,
       this.ship,
@@ -112,7 +113,8 @@ export class OrderSelection {
     this.pack.hidden = !selected.some(hasDelivery("open"));
     this.ship.hidden = !selected.some(hasDelivery("packed"));
     this.ship.classList.toggle("primary", this.pack.hidden);
-    if (this.element.isConnected) this.slips.show(selected);
+    this.mainButton.classList.toggle("primary", this.pack.hidden && this.ship.hidden);
+    if (this.element.isConnected) this.slips.show(selected, this.account);
   }
 
   async #pack() {

@@ -6,10 +6,12 @@ import { h, KeyedList, setAttribute, setChildren, setText } from "../../lib/dom.
 import { plural } from "../../lib/format.js";
 import { errorNotice, warningNotice } from "../widgets/error_notice.js";
 import { SelectField } from "../widgets/fields.js";
+import { FilterTabs } from "../widgets/filter_tabs.js";
 import { icon } from "../widgets/icons.js";
-import { attemptAsBusy, RequestSequence } from "../widgets/requests.js";
+import { MoreMenu } from "../widgets/more_menu.js";
+import { attempt, attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { searchField } from "../widgets/sections.js";
-import { findOrders } from "./order_api.js";
+import { countOrders, findOrders } from "./order_api.js";
 import { UnsettledExchanges } from "./order_copies.js";
 import { exportOrders } from "./order_export.js";
 import { FILTERS } from "./order_labels.js";
@@ -39,6 +41,7 @@ export class Orders {
   #reloadTimer = 0;
   #timer = 0;
   #loads = new RequestSequence();
+  #countLoads = new RequestSequence();
   #searchTimer = 0;
   #shownMissingShards = "";
 
@@ -58,21 +61,8 @@ export class Orders {
     this.periodNotice = h("p", { class: "row-s" }, this.periodText, this.allDatesLink);
     this.unmatched = new UnmatchedPayments(shop, account);
     this.pages = new OrderPages();
-    this.chips = h(
-      "div",
-      { class: "chips", role: "group", "aria-label": "Filter orders" },
-      Object.entries(FILTERS).map(([name, [label]]) =>
-        h(
-          "a",
-          {
-            class: "chip",
-            href: `#orders?show=${name}`,
-            "data-show": name,
-          },
-          label,
-        ),
-      ),
-    );
+    const filters = Object.entries(FILTERS).map(([name, [label]]) => [name, label]);
+    this.tabs = new FilterTabs("Filter orders", filters);
     this.search = searchField("Number, name, email, SKU or tracking", () => {
       clearTimeout(this.#searchTimer);
       this.#searchTimer = setTimeout(() => this.#onSearch(), SEARCH_DELAY_MS);
@@ -83,46 +73,29 @@ export class Orders {
     this.backlog = backlogNotice();
     this.withdrawals = openWithdrawalsNotice();
     this.exchanges = new UnsettledExchanges();
-    this.selection = new OrderSelection(slips, this.withdrawals, () => this.#load());
+    this.#makeActions();
+    this.selection = new OrderSelection(this, () => this.#load());
     this.#makeTable();
-    this.withdrawalsLink = h("a", { class: "button", href: "#withdrawals" }, "Withdrawals");
-    const exportButton = h(
-      "button",
-      {
-        type: "button",
-        class: "button",
-        onclick: () => exportOrders(this.shop, this.filter),
-      },
-      "Export …",
-    );
-    const onclick = () =>
-      downloadAddresses(this.selection.selected, this.method, this.withdrawals.withdrawn);
-    this.actions = h(
-      "div",
-      { class: "row-s" },
-      h("a", { class: "button primary", href: "#new-order" }, "New order"),
-      this.withdrawalsLink,
-      h("button", { type: "button", class: "button", onclick }, "Download addresses …"),
-      h("a", { class: "button", href: "#tracking" }, "Upload tracking numbers"),
-      exportButton,
-    );
+    const todos = [this.withdrawals, this.exchanges, this.backlog, this.heldBack];
     shop.subscribe(() => this.#drawSettings());
     this.element = h(
       "div",
-      { class: "stack" },
+      { class: "stack order-list" },
       this.problem,
       this.incomplete,
-      this.withdrawals.element,
-      this.exchanges.element,
-      this.backlog.element,
-      this.heldBack.element,
+      h(
+        "div",
+        { class: "card todo-list compact" },
+        todos.map(({ element }) => element),
+      ),
       this.selection.errors,
       this.unmatched.element,
       this.periodNotice,
       h(
         "div",
         { class: "card list" },
-        h("div", { class: "list-tools" }, this.chips, this.search, this.methods.input),
+        this.tabs.element,
+        h("div", { class: "list-tools" }, this.search, this.methods.input),
         this.selection.element,
         this.table,
         this.emptyState,
@@ -131,11 +104,34 @@ export class Orders {
     );
   }
 
+  #makeActions() {
+    const button = (label, onclick) =>
+      h("button", { type: "button", class: "button", onclick }, label);
+    const download = button("Download addresses …", () =>
+      downloadAddresses(this.selection.selected, this.method, this.withdrawals.withdrawn),
+    );
+    const upload = h(
+      "a",
+      { class: "button", href: "#tracking" },
+      h("span", {}, "Upload tracking", h("span", { class: "long-label" }, " numbers")),
+    );
+    this.mainButton = h("a", { class: "button primary", href: "#new-order" }, "New order");
+    this.withdrawalsLink = h("a", { class: "button", href: "#withdrawals" }, "Withdrawals");
+    const exportButton = button("Export …", () => exportOrders(this.shop, this.filter));
+    this.actions = h(
+      "div",
+      { class: "row-s order-list-actions" },
+      this.mainButton,
+      h("div", { class: "row-s label-actions" }, download, upload),
+      new MoreMenu([this.withdrawalsLink, exportButton]).element,
+    );
+  }
+
   #drawSettings() {
     const { withdrawal, shipping_methods: methods = [] } = this.shop.info ?? {};
     setAttribute(this.withdrawalsLink, "hidden", !withdrawal);
     const choices = methods.map(({ id, name }) => [id, name]);
-    this.methods.setChoices([["", "All shipping methods"], ...choices]);
+    this.methods.setChoices([["", "All shipping"], ...choices]);
     this.methods.showValue(this.method);
     this.methods.input.hidden = methods.length < 2 && !this.method;
   }
@@ -202,12 +198,7 @@ export class Orders {
     this.period = [since, until].every((time) => /^\d{1,11}$/.test(time)) ? { since, until } : null;
     this.unmatched.element.hidden = this.filter !== REFUND_FILTER;
     if (this.search.value.trim() !== this.text) this.search.value = this.text;
-    for (const chip of this.chips.children) {
-      const current = chip.dataset.show === this.filter;
-      setAttribute(chip, "aria-current", current && "true");
-      if (current && filter) chip.scrollIntoView({ block: "nearest", inline: "nearest" });
-      chip.href = ordersUrl({ ...this, filter: chip.dataset.show });
-    }
+    this.tabs.select(this.filter, (name) => ordersUrl({ ...this, filter: name }));
     const searchKey = this.url;
     if (searchKey !== this.searchKey) {
       this.searchKey = searchKey;
@@ -291,16 +282,26 @@ export class Orders {
     const firstPage = await this.#fetchPage(this.#query());
     if (isOutdated()) return;
     if (!firstPage) {
+      this.tabs.showCounts({});
       this.#scheduleReload(RETRY_MS);
       return;
     }
     const newOrders = pages.mergeFirstPage(firstPage);
     if (pages.missingShards.length) this.#scheduleReload(RETRY_MS);
     this.#draw();
+    this.#loadCounts();
     if (newOrders.length && newOrders.length < 10) {
       for (const { id } of newOrders) this.rows.get(id)?.element.classList.add("changed");
       announce(`${plural(newOrders.length, "new order")}.`);
     }
+  }
+
+  /** Show the counts, unless they are unavailable or the list covers only a part of the shop. */
+  async #loadCounts() {
+    const isOutdated = this.#countLoads.start();
+    const isPartial = this.text || this.method || this.period || this.pages.missingShards.length;
+    const counts = isPartial ? null : await attempt(countOrders);
+    if (!isOutdated()) this.tabs.showCounts(counts ?? {});
   }
 
   async #loadMore() {
