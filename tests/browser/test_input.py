@@ -16,6 +16,7 @@ from tests.browser.browsers import (
     violations,
 )
 from tests.browser.keyboard import press, type_into
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import dialog, open_page, row, stock_input
 
 THOUSANDS = ("1.000", "1,000", "1'000", "1\u202f000", " １０００ ", "١٠٠٠", "1000,00")
@@ -138,7 +139,7 @@ def test_token_lifetime(browsers: Browsers, shop: ShopHelper) -> None:
 def test_export_dates(browsers: Browsers, shop: ShopHelper) -> None:
     """An invalid date shows an error instead of exporting an empty file."""
     page = open_page(browsers, shop, "orders", width=320)
-    page.get_by_role("button", name="Export").click()
+    in_more_menu(page, "Export").click()
     modal = dialog(page, "Export orders")
     modal.get_by_label("From").fill("2024-03-01")
     until = modal.get_by_label("To", exact=True)

@@ -21,6 +21,7 @@ from tests.browser.browsers import (
     violations,
 )
 from tests.browser.keyboard import press
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import dialog, open_page
 from tests.browser.order_pages import (
     click_action,
@@ -29,6 +30,7 @@ from tests.browser.order_pages import (
     order_row,
     printed_page_count,
 )
+from tests.browser.shop_notices import open_shop_notices
 from tests.system.clusters import temporary_cluster
 
 SHOP = """[shop]
@@ -357,7 +359,7 @@ def test_order_export(browsers: Browsers, shop: ShopHelper) -> None:
     item = shop.put_item(shop.unique_name("TOTE"), "Tote")
     order = place_order(shop, item)
     page = open_page(browsers, shop, "orders")
-    page.get_by_role("button", name="Export").click()
+    in_more_menu(page, "Export").click()
     modal = dialog(page, "Export orders")
     assert violations(page) == []
     modal.get_by_role("button", name="This month").click()
@@ -384,7 +386,7 @@ def test_an_export_whose_failure_a_proxy_hid_is_not_saved(browsers, shop, kind, 
         re.compile(r"/orders\.csv"),
         lambda route: route.fulfill(headers=headers, body=body),
     )
-    page.get_by_role("button", name="Export").click()
+    in_more_menu(page, "Export").click()
     modal = dialog(page, "Export orders")
     modal.get_by_role("button", name="Export").click()
 
@@ -427,7 +429,9 @@ def test_an_expiring_token_is_announced_until_it_is_revoked(browsers, shop):
     page.route("**/tokens", lambda route: route.fulfill(json={"tokens": tokens}))
     page.route("**/tokens/erp", lambda route: route.fulfill(json=tokens.pop()))
     page.reload()
-    notice = page.get_by_text(re.compile("The API token erp expires on .*2028"))
+    notice = open_shop_notices(page).get_by_text(
+        re.compile("The API token erp expires on .*2028")
+    )
     expect(notice).to_be_visible()
 
     page.get_by_role("link", name="Open the API tokens").click()

@@ -8,6 +8,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from tests.browser.browsers import ShopHelper, open_browsers
 from tests.browser.keyboard import press
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import dialog, node, open_page, open_view
 from tests.system.clusters import temporary_cluster
 from tests.system.customers import RetryingClient
@@ -91,7 +92,7 @@ def test_orders_of_a_dead_shard_and_its_taken_names(
             assert page.request.get("/api/v1/orders/search").status == 503
 
             down = "Part of the shop (s2) is not responding. Try again"
-            page.get_by_role("button", name="Export").click()
+            in_more_menu(page, "Export").click()
             export = page.get_by_role("dialog")
             export.get_by_role("button", name="Export").click()
             expect(export).to_contain_text(down)

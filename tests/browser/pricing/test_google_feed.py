@@ -52,7 +52,7 @@ def test_feed_and_downloads(chromium, shop):
 
         page.goto("/operator#orders")
         for rows, cell in (("Products sold", '"5.00"'), ("Buyers", "ada@example.com")):
-            click(page, "Export …")
+            in_more_menu(page, "Export").click()
             modal = dialog(page, "Export orders")
             modal.get_by_label("Rows").select_option(rows)
             with page.expect_download() as download:

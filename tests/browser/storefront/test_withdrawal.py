@@ -15,6 +15,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import dialog, open_page
 from tests.browser.storefront.steps import mail_with
 from tests.shop.notifications.smtp_server import SmtpServer
@@ -140,7 +141,7 @@ def test_guest_withdraws_on_a_phone_and_staff_resolve_it(browsers, shop, smtp) -
 
     staff.goto("/operator#orders")
     expect(row).not_to_contain_text("Withdrawal")
-    staff.get_by_role("link", name="Withdrawals", exact=True).click()
+    in_more_menu(staff, "Withdrawals").click()
     expect(staff.get_by_role("main")).not_to_contain_text("Ann Lee")
     staff.get_by_role("link", name="Resolved").click()
     expect(card).to_contain_text("Refunded")

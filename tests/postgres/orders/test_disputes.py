@@ -107,7 +107,8 @@ class DisputeTests(TwoProcessTestCase):
             [each.what for each in held.changes], ["clearing", "paid", "refunding"]
         )
         self.assertEqual(refused.details, {"reason": "refunding"})
-        self.assertEqual((await self.shard.read(count_orders)).to_pack, 0)
+        counts = await self.shard.read(count_orders)
+        self.assertEqual((counts.to_pack, counts.packed, counts.on_hold), (0, 0, 1))
 
     async def test_inquiry_is_lost_and_then_won(self) -> None:
         order = await self.place()

@@ -14,9 +14,11 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.overview import queries, routes
+from cartnet.shop.overview.results import OrderCounts, OrderListCounts
 from tests.shop import market as market_module
 from tests.shop import memory
 from tests.shop.market import Market
+from tests.shop.refusals import code_of
 
 pytestmark = pytest.mark.standard
 
@@ -163,6 +165,31 @@ def test_counts_stop_at_the_limit(
         shop.order(customer)
 
     assert shop.counts() == (3, 0, 0)
+
+
+def test_order_counts(shop: BerlinShop) -> None:
+    for customer in (shop.ann, shop.bob):
+        for delivery in ("packed", "shipped"):
+            shop.staff(
+                "mark_order", order=shop.order(customer)["id"], delivery=delivery
+            )
+    shop.order(shop.ann)
+    counts = {"to_pack": 1, "packed": 2, "on_hold": 0, "unpaid": 0, "refunds_due": 0}
+
+    assert shop.staff("get_order_counts") == counts
+    assert code_of(shop.ask, "get_order_counts", shop.ann) == "forbidden"
+
+
+def test_order_counts_beside_an_older_shard(
+    shop: BerlinShop, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A count is null if one shard does not give it, and the others remain."""
+    answers = [OrderCounts(1, 2, 3), OrderListCounts(1, 1, 1, 1, 1)]
+    monkeypatch.setattr(queries, "count_orders", lambda _: answers.pop())
+
+    counts = shop.staff("get_order_counts")
+
+    assert (counts["unpaid"], counts["packed"], counts["on_hold"]) == (3, None, None)
 
 
 def test_low_stock(shop: BerlinShop, monkeypatch: pytest.MonkeyPatch) -> None:

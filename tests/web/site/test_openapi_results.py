@@ -295,6 +295,7 @@ def pay_by_card(call: Client, shop: RecoveredShop) -> None:
     call("get_stripe_status")
     shop.run(2)
     assert call("get_overview")["sales"]
+    assert call("get_order_counts")["packed"] is not None
     assert call("get_takings")["methods"]
     call("list_preorders", item="mug")
     call("release_preorders", item="mug")

@@ -8,10 +8,10 @@ import { displayName, isWithdrawn, orderName, statusBadges } from "./order_label
 const THUMBNAILS_MAX = 3;
 
 /** Create the badges that tell the packer what is special about an order. */
-function marks({ lines, staff_entry: entry }) {
+function marks({ lines, staff_entry: entry, exchange_problem: problem }) {
   const labels = [
     lines.some(({ texts }) => texts) && "Personal text",
-    entry?.returned && "Exchange",
+    entry?.returned && !problem && "Exchange", // Otherwise the status says "Unsettled exchange".
     entry?.replaces && "Replacement",
   ];
   return labels.map((label) => label && h("span", { class: "badge order-mark" }, label));
