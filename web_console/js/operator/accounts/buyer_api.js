@@ -3,11 +3,13 @@
 
 import { api } from "../../lib/api.js";
 
+/** @typedef {Api.Buyers & Required<Pick<Api.Buyers, "accounts" | "without_email">>} BuyerPage */
+
 /**
  * Resolve to a page of `find_buyers`, which lacks buyers only if it is the last.
  *
- * @param {{ text?: string, before?: string, limit?: number }} filters
- * @returns {Promise<any>}
+ * @param {{ text?: string, before?: string | null, limit?: number }} filters
+ * @returns {Promise<BuyerPage>}
  */
 export async function findBuyers({ text, before, limit = 20 }) {
   const query = { limit: String(limit), ...(text && { text }), ...(before && { before }) };
@@ -22,8 +24,8 @@ export async function findBuyers({ text, before, limit = 20 }) {
   };
 }
 
-/** @param {any} error a failure of `findBuyers`, which is thrown unless an upgrade explains it */
-export function nullInUpgrade(error) {
+/** Rethrow a failure of `findBuyers`, unless an upgrade explains it. */
+export function nullInUpgrade(/** @type {import("../../lib/api.js").ApiError} */ error) {
   if (error.details?.upgrading || error.code === "not_found") return null;
   throw error;
 }

@@ -21,7 +21,7 @@ export class BuyerDetail {
 
   /**
    * @param {string} email
-   * @param {{ shop: any, retitle: () => void }} page
+   * @param {{ shop: import("../widgets/shop.js").Shop, retitle: () => void }} page
    */
   constructor(email, { shop, retitle }) {
     this.title = this.email = email;
@@ -40,13 +40,13 @@ export class BuyerDetail {
         findBuyers({ text: email }).catch(nullInUpgrade),
         shop.ready,
       ]);
+      /** @type {Api.FoundOrders} */
       const page = await findOrders({ [totals ? "buyer" : "text"]: email, limit: ORDERS_MAX });
-      /** @type {any[]} A search for text also finds longer addresses. */
-      const found = page.orders;
-      const orders = found.filter(
+      // A search for text also finds longer addresses.
+      const orders = page.orders.filter(
         ({ contact }) => totals || contact?.email?.toLowerCase() === email.toLowerCase(),
       );
-      const buyer = orders.length > 0 && totals?.buyers[0];
+      const buyer = orders.length > 0 ? totals?.buyers[0] : undefined;
       const summary =
         buyer &&
         h(
@@ -55,8 +55,7 @@ export class BuyerDetail {
           tile("Spent", formatSpent(buyer.spent)),
           tile("Orders", formatInteger(buyer.orders)),
         );
-      const contact = buyer ? { ...buyer, address: buyer.address_label } : {};
-      this.title = contact.name ?? email;
+      this.title = buyer?.name ?? email;
       this.retitle();
       setChildren(
         this.element,
@@ -65,22 +64,23 @@ export class BuyerDetail {
           "div",
           { class: "two-columns" },
           h("div", {}, summary, ordersSection(shop, { ...page, orders }, email)),
-          h("div", { class: "order-side" }, this.#cards(contact, orders, Boolean(page.next))),
+          h("div", { class: "order-side" }, this.#cards(buyer, orders, Boolean(page.next))),
         ),
       );
     }, showReadErrorIn(this.element));
   }
 
   /**
-   * @param {any} contact
-   * @param {any[]} orders the newest orders
+   * @param {Api.BuyerSummary | undefined} buyer
+   * @param {Api.Order[]} orders the newest orders
    * @param {boolean} hasOlder
    */
-  #cards(contact, orders, hasOlder) {
+  #cards(buyer, orders, hasOlder) {
     const users = [...new Set(orders.map(({ user }) => user))];
     const accounts = users.filter((user) => !isGuest(user));
+    const { name, phone, address_label: address } = buyer ?? {};
     const details = [
-      contactLines({ ...contact, email: this.email }),
+      contactLines({ name, phone, address, email: this.email }),
       accounts.map((user) =>
         h("p", {}, "Account ", h("a", { href: customerUrl(user) }, h("bdi", {}, user))),
       ),

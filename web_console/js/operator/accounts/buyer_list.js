@@ -16,9 +16,9 @@ export const INCOMPLETE = "Older orders are still being counted, so these figure
 /**
  * Create the table of the buyers that match `text`, starting with the page `first`.
  *
- * @param {any} shop
+ * @param {import("../widgets/shop.js").Shop} shop
  * @param {string} text
- * @param {{ buyers: any[], without_email: any[], next?: string, incomplete?: boolean }} first
+ * @param {import("./buyer_api.js").BuyerPage} first
  */
 export function buyerList(shop, text, { buyers, without_email: others, next, incomplete }) {
   const element = h("div", {});
@@ -59,10 +59,10 @@ export function buyerList(shop, text, { buyers, without_email: others, next, inc
   return element;
 }
 
-/** @param {any[]} customers they have no page of their own, so each links to a search for orders */
+/** @param {Api.BuyerDetails[]} customers they have no page, so each links to a search for orders */
 function withoutEmail(customers) {
   const rows = customers.map(({ name, phone, address_label: address }) => {
-    const href = `#orders?${new URLSearchParams({ show: "all", find: phone ?? name })}`;
+    const href = `#orders?${new URLSearchParams({ show: "all", find: phone ?? name ?? "" })}`;
     return [
       h("a", { href, dir: "auto" }, name ?? phone),
       phone ?? "–",
@@ -72,7 +72,7 @@ function withoutEmail(customers) {
   return table("Without an email address", ["Without an email address", "Phone", "Address"], rows);
 }
 
-/** @param {any[]} spent an amount for each currency; the oldest orders have recorded none */
+/** @param {Api.Spent[]} spent an amount for each currency; the oldest orders have recorded none */
 export function formatSpent(spent) {
   const amounts = spent.map((each) => formatMoney(each.amount, each.decimals === null ? {} : each));
   return amounts.join(" + ") || formatMoney(0);

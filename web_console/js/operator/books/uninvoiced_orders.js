@@ -16,16 +16,16 @@ const ORDERS_LISTED_MAX = 50;
 /**
  * Resolve to the notice, or to null if no such order is known.
  *
- * @param {any} account
+ * @param {import("../accounts/account.js").StaffAccount} account
  * @param {() => void} onIssued
  */
 export async function uninvoicedNotice(account, onIssued) {
   if (!account.hasPermission("orders")) return null;
   // This fails during an upgrade or an outage, which must not hide the books.
+  /** @type {Api.FoundOrders | undefined} */
   const page = await attempt(() =>
     findOrders({ uninvoiced: true, partial: true, limit: ORDERS_LISTED_MAX }),
   );
-  /** @type {any[]} */
   const orders = page?.orders ?? [];
   if (orders.length === 0) return null;
   const links = orders.map((order) =>
@@ -40,7 +40,7 @@ export async function uninvoicedNotice(account, onIssued) {
     "Paid pre-orders have no invoice",
     "They are missing from the tax report until you ship them, but VAT is usually due when an " +
       "advance payment arrives. Ask your accountant in which period to declare them." +
-      (page.next ? ` Only the newest ${orders.length} are listed.` : ""),
+      (page?.next ? ` Only the newest ${orders.length} are listed.` : ""),
     h(
       "div",
       { class: "stack-s" },
@@ -54,7 +54,7 @@ export async function uninvoicedNotice(account, onIssued) {
   );
 }
 
-/** @type {(orders: any[], onIssued: () => void) => void} */
+/** @type {(orders: Api.Order[], onIssued: () => void) => void} */
 function confirmIssue(orders, onIssued) {
   openFormDialog({
     title: "Issue these invoices now?",
