@@ -250,7 +250,8 @@ def test_unmatched_payment(browsers: Browsers, shop: ShopHelper) -> None:
     path = f"/api/v1/orders/{order['id']}/payment"
     assert page.request.post(path, data=second).status == 409
 
-    page.get_by_role("link", name="Refund due", exact=True).click()
+    tabs = page.get_by_role("group", name="Filter orders")
+    tabs.get_by_role("link", name="Refund due").click()
     payments = card(page, "Unmatched payments")
     expect(payments).to_contain_text("<i>transfer 2</i>The order was already paid")
     check_accessibility(page)

@@ -384,6 +384,20 @@ def test_an_uneven_exchange_leads_to_a_refund_and_a_new_order(visit, shop):
     expect(card(page, "Products")).not_to_contain_text("Red cap")
 
 
+def test_a_second_exchange_is_not_a_repeated_copy(visit, shop):
+    original = ship(shop)
+    page = visit(original)
+    confirm(quote_even(page), "Create free order")
+    shown_exchange(page, shop, original)
+
+    page = visit(original)
+    confirm(pick(page, "Felt hat"), "Continue")
+    page.get_by_role("link", name="enter the new order without a refund").click()
+
+    expect(card(page, "Products")).to_contain_text("Felt hat")
+    expect(page.get_by_text("has been copied before")).to_have_count(0)
+
+
 def test_a_discount_without_a_code(visit, shop):
     page = visit(sell_at_counter(shop))
     expect(page.get_by_role("row", name="Discount \N{MINUS SIGN}€5.00")).to_be_visible()

@@ -27,17 +27,32 @@ import { Refundable } from "./refund_amounts.js";
 
 /**
  * `refund` opens the refund dialog for some units, and calls `next` once they are refunded.
- * @typedef {{ shop: any, account: any, refund: (units: any[], next: () => void) => void }} Context
+ * @typedef {{ shop: { info: Api.Response<"GET", "/shop"> },
+ *   account: { user: string, hasPermission(name: string): boolean },
+ *   refund: (units: Api.RequestedLine[], next: () => void) => void }} Context
+ */
+
+/**
+ * The arguments of `create_order` in a quote, which the API's schema does not describe.
+ * @typedef {Pick<Api.Order, "contact" | "address"> & { returned: Api.RequestedLine[],
+ *   lines: (Api.RequestedLine & { texts?: Api.LineText[] })[], handed_over?: boolean,
+ *   shipping_method?: string }} FreeOrder
+ * @typedef {Api.ExchangeQuote & { arguments: FreeOrder }} Quote
+ */
+
+/**
+ * @typedef {Pick<Api.ShownLine, "item" | "name">} NamedItem
+ * @typedef {() => Api.LineText[]} ReturnedTexts
  */
 
 /** A list of items, each with a field for its number of units. */
 class UnitList {
-  /** @type {any[]} */
+  /** @type {(NamedItem & { field: ReturnType<typeof integerField>, texts?: LineTexts })[]} */
   lines = [];
   element = h("div", { class: "stack-s" });
 
   /** Add an item unless it is listed, and return its field. */
-  add(/** @type {any} */ { item, name }, /** @type {string} */ note, max = QUANTITY_MAX) {
+  add(/** @type {NamedItem} */ { item, name }, /** @type {string} */ note, max = QUANTITY_MAX) {
     const listed = this.lines.find((line) => line.item === item);
     if (listed) return listed.field;
     const hint = [h("bdi", {}, item), note];
@@ -52,16 +67,16 @@ class UnitList {
   /**
    * Add fields for the texts of a listed item. They start empty, because a wrong text may be the
    * reason for the exchange.
-   * @param {any} item @param {(() => any[]) | null} returnedTexts
+   * @param {Api.Product} item @param {ReturnedTexts | null} returnedTexts
    */
   askForTexts(item, returnedTexts) {
     const line = this.lines.find((each) => each.item === item.id);
-    if (line.texts) return;
+    if (!line || line.texts) return;
     line.texts = new LineTexts(item, line.field);
     const onclick = () => {
       const found = returnedTexts?.() ?? [];
       const quantity = line.field.value || 1;
-      line.texts.showValue(found.length > 1 ? found : [{ text: found[0]?.text, quantity }]);
+      line.texts?.showValue(found.length > 1 ? found : [{ text: found[0]?.text, quantity }]);
     };
     const copy = h("button", { type: "button", class: "button", onclick }, "Use the returned text");
     if (returnedTexts) line.texts.buttons.append(copy);
@@ -87,25 +102,24 @@ class UnitList {
   }
 }
 
-/** @param {any} order @param {Context} context */
+/** @param {Api.Order} order @param {Context} context */
 export function openExchangeDialog(order, context) {
   if (resumeExchange(requestName(order, context.account))) return;
   const [returned, wanted] = [new UnitList(), new UnitList()];
   const exchanged = exchangesOf(order).flatMap((each) =>
-    each.status === "cancelled" ? [] : each.returned,
+    each.status === "cancelled" ? [] : (each.returned ?? []),
   );
   for (const line of new Refundable(order).lines) {
     const gone = exchanged.filter(({ item }) => item === line.item);
     const left = gone.reduce((rest, { quantity }) => Math.max(0, rest - quantity), line.left);
     returned.add(line, ` · ${formatInteger(left)} left to exchange`, left);
-    if (line.texts) returned.element.append(h("div", {}, textList(line, false)));
+    if (!line || line.texts) returned.element.append(h("div", {}, textList(line, false)));
   }
-  /** @type {any[]} */
-  const personal = order.lines.filter((/** @type {any} */ line) => line.texts);
+  const personal = order.lines.filter((line) => line.texts);
   const returnedTexts = () =>
     personal
       .filter((line) => returned.units.some(({ item }) => item === line.item))
-      .flatMap((line) => line.texts);
+      .flatMap((line) => line.texts ?? []);
   const search = productSearch(wanted, personal.length > 0 ? returnedTexts : null, context);
   const group = (/** @type {string} */ title, /** @type {unknown[]} */ ...content) =>
     h(
@@ -128,28 +142,30 @@ export function openExchangeDialog(order, context) {
       if (!returned.isValid || !wanted.isValid)
         throw new ApiError("bad_request", "Enter how many units the customer returns and gets.");
       const body = { returned: returned.units, lines: wanted.units };
-      const path = `/orders/${encodeURIComponent(order.id)}/exchange-quote`;
-      const quote = await api("POST", path, { body });
+      const id = encodeURIComponent(order.id);
+      const quote = await api("POST", `/orders/${id}/exchange-quote`, { body });
       const blank = wanted.lines.find(({ item }) => quote.missing_texts?.includes(item));
       if (blank)
         throw new ApiError("bad_request", `Enter a text for each ${isolateText(blank.name)}.`);
       return quote;
     },
-    done: (quote) => {
+    done: (/** @type {Quote} */ quote) => {
       const notice = summarise(order, quote, returned, wanted);
       if (quote.is_even) confirmEven(order, quote.arguments, notice, context);
       else if (awaitsPaymentOnDelivery(order)) explainUnpaid(notice);
       else explainUneven(order, returned.units, wanted.units, notice, context);
       // A double click on “Continue” must not also press the button that takes its place.
-      notice.closest("dialog").lastChild.onclick = (/** @type {any} */ { detail }) => detail < 2;
+      notice.closest("dialog").lastChild.onclick = (/** @type {MouseEvent} */ { detail }) =>
+        detail < 2;
     },
   });
   returned.lines[0].field.input.focus();
 }
 
-/** @param {any} order @param {any} quote @param {UnitList} returned @param {UnitList} wanted */
+/** @param {Api.Order} order @param {Quote} quote @param {UnitList} returned @param {UnitList} wanted */
 function summarise(order, quote, returned, wanted) {
-  const { returned_value: today, sold_value: sold = today } = quote;
+  const today = quote.returned_value;
+  const sold = quote.sold_value ?? today;
   const tax = order.prices_include_tax === false ? " plus tax" : "";
   const paid = order.staff_entry?.returned
     ? "The returned items came from an earlier exchange."
@@ -159,7 +175,7 @@ function summarise(order, quote, returned, wanted) {
     { class: "stack-s wrap-anywhere" },
     h("p", {}, `Returned: ${returned.text} · ${formatMoney(today)} today`),
     h("p", {}, `New: ${wanted.text} · ${formatMoney(quote.new_value)} today`),
-    quote.arguments.lines.map((/** @type {any} */ line) => textList(line, false)),
+    quote.arguments.lines.map((line) => textList(line, false)),
     quote.is_even && sold !== today && !order.staff_entry?.returned
       ? warningNotice(paid, "That is not today's price. The difference is not charged or refunded.")
       : h("p", {}, paid),
@@ -168,13 +184,13 @@ function summarise(order, quote, returned, wanted) {
 
 /**
  * Create the field that adds products to a list.
- * @param {UnitList} list @param {(() => any[]) | null} returnedTexts @param {Context} context
+ * @param {UnitList} list @param {ReturnedTexts | null} returnedTexts @param {Context} context
  */
 function productSearch(list, returnedTexts, { account }) {
   const all = account.hasPermission("catalogue");
-  const stock = (/** @type {any} */ item) =>
+  const stock = (/** @type {Api.Product} */ item) =>
     isTracked(item) ? ` · ${formatInteger(item.stock)} ${stockWords(item)}` : "";
-  const pick = (/** @type {any} */ item) => {
+  const pick = (/** @type {Api.Product} */ item) => {
     const field = list.add({ item: item.id, name: variantName(item) }, stock(item));
     field.showValue((field.value ?? 0) + 1);
     if (item.text_field) list.askForTexts(item, returnedTexts);
@@ -199,20 +215,18 @@ function productSearch(list, returnedTexts, { account }) {
   return element;
 }
 
-/** @param {any} order @param {any} free @param {unknown} notice @param {Context} context */
+/** @param {Api.Order} order @param {FreeOrder} free @param {unknown} notice @param {Context} context */
 function confirmEven(order, free, notice, { shop, account }) {
   const name = requestName(order, account);
   // Units of a cancelled exchange can be exchanged again, but may have been restocked then.
-  const undone = exchangesOf(order).filter(
-    (/** @type {any} */ each) => each.status === "cancelled",
-  );
+  const undone = exchangesOf(order).filter((each) => each.status === "cancelled");
   const restock = new RestockField("Restock the returned items", order, undone);
   restock.suggestFor(free.returned);
   restock.element.hidden = !account.hasPermission("catalogue");
   const notify = new CheckboxField("notify", "Email the order to the customer", { checked: true });
   notify.element.hidden = !(shop.info.mail && free.contact?.email);
   const units = listUnits(free.returned, order.lines);
-  /** @type {any} */
+  /** @type {import("./exchange_request.js").ExchangeRequest} */
   let request;
   openFormDialog({
     title: "This is an even exchange",
@@ -233,7 +247,7 @@ function confirmEven(order, free, notice, { shop, account }) {
         await sendExchange(name, request);
         return true;
       } catch (error) {
-        if (!mayRetry(error)) throw error;
+        if (!(error instanceof ApiError) || !mayRetry(error)) throw error;
         return false; // Close this dialog, because an edited order would be a second one.
       }
     },
@@ -242,11 +256,10 @@ function confirmEven(order, free, notice, { shop, account }) {
 }
 
 /** Create the field whose value is a shipping method's id, or true for handing over. */
-function deliveryField(/** @type {any} */ free, /** @type {any} */ shop) {
-  /** @type {any[]} */
-  const methods = shop.info.shipping_methods.length
+function deliveryField(/** @type {FreeOrder} */ free, /** @type {Context["shop"]} */ shop) {
+  const methods = shop.info.shipping_methods?.length
     ? shop.info.shipping_methods
-    : [{ name: "Ship" }];
+    : [{ id: undefined, name: "Ship", pickup: false }];
   const usable = methods.filter(({ id, pickup }) => free.address || pickup || !id);
   const choices = [...usable.map(({ id, name }) => [id, name]), [true, "Handed over now"]];
   const hint = free.address ? "A parcel goes to this order's address." : null;
@@ -267,7 +280,10 @@ function explainUnpaid(/** @type {unknown} */ notice) {
   const dialog = openDialog({ title, body: [notice, warning], actions: [close] });
 }
 
-/** @type {(order: any, returned: any[], lines: any[], notice: unknown, context: Context) => void} */
+/**
+ * @param {Api.Order} order @param {Api.RequestedLine[]} returned @param {Api.RequestedLine[]} lines
+ * @param {unknown} notice @param {Context} context
+ */
 function explainUneven(order, returned, lines, notice, { refund }) {
   const href = `#new-order?${new URLSearchParams({ copy: order.id, lines: JSON.stringify(lines) })}`;
   openFormDialog({

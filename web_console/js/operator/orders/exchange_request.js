@@ -8,23 +8,33 @@ import { openFormDialog } from "../widgets/form_dialog.js";
 import { readRequest, storeRequest } from "./new_order_request.js";
 import { orderName } from "./order_labels.js";
 
+/**
+ * An exchange in progress. `units` describes the returned units, and `refusal` says why they were
+ * not restocked.
+ * @typedef {{ body: { returned: Api.RequestedLine[], notify: boolean }, key: string,
+ *   sentAt: number, restock?: boolean, units?: string, created?: Api.Order,
+ *   refusal?: string }} ExchangeRequest
+ */
+
 /** Return the name under which a tab stores an unfinished exchange. */
-export function requestName(/** @type {any} */ order, /** @type {any} */ account) {
+export function requestName(
+  /** @type {Api.Order} */ order,
+  /** @type {{ user: string }} */ account,
+) {
   return `${account.user} exchange ${order.id}`;
 }
 
 /**
  * Send the calls that `request` still needs, and keep it until their outcomes are known.
  * @param {string} name
- * @param {any} request `{ body, key, sentAt, restock, units }`, where `units` describes the
- *   returned units. It gains the `created` order, and the `refusal` of its restocking.
+ * @param {ExchangeRequest} request which gains `created` and `refusal`
  */
 export async function sendExchange(name, request) {
   storeRequest(name, request);
   try {
     request.created ??= await api("POST", "/orders", request);
     storeRequest(name, request);
-    const items = request.body.returned.map((/** @type {any} */ { item, quantity }) => ({
+    const items = request.body.returned.map(({ item, quantity }) => ({
       ids: [item],
       quantity_change: quantity,
     }));
@@ -40,12 +50,15 @@ export async function sendExchange(name, request) {
 }
 
 /** Return whether an error leaves open what an earlier attempt did. */
-export function mayRetry(/** @type {any} */ { isTransient, code, details }) {
+export function mayRetry(/** @type {ApiError} */ { isTransient, code, details }) {
   return isTransient ? !details.upgrading : ["unauthenticated", "rate_limited"].includes(code);
 }
 
 /** Offer to finish an interrupted exchange, and return whether there is one. */
-export function resumeExchange(/** @type {string} */ name, /** @type {any} */ request = null) {
+export function resumeExchange(
+  /** @type {string} */ name,
+  /** @type {ExchangeRequest | null} */ request = null,
+) {
   request ??= readRequest(name);
   if (!request) return false;
   const { created, units } = request;
@@ -64,7 +77,8 @@ export function resumeExchange(/** @type {string} */ name, /** @type {any} */ re
 }
 
 /** Go to the new order, after a warning if the returned units were not restocked. */
-export function showExchange(/** @type {any} */ { created, restock, refusal, units }) {
+export function showExchange(/** @type {ExchangeRequest} */ { created, restock, refusal, units }) {
+  if (!created) throw new Error("The exchange has not been sent.");
   const text = `Order ${orderName(created)} created.`;
   const open = () => location.assign(`#orders/${encodeURIComponent(created.id)}`);
   if (!refusal) {

@@ -14,13 +14,15 @@ import { Refundable } from "./refund_amounts.js";
 
 const PROBLEMS_LISTED_MAX = 20;
 
-export function orderLink(/** @type {any} */ order, text = `order ${orderName(order)}`) {
+/** @typedef {Pick<Api.Order, "id" | "number"> & Partial<Api.Order>} RelatedOrder */
+
+export function orderLink(/** @type {RelatedOrder} */ order, text = `order ${orderName(order)}`) {
   return h("a", { href: `#orders/${encodeURIComponent(order.id)}` }, text);
 }
 
 /**
  * Return a text such as "2 × Tea, 1 × Mug", with the names that `lines` have for the items.
- * @param {any[]} units @param {any[]} lines
+ * @param {Api.RequestedLine[]} units @param {Pick<Api.ShownLine, "item" | "name">[]} lines
  */
 export function listUnits(units, lines = []) {
   const names = new Map(lines.map(({ item, name }) => [item, name]));
@@ -31,10 +33,10 @@ export function listUnits(units, lines = []) {
 
 /**
  * Create the notice that names an order's original and its copies, if it has any.
- * @param {any} order @param {any} original undefined unless it has been loaded
+ * @param {Api.Order} order @param {Api.Order} [original] undefined unless it has been loaded
  */
 export function copiesNotice(order, original) {
-  const rows = (order.copies ?? []).map((/** @type {any} */ copy) => {
+  const rows = (order.copies ?? []).map((copy) => {
     const link = [orderLink(copy), copy.status !== "placed" && ` (${copy.status})`];
     if (copy.returned) return [`${listUnits(copy.returned, order.lines)} exchanged in `, link];
     return [copy.replaces ? "Replaced by " : "Copied to ", link];
@@ -45,7 +47,7 @@ export function copiesNotice(order, original) {
     if (returned) rows.unshift([`Exchange for ${listUnits(returned, original?.lines)} of `, link]);
     else rows.unshift([replaces ? "Replaces " : "Copy of ", link]);
   }
-  const items = rows.map((/** @type {unknown} */ row) => h("li", {}, row));
+  const items = rows.map((row) => h("li", {}, row));
   const list = h(
     "ul",
     { class: "related-orders wrap-anywhere", "aria-label": "Related orders" },
@@ -55,21 +57,21 @@ export function copiesNotice(order, original) {
 }
 
 /** Return whether an order is either of the two orders of an exchange. */
-export function isInExchange(/** @type {any} */ order) {
+export function isInExchange(/** @type {Api.Order} */ order) {
   return Boolean(order.staff_entry?.returned) || exchangesOf(order).length > 0;
 }
 
 /**
  * A disagreement between an exchange's two orders. `target` is the one to cancel or refund.
- * @typedef {{ reason: string, units: any[], free: any, original: any, target: any }} Problem
+ * @typedef {Api.ExchangeProblem & Record<"free" | "original" | "target", RelatedOrder>} Problem
  */
 
 /**
  * Return the problems that the server has found in an order's exchanges.
- * @param {any} order @param {any} [original] undefined unless it has been loaded
+ * @param {Api.Order} order @param {RelatedOrder} [original] undefined unless it has been loaded
  * @returns {Problem[]}
  */
-export function exchangeProblems(order, original = { id: order.staff_entry?.copied_from }) {
+export function exchangeProblems(order, original = { id: order.staff_entry?.copied_from ?? "" }) {
   const pairs = [[order, original], ...exchangesOf(order).map((free) => [free, order])];
   return pairs.flatMap(([free, original]) => {
     const problem = free.exchange_problem;
@@ -79,7 +81,7 @@ export function exchangeProblems(order, original = { id: order.staff_entry?.copi
 }
 
 /** Return "order 6" for an exchange's order. Only an original may lack its number. */
-export function exchangeName(/** @type {any} */ order) {
+export function exchangeName(/** @type {RelatedOrder} */ order) {
   return order.number ? `order ${orderName(order)}` : "the original order";
 }
 
@@ -102,17 +104,18 @@ export function problemNotice({ reason, units, free, original }, buttons = null)
 
 /**
  * Create the notices that name the other order of an exchange, before one is cancelled or refunded.
- * @param {any} order @param {any} [original]
+ * @param {Api.Order} order @param {RelatedOrder} [original]
  */
-export function exchangeNotices(order, original = { id: order.staff_entry?.copied_from }) {
+export function exchangeNotices(order, original = { id: order.staff_entry?.copied_from ?? "" }) {
   const own = exchangeProblems(order, original).filter(({ target }) => target === order);
   if (own.length > 0) return own.map((problem) => problemNotice(problem));
-  const view = (/** @type {any} */ other) => orderLink(other, `View ${exchangeName(other)}`);
+  const view = (/** @type {RelatedOrder} */ other) =>
+    orderLink(other, `View ${exchangeName(other)}`);
   const notices = exchangesOf(order)
     .filter(({ status }) => status !== "cancelled")
     .map((free) =>
       warningNotice(
-        `${listUnits(free.returned, order.lines)} went into an exchange: ${exchangeName(free)}`,
+        `${listUnits(free.returned ?? [], order.lines)} went into an exchange: ${exchangeName(free)}`,
         "That order is free. If the customer gets the money for these items back, you can cancel " +
           "it in the next step.",
         view(free),
@@ -136,7 +139,7 @@ export class UnsettledExchanges {
     const signature = JSON.stringify(page);
     if (!page || signature === this.#shownSignature) return;
     this.#shownSignature = signature;
-    /** @type {any[]} */
+    /** @type {Api.Order[]} */
     const orders = page.orders;
     const links = orders.map((order) => orderLink(order, `Order ${orderName(order)}`));
     const notice = todoRow({
@@ -150,10 +153,7 @@ export class UnsettledExchanges {
   }
 }
 
-function countUnits(
-  /** @type {{ item: string, quantity: number }[]} */ units,
-  /** @type {string} */ item,
-) {
+function countUnits(/** @type {Api.RequestedLine[]} */ units, /** @type {string} */ item) {
   return units.reduce((sum, each) => sum + (each.item === item ? each.quantity : 0), 0);
 }
 
@@ -162,9 +162,9 @@ export class RestockField extends CheckboxField {
   #isChosen = false;
 
   /**
-   * @param {string} label @param {any} order
-   * @param {any[]} exchanges those whose returned units may be in stock. A cancelled one counts,
-   *   because cancelling does not take them out of stock again.
+   * @param {string} label @param {Api.Order} order
+   * @param {Api.ListedCopy[]} exchanges those whose returned units may be in stock. A cancelled
+   *   one counts, because cancelling does not take them out of stock again.
    */
   constructor(label, order, exchanges = exchangesOf(order)) {
     super("restock", label, { hint: " " });
@@ -173,15 +173,15 @@ export class RestockField extends CheckboxField {
     this.input.addEventListener("input", () => {
       this.#isChosen = true;
     });
-    /** @type {{ item: string, quantity: number }[]} The units that are not refunded. */
+    /** @type {Api.RequestedLine[]} The units that are not refunded. */
     this.left = new Refundable(order).lines
-      .map((/** @type {any} */ { item, left }) => ({ item, quantity: left }))
-      .filter((/** @type {any} */ { quantity }) => quantity > 0);
+      .map(({ item, left }) => ({ item, quantity: left }))
+      .filter(({ quantity }) => quantity > 0);
     this.suggestFor(this.left);
   }
 
   /** Set the hint for some of the order's items, and the tick unless staff have chosen. */
-  suggestFor(/** @type {{ item: string, quantity: number }[]} */ units) {
+  suggestFor(/** @type {Api.RequestedLine[]} */ units) {
     const doubt = this.#findDoubt(units);
     const hint = doubt
       ? `This starts unticked because ${doubt}.`
@@ -190,9 +190,9 @@ export class RestockField extends CheckboxField {
     if (!this.#isChosen) this.showValue(!doubt);
   }
 
-  #findDoubt(/** @type {{ item: string, quantity: number }[]} */ units) {
+  #findDoubt(/** @type {Api.RequestedLine[]} */ units) {
     const { order, exchanges } = this;
-    const returned = exchanges.flatMap((each) => each.returned);
+    const returned = exchanges.flatMap((each) => each.returned ?? []);
     // After an exchange that was called off, it is probably the same units that come back.
     const isCalledOff = exchanges.some(({ status }) => status === "cancelled");
     const includesReturned = units.some(({ item, quantity }) => {
@@ -206,7 +206,7 @@ export class RestockField extends CheckboxField {
     // The text of an order that is not packed yet has probably not been put on its item.
     const isMade = (order.delivery ?? "open") !== "open";
     const personal = order.lines.find(
-      (/** @type {any} */ { item, texts }) => texts && units.some((each) => each.item === item),
+      ({ item, texts }) => texts && units.some((each) => each.item === item),
     );
     return isMade && personal && `${isolateText(personal.name)} has a personal text`;
   }

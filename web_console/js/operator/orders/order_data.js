@@ -11,16 +11,14 @@ import { isGuest, orderName } from "./order_labels.js";
 /**
  * Create the buttons, or none if the data is gone or belongs to a buyer's or an account's page.
  *
- * @param {any} order
- * @param {any} account
+ * @param {Api.Order} order
+ * @param {{ hasPermission(name: string): boolean }} account
  * @param {() => void} onErased
  */
 export function orderDataButtons(order, account, onErased) {
   const { id, user, contact, changes, lines } = order;
   const hasData =
-    contact ||
-    changes?.some((/** @type {any} */ each) => each.internal_note) ||
-    lines.some((/** @type {any} */ line) => line.texts);
+    contact || changes?.some((each) => each.internal_note) || lines.some((line) => line.texts);
   const isAllowed = account.hasPermission("customers") && account.hasPermission("orders");
   if (!hasData || !isAllowed || contact?.email || !isGuest(user) || user === GUEST_PREFIX)
     return [];

@@ -11,28 +11,28 @@ import {
   PAID_BY,
 } from "./order_labels.js";
 
-/** @typedef {{ lines: any[], changes?: any[], refunds?: any[], [field: string]: any }} Order */
-
 /**
  * Create the list of an order's changes, newest first.
- * @param {Order} order
+ * @param {Api.Order} order
  * @param {import("../widgets/shop.js").Shop} shop
- * @param {Order} [original] the order from which staff copied it
+ * @param {Api.Order} [original] the order from which staff copied it
  */
 export function historyList(order, shop, original) {
-  const { changes = [], refunds = [], placed_at: placedAt, user } = order;
+  const { refunds = [], placed_at: placedAt, user } = order;
+  const changes = order.changes ?? [];
   /** @type {Record<string, string>} */
   const labels = changeLabels(order);
   const furtherShipments = changes.filter(({ what }) => what === "shipped").slice(1);
-  const labelOf = (/** @type {any} */ change) => {
+  const labelOf = (/** @type {Api.Change} */ change) => {
     const { what, refund: id, another_parcel: isAnotherParcel } = change;
     if (isAnotherParcel && furtherShipments.includes(change)) return "Another parcel shipped";
-    if (what === "delayed") return `${labels.delayed}: ${formatIsoDate(change.preorder_date)}`;
-    const refund = what.startsWith("refund_") && refunds.find((each) => each.id === id);
+    if (what === "delayed" && change.preorder_date)
+      return `${labels.delayed}: ${formatIsoDate(change.preorder_date)}`;
+    const refund = what.startsWith("refund_") ? refunds.find((each) => each.id === id) : null;
     const label = (refund?.disputed && DISPUTED_REFUND_LABELS[what]) || (labels[what] ?? what);
     return refund ? `${label}: ${formatMoney(refund.amount, order)}` : label;
   };
-  /** @type {(at: number, label: string, by: string, note: unknown, internal?: string) => Node} */
+  /** @type {(at: number | null, label: string, by: unknown, note: unknown, internal?: unknown) => Node} */
   const entry = (at, label, by, note, internalNote) =>
     h(
       "li",
@@ -76,15 +76,17 @@ export function historyList(order, shop, original) {
 }
 
 /** Return a change's note, in words if it is only an order's number or a pre-order's holder. */
-function describeNote(/** @type {Order} */ order, /** @type {any} */ { what, note }) {
+function describeNote(/** @type {Api.Order} */ order, /** @type {Api.Change} */ { what, note }) {
   if (what === "refund_moved") return `To order ${note}`;
   const line = what === "released" && awaitedLine(order, note);
   return line ? `Pre-order of ${line.name}` : note;
 }
 
 /** List the choices with which staff entered an order, one on each line. */
-function describeEntry(/** @type {Order} */ order, /** @type {Order=} */ original) {
-  const { prices = {}, shipping_price: shipping, ...entry } = order.staff_entry;
+function describeEntry(/** @type {Api.Order} */ order, /** @type {Api.Order=} */ original) {
+  const { staff_entry: entry, discount = 0 } = order;
+  if (!entry) return null;
+  const [prices, shipping] = [entry.prices ?? {}, entry.shipping_price];
   const href = entry.copied_from && `#orders/${encodeURIComponent(entry.copied_from)}`;
   // A copy is entered with all its prices, so only those that differ from the original's are choices.
   const listsPrices = !entry.returned && (!href || original);
@@ -94,8 +96,7 @@ function describeEntry(/** @type {Order} */ order, /** @type {Order=} */ origina
     ({ item }) => listsPrices && Object.hasOwn(prices, item) && !isKept(item),
   );
   const isShippingKept = original && shipping === (original.shipping ?? 0);
-  const isDiscounted =
-    order.discount > 0 && !order.discount_code && order.discount !== original?.discount;
+  const isDiscounted = discount > 0 && !order.discount_code && discount !== original?.discount;
   const lines = [
     entry.paid_by && `Paid: ${PAID_BY[entry.paid_by]}`,
     entry.handed_over && "Handed over",
@@ -107,7 +108,7 @@ function describeEntry(/** @type {Order} */ order, /** @type {Order=} */ origina
       shipping !== undefined &&
       !isShippingKept &&
       `Shipping set to ${formatMoney(shipping, order)}`,
-    listsPrices && isDiscounted && `Discount of ${formatMoney(order.discount, order)} given`,
+    listsPrices && isDiscounted && `Discount of ${formatMoney(discount, order)} given`,
     entry.notify === false && "No email sent",
     href && h("a", { href }, "View the original order"),
   ].filter(Boolean);

@@ -89,12 +89,14 @@ export function owesRefund({ payment, refunds = [] }) {
 }
 
 /** Return whether an order is placed, but is to be paid on delivery and has not been yet. */
-export function awaitsPaymentOnDelivery({ status, payment, payment_method: method }) {
+export function awaitsPaymentOnDelivery(
+  /** @type {Api.Order} */ { status, payment, payment_method: method },
+) {
   return status === "placed" && Boolean(method) && !payment;
 }
 
 /** Return the copies that were given for an order's returned units, including cancelled ones. */
-export function exchangesOf(/** @type {{ copies?: any[] }} */ { copies = [] }) {
+export function exchangesOf(/** @type {Api.Order} */ { copies = [] }) {
   return copies.filter(({ returned }) => returned);
 }
 

@@ -2,7 +2,7 @@
 
 /** The parts of an order that earlier refunds have left. All amounts include tax. */
 export class Refundable {
-  constructor({ lines, total, refunds = [] }) {
+  constructor(/** @type {Api.Order} */ { lines, total, refunds = [] }) {
     const refundedLines = refunds.flatMap((refund) => refund.lines);
     /** The order's lines, each with the amount `paid` for it and the units `left`. */
     this.lines = lines.map((line) => ({

@@ -8,11 +8,9 @@ import { gettext } from "../../lib/i18n.js";
 import { FieldGroup, FieldList, integerField } from "../widgets/fields.js";
 import { TextField } from "../widgets/form_dialog.js";
 
-/** @typedef {{ text: string, quantity: number }} LineText */
-
 /**
  * Create the list of a line's texts. A refund names no text, so a partial one adds a warning.
- * @param {{ texts?: LineText[], quantity: number }} line
+ * @param {Pick<Api.ShownLine, "texts" | "quantity">} line
  * @param {boolean} isPartlyRefunded
  * @param {number} linesMax a text with more lines only marks its line breaks
  */
@@ -46,7 +44,10 @@ class ExactTextField extends TextField {
 
 /** The texts of a line that staff enter. The item's own rules bind only customers. */
 export class LineTexts extends FieldList {
-  /** @param {any} item @param {any} units the field with the line's quantity */
+  /**
+   * @param {Pick<Api.Item, "text_field">} item
+   * @param {{ value: number }} units the field with the line's quantity
+   */
   constructor({ text_field: field }, units) {
     const checkLength = (/** @type {string} */ text) =>
       [...text].length > TEXT_CHARACTERS_MAX && `Enter at most ${TEXT_CHARACTERS_MAX} characters.`;
@@ -84,7 +85,7 @@ export class LineTexts extends FieldList {
     this.element.hidden = texts.length === 0;
   }
 
-  /** The rows that have a text. @returns {LineText[]} */
+  /** The rows that have a text. @returns {Api.LineText[]} */
   get texts() {
     return this.value.filter(({ text }) => text);
   }

@@ -26,7 +26,9 @@ export class TextFieldSettings extends ItemField {
     this.element = h("div", { class: "stack" }, this.element, this.rules);
   }
 
-  showValue(/** @type {any} */ { label, max_length: maxLength = USUAL_LENGTH, required }) {
+  showValue(
+    /** @type {Partial<Api.TextField>} */ { label, max_length: maxLength = USUAL_LENGTH, required },
+  ) {
     super.showValue(label);
     this.rules.hidden = !this.text;
     if (this.touched) return;
