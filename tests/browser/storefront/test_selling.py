@@ -64,7 +64,7 @@ def click(page: Page, name: str) -> None:
 
 def add(page: Page, text: str) -> None:
     page.get_by_label("Engraving").fill(text)
-    click(page, "Add to cart")
+    click(page, "Pre-order")
 
 
 def expect_texts(page: Page, container: str, texts: list[str]) -> None:
@@ -95,7 +95,7 @@ def test_texts_survive_from_card_to_reorder(
     page.get_by_label("Password", exact=True).fill(PASSWORD)
     click(page, "Log in")
     expect_texts(page, ".review", texts)
-    expect(page.get_by_text("ships together")).to_be_visible()
+    expect(page.locator(".review").get_by_text("ships together")).to_be_visible()
     page.get_by_label("Email address").fill(EMAIL)
     fill_address(page, BERLIN)
     click(page, "Place order for")
@@ -158,6 +158,92 @@ def test_removing_one_text_and_editing_a_stale_one(browsers: Browsers) -> None:
     expect_texts(page, "#cart", ["Jo"])
     click(page, "Save")
     expect(page.get_by_text("The text was not saved")).to_be_visible()
+
+
+def test_lower_quantity_asks_which_text_stays(browsers: Browsers) -> None:
+    page = browsers.page(width=320)
+    page.goto("/items/RING")
+    for text in ("Ann", "Bo", "Cy"):
+        add(page, text)
+    expect_texts(page, "#cart", ["Ann", "Bo", "Cy"])
+    page.get_by_role("link", name="View cart").click()
+    units = line(page, "RING").get_by_role("spinbutton")
+    click(page, "Decrease quantity of Ring")
+    assert violations(page) == []
+    click(page, "Cancel")
+    expect(units).to_have_value("3")
+
+    units.fill("2")
+    units.press("Enter")
+    click(page, "Decrease quantity of Ann")
+    click(page, "Increase quantity of Cy")
+    click(page, "Save")
+    expect(page.get_by_role("dialog")).to_have_count(0)
+    expect_texts(page, "#cart", ["Bo", "Cy"])
+    expect(units).to_have_value("2")
+
+    click(page, "Decrease quantity of Ring")
+    elsewhere = {"texts": [{"text": "Jo", "quantity": 2}]}
+    assert page.request.put("/api/v1/cart/items/RING/texts", data=elsewhere).ok
+    expect_texts(page, "#cart", ["Jo"])
+    click(page, "Save")
+    expect(page.get_by_text("The quantity was not changed")).to_be_visible()
+
+
+def test_button_follows_the_preorder(browsers: Browsers, shop: ShopHelper) -> None:
+    shop.put_item("JUG", "Jug", preorder_date="2099-03-05")
+    listing, page = browsers.page(), browsers.page()
+    listing.goto("/")
+    page.goto("/items/JUG")
+    for day, on_card, on_page in (
+        ("", "Add Jug to cart", "Add to cart"),
+        ("2099-04-06", "Pre-order: Jug", "Pre-order"),
+    ):
+        shop.put_item("JUG", "Jug", preorder_date=day)
+        expect(listing.get_by_role("button", name=on_card)).to_be_visible()
+        expect(page.locator("#buy [type=submit]")).to_have_text(on_page)
+
+
+def test_one_parcel_has_one_date(browsers: Browsers, shop: ShopHelper) -> None:
+    shop.put_item("BOWL", "Bowl", preorder_date="2099-04-06")
+    shop.put_item("DISH", "Dish", preorder_date="2099-03-05")
+    page = open_guest_checkout(browsers.page(), {"BOWL": 1, "DISH": 1, "LAMP": 1})
+    dates = page.locator(".review").get_by_text("2099")
+    expect(dates).to_have_text(["Expected to ship on April 6, 2099"])
+    expect(page.get_by_role("search")).to_be_hidden()
+    expect(page.get_by_role("banner").get_by_text("Orders")).to_be_hidden()
+
+    page.locator("#cart-link").click()
+    expect(page.get_by_role("search")).to_be_visible()
+    expect(page.locator(".cart-foot")).to_contain_text("April 6, 2099")
+    click(page, "Remove Bowl")
+    expect(page.locator(".cart-foot")).to_contain_text("March 5, 2099")
+    click(page, "Remove Dish")
+    expect(page.get_by_text("ships together")).to_have_count(0)
+
+
+@pytest.mark.parametrize(
+    ("method", "packed", "shipped"),
+    [("Express", "Packed", "Shipped"), ("Pick up", "Ready to collect", "Collected")],
+)
+def test_order_shows_its_progress(
+    browsers: Browsers, shop: ShopHelper, method: str, packed: str, shipped: str
+) -> None:
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+    fill_address(page, BERLIN)
+    page.get_by_role("radio", name=method).check()
+    click(page, "Place order for")
+    order = shown_order(page, shop)
+    reached = page.get_by_label("Order progress").locator("[aria-current]")
+    expect(reached).to_have_text("Ordered")
+    for call, arguments, label in (
+        ("confirm_payment", {"amount": order["total"], "reference": method}, "Paid"),
+        ("mark_order", {"delivery": "packed"}, packed),
+        ("mark_order", {"delivery": "shipped"}, shipped),
+    ):
+        shop.operator.call(call, {"order": order["id"], **arguments})
+        page.reload()
+        expect(reached).to_have_text(label)
 
 
 def test_refusal_without_live_updates(browsers: Browsers, shop: ShopHelper) -> None:

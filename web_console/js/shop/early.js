@@ -7,7 +7,7 @@ document.documentElement.dataset.script = "";
 
 // The server cannot see that an address such as /#/cart names another view. Hide the products that
 // it has sent, until main.js has drawn that view.
-if (/^#\/./.test(location.hash)) document.documentElement.dataset.scriptView = "";
+if (/^#\/./.test(location.hash)) document.documentElement.dataset.scriptView = location.hash;
 
 // Leave room for the cart if the last page showed it, so that the products do not move later.
 try {

@@ -196,9 +196,27 @@ export class Cart extends Store {
       { text: before, quantity: units - count },
       { text: after, quantity: Math.min(units, count) },
     ];
-    const texts = entries
-      .flatMap((each) => (each.text === before ? split(each.quantity) : each))
-      .filter((each) => each.text !== "" && each.quantity > 0);
+    const replaced = entries.flatMap((each) =>
+      each.text === before ? split(each.quantity) : each,
+    );
+    await this.#saveTexts(item, replaced);
+  }
+
+  /**
+   * Reduce a line to the units in `entries`, which has a new quantity for each of its texts.
+   * @throws ApiError
+   */
+  async keepTexts(item, entries) {
+    const known = new Set(entries.map(({ text }) => text));
+    if (!this.#line(item)?.texts?.every(({ text }) => known.has(text)))
+      throw new ApiError("conflict", "The text was changed elsewhere.");
+    const units = entries.reduce((sum, each) => sum + each.quantity, 0);
+    await this.#saveTexts(item, entries);
+    return this.set(item, units); // A lower quantity drops the units without a text first.
+  }
+
+  async #saveTexts(item, entries) {
+    const texts = entries.filter((each) => each.text !== "" && each.quantity > 0);
     const path = `/cart/items/${encodeURIComponent(item)}/texts`;
     const request = { body: { texts, cart_version: this.version }, key: newIdempotencyKey() };
     try {

@@ -1,9 +1,9 @@
 // The add-to-cart form of a card or an item page, and the error message of a cart line.
 
 import { announce, announceError } from "../../lib/announce.js";
-import { h, icon, setAttribute, setChildren } from "../../lib/dom.js";
+import { h, icon, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
-import { gettext, interpolate, ngettext } from "../../lib/i18n.js";
+import { gettext, interpolate, ngettext, pgettext } from "../../lib/i18n.js";
 import { errorReference } from "../components.js";
 import { cartErrorText, operatorHasNoCartText } from "../error_texts.js";
 import { itemUrl, navigate } from "../router.js";
@@ -73,12 +73,24 @@ export function cartForm(shop, form, id, name, quantity = null) {
     box?.update(field);
   }
 
+  /** Follow the start and the end of a pre-order. Otherwise the template's own label stays. */
+  function updateLabel() {
+    const isPreorder = form.closest("[data-preorder]") !== null;
+    const preorder = pgettext("button", "Pre-order");
+    if (isPreorder) setText(add, preorder);
+    else if (add.textContent === preorder)
+      setText(add, quantity ? gettext("Add to cart") : gettext("Add"));
+    // Only a card's button names its product.
+    add.ariaLabel &&= isPreorder
+      ? `${preorder}: ${name()}`
+      : interpolate(gettext("Add %(name)s to cart"), { name: name() });
+  }
+
   function update() {
     updateTextBox();
+    updateLabel();
     const change = cart.change(id);
     const isDisabled = isSoldOut() || isBeingReplaced() || session.isOperator;
-    // Only a card's button names its product.
-    add.ariaLabel &&= interpolate(gettext("Add %(name)s to cart"), { name: name() });
     setAttribute(add, "aria-disabled", isDisabled && "true");
     setAttribute(add, "aria-busy", change?.running && "true");
     const problem =

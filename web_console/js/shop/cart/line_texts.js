@@ -1,5 +1,5 @@
 // @ts-check
-// The personal texts of a cart line, and the dialog that edits one of them.
+// The personal texts of a cart line, and the dialogs that change them.
 
 import { openDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
@@ -12,10 +12,8 @@ import { textBox, textProblem } from "./text_box.js";
 
 /**
  * @typedef {import("./cart.js").Cart} Cart
- * @typedef {import("./text_box.js").TextField} TextField
- * @typedef {{ text: string, quantity: number }} Entry a text, and the number of units that get it
- * @typedef {{ item: string, name: string, quantity: number,
- *   texts?: Entry[], text_field?: TextField | null }} Line
+ * @typedef {Api.LineText} Entry a text, and the number of units that get it
+ * @typedef {Api.PricedLine & Pick<Api.Item, "name" | "text_field">} Line
  */
 
 /**
@@ -23,8 +21,9 @@ import { textBox, textProblem } from "./text_box.js";
  *
  * @param {Line} line
  */
-export function textEntries({ quantity, texts = [] }) {
-  const plain = texts.reduce((rest, each) => rest - each.quantity, quantity);
+export function textEntries(line) {
+  const texts = line.texts ?? [];
+  const plain = texts.reduce((rest, each) => rest - each.quantity, line.quantity);
   return plain > 0 ? [...texts, { text: "", quantity: plain }] : texts;
 }
 
@@ -94,7 +93,58 @@ export function lineTexts(cart, line) {
   return h("div", { class: "line-texts" }, label, rows);
 }
 
-/** @type {(cart: Cart, line: Line, field: TextField, entry: Entry) => void} */
+/**
+ * Set a line's quantity, and resolve to whether it has changed. If that would drop one of several
+ * texts, let the customer choose which.
+ *
+ * @type {(cart: Cart, line: Line, quantity: number) => Promise<boolean>}
+ */
+export function setQuantity(cart, line, quantity) {
+  const texts = line.texts ?? [];
+  const unitsWithText = texts.reduce((sum, each) => sum + each.quantity, 0);
+  const needsChoice = texts.length > 1 && quantity > 0 && quantity < unitsWithText;
+  return needsChoice ? chooseTexts(cart, line, quantity) : cart.set(line.item, quantity);
+}
+
+/** @type {typeof setQuantity} */
+function chooseTexts(cart, line, quantity) {
+  let unitsLeft = quantity;
+  const rows = textEntries(line).map(({ text, quantity: max }) => {
+    const value = Math.min(max, unitsLeft);
+    unitsLeft -= value;
+    const label = text || gettext("No text");
+    const units = stepper({ label, min: 0, max, value });
+    const name = h("bdi", { class: "personal-text", translate: "no" }, label);
+    const element = h("div", { class: "kept-text" }, name, units.element, units.error);
+    return { text, units, element };
+  });
+  return new Promise((resolve) => {
+    const form = createForm({
+      fields: [],
+      label: gettext("Save"),
+      failure: gettext("The quantity was not changed"),
+      async submit() {
+        const kept = rows.map(({ text, units }) => ({ text, quantity: units.read() }));
+        if (kept.some((entry) => entry.quantity === null)) return;
+        resolve(await cart.keepTexts(line.item, kept));
+        dialog.close();
+      },
+    });
+    const question = h("p", { class: "muted" }, gettext("Which texts do you want to keep?"));
+    form.element.prepend(question, ...rows.map((row) => row.element));
+    const dialog = openFormDialog(line.name, form.element, () => resolve(false));
+  });
+}
+
+/** @type {(title: string, form: HTMLElement, onclose: () => void) => HTMLDialogElement} */
+function openFormDialog(title, form, onclose) {
+  const cancel = { class: "button quiet block", type: "button", onclick: () => dialog.close() };
+  form.append(h("button", cancel, gettext("Cancel")));
+  const dialog = openDialog({ title, body: form, onclose });
+  return dialog;
+}
+
+/** @type {(cart: Cart, line: Line, field: Api.TextField, entry: Entry) => void} */
 function editText(cart, line, field, { text, quantity }) {
   const opener = CSS.escape(document.activeElement?.getAttribute("data-focus") ?? "");
   const box = textBox("line-text", field);
@@ -114,10 +164,8 @@ function editText(cart, line, field, { text, quantity }) {
   });
   const unitsRow = [gettext("Quantity with this text"), units.element, units.error];
   if (quantity > 1) box.element.after(h("div", { class: "row between" }, unitsRow));
-  const cancel = { class: "button quiet block", type: "button", onclick: () => dialog.close() };
-  form.element.append(h("button", cancel, gettext("Cancel")));
   // Saving redraws the button that opened the dialog. The checkout's precedes the hidden cart's.
   const onclose = () =>
     /** @type {HTMLElement | null} */ (document.querySelector(`[data-focus="${opener}"]`))?.focus();
-  const dialog = openDialog({ title: line.name, body: form.element, onclose });
+  const dialog = openFormDialog(line.name, form.element, onclose);
 }

@@ -5,8 +5,6 @@ import { h, setAttribute, setText } from "../../lib/dom.js";
 import { gettext, interpolate } from "../../lib/i18n.js";
 import { errorMessage } from "../field.js";
 
-/** @typedef {{ label: string, max_length: number, required?: boolean }} TextField */
-
 const INVISIBLE = /^[\s\p{Default_Ignorable_Code_Point}\u2800]*$/u;
 
 /**
@@ -14,7 +12,7 @@ const INVISIBLE = /^[\s\p{Default_Ignorable_Code_Point}\u2800]*$/u;
  * points. HTML's `maxlength` would count most emoji twice, and cut pasted text off unnoticed.
  *
  * @param {string} text
- * @param {TextField | null | undefined} field null if the item has none, undefined if it is unknown
+ * @param {Api.TextField | null | undefined} field null if the item has none, undefined if it is unknown
  */
 export function textProblem(text, field) {
   if (field === undefined) return "";
@@ -28,7 +26,7 @@ export function textProblem(text, field) {
  * Create a text box, which can be a field of form.js.
  *
  * @param {string} id
- * @param {TextField} field
+ * @param {Api.TextField} field
  * @param {HTMLElement | null} drawn the server's markup, in which the customer may be typing already
  */
 export function textBox(id, field, drawn = null) {

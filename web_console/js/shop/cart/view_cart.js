@@ -26,12 +26,12 @@ import {
 } from "../components.js";
 import { cartErrorText } from "../error_texts.js";
 import { lowStockText } from "../items/live_values.js";
-import { preorderNote } from "../items/preorders.js";
+import { preorderNote, shipsTogetherNotice } from "../items/preorders.js";
 import { thumbnail } from "../picture.js";
 import { itemUrl } from "../router.js";
 import { isStockPublic } from "../settings.js";
 import { lineError } from "./cart_form.js";
-import { hasTextProblem, lineTexts } from "./line_texts.js";
+import { hasTextProblem, lineTexts, setQuantity } from "./line_texts.js";
 import { totalOf } from "./offer.js";
 import { cartPriceNote, freeShippingHint, isTotalOpen } from "./price_notes.js";
 import { shippingPrice } from "./totals.js";
@@ -56,6 +56,7 @@ export function cartPanel(shop, section) {
   const drawUnpaid = redrawer(unpaid);
   const state = h("div");
   const list = h("ul", { class: "cart-lines", role: "list", id: "cart-lines" });
+  const shipsTogether = h("div", { class: "small" });
   const shipping = h("div", { class: "stack-s small" });
   const total = h("output", { class: "cart-total num", id: "cart-total" });
   const totalLabel = h("span", { class: "cart-total-label" });
@@ -76,6 +77,7 @@ export function cartPanel(shop, section) {
   const footer = h(
     "div",
     { class: "cart-foot stack" },
+    shipsTogether,
     shipping,
     h(
       "div",
@@ -109,7 +111,8 @@ export function cartPanel(shop, section) {
       label: firstName,
       min: 1,
       onset: (newQuantity) => {
-        cart.set(item, newQuantity).then((succeeded) => {
+        setQuantity(cart, current, newQuantity).then((succeeded) => {
+          quantity.update(cart.quantity(item));
           if (succeeded)
             announce(interpolate(gettext("%(name)s: %(quantity)s in the cart."), current));
         });
@@ -229,6 +232,7 @@ export function cartPanel(shop, section) {
         count: formatInteger(cart.count),
       }),
     );
+    drawShipsTogether(lines);
     drawTotal(lines);
     total.classList.toggle("unsettled", !cart.settled);
     const [ready, message] = checkoutReadiness(cart);
@@ -290,6 +294,14 @@ export function cartPanel(shop, section) {
     } else drawOnce(null, () => []);
   }
 
+  function drawShipsTogether(lines) {
+    const dates = lines.map((line) => line.preorder_date);
+    const methods = shop.settings.shipping_methods;
+    const isPickup = methods?.length > 0 && methods.every((method) => method.pickup);
+    shipsTogether.hidden = !dates.some(Boolean);
+    setChildren(shipsTogether, shipsTogetherNotice(dates, isPickup));
+  }
+
   /** Show the total, or only the subtotal if the checkout adds to it. */
   function drawTotal(lines) {
     const items = lines.map(({ item }) => shop.inventory.items.get(item) ?? {});
@@ -349,10 +361,14 @@ export function checkoutReadiness(cart) {
  * Create a cart line's texts, and its notices with buttons that resolve them.
  *
  * @param nextFocus the element that takes the focus from a button, which disappears when used
+ * @param preorderOptions the options of `preorderNote`
  */
-export function lineNotes(shop, line, nextFocus) {
+export function lineNotes(shop, line, nextFocus, preorderOptions = {}) {
   const { cart } = shop;
-  const notes = [line.preorder_date && preorderNote(line.preorder_date), lineTexts(cart, line)];
+  const notes = [
+    line.preorder_date && preorderNote(line.preorder_date, preorderOptions),
+    lineTexts(cart, line),
+  ];
   const values = { name: line.name ?? line.item, quantity: line.stock };
   const action = (message, ariaMessage, resolve) =>
     h(
@@ -395,7 +411,7 @@ export function lineNotes(shop, line, nextFocus) {
         line.stock > 0 &&
           isStockPublic() &&
           action(gettext("Set to %(quantity)s"), gettext("Set to %(quantity)s: %(name)s"), () =>
-            cart.set(line.item, line.stock),
+            setQuantity(cart, line, line.stock),
           ),
         remove,
       ),

@@ -22,7 +22,7 @@ export function orderReview(shop, discountElement, { onorder, onaccept }) {
   const topTotal = h("p", { class: "card top-total" });
   const terms = termsCheckbox(shop);
   const note = h("p", { class: "small muted" });
-  const shipsTogether = h("div");
+  const shipsTogether = h("div", { class: "small" });
   const changes = h("div");
   const button = h("button", {
     type: "button",
@@ -68,7 +68,7 @@ export function orderReview(shop, discountElement, { onorder, onaccept }) {
   function reviewLine(line, isShortage) {
     // Avoid duplicates: a refused checkout shows shortages above, and price changes are shown below.
     const noted = { ...line, previousPrice: null, ...(isShortage && { stock: null }) };
-    const notes = lineNotes(shop, noted, title);
+    const notes = lineNotes(shop, noted, title, { showsDate: false });
     const { item, name, price, quantity } = line;
     return h(
       "li",
@@ -121,9 +121,10 @@ export function orderReview(shop, discountElement, { onorder, onaccept }) {
       const isChanged = differences.length > 0;
       const isShortage = checkout.state === "refused" && checkout.error.code === "out_of_stock";
       const shownLines = isCurrent ? offer.lines : cart.displayLines();
-      shipsTogether.hidden = !shownLines.some((line) => line.preorder_date);
+      const dates = shownLines.map((line) => line.preorder_date);
+      shipsTogether.hidden = !dates.some(Boolean);
       const method = settings.shipping_methods.find(({ id }) => id === offer.shipping_method);
-      if (isCurrent) setChildren(shipsTogether, shipsTogetherNotice(method?.pickup));
+      if (isCurrent) setChildren(shipsTogether, shipsTogetherNotice(dates, method?.pickup));
       const pictures = shownLines.map(({ item }) => inventory.picture(item));
       drawLines([shownLines, pictures, isShortage], () =>
         shownLines.map((line) => reviewLine(line, isShortage)),

@@ -3,6 +3,7 @@
 import { h, icon } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
 import { gettext, interpolate, ngettext } from "../../lib/i18n.js";
+import { setQuantity } from "../cart/line_texts.js";
 import { isStockPublic } from "../settings.js";
 
 /** List the lines that are short of stock, with buttons to reduce or remove each. */
@@ -20,9 +21,9 @@ export function shortageNotice({ cart, inventory }, { details }) {
     { class: "title", id: "refused-title", tabindex: "-1", "data-focus": "shortages" },
     title,
   );
-  const setQuantity = (item, quantity) => {
+  const reduce = (line, quantity) => {
     heading.focus({ preventScroll: true }); // The line's buttons are about to disappear.
-    cart.set(item, quantity);
+    setQuantity(cart, line, quantity);
   };
   const rows = shortages.map(({ item, stock }) => {
     const line = lines.find((each) => each.item === item);
@@ -58,7 +59,7 @@ export function shortageNotice({ cart, inventory }, { details }) {
                     name,
                     quantity: available,
                   }),
-                  onclick: () => setQuantity(item, available),
+                  onclick: () => reduce(line, available),
                 },
                 interpolate(gettext("Set to %(quantity)s"), { quantity: available }),
               ),
@@ -69,7 +70,7 @@ export function shortageNotice({ cart, inventory }, { details }) {
                 class: "button small",
                 "data-focus": `remove ${item}`,
                 "aria-label": interpolate(gettext("Remove %(name)s"), { name }),
-                onclick: () => setQuantity(item, 0),
+                onclick: () => reduce(line, 0),
               },
               gettext("Remove"),
             ),

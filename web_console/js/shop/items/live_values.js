@@ -30,7 +30,8 @@ export function showLiveValues(container, variants) {
   // The server's markup has a number only if it is low, so filling one in is not a change.
   const isFilledIn = badge.dataset.stock === "untracked" && className === "ok";
   setAttribute(badge, "class", `badge dot ${className}`);
-  setAttribute(badge, "data-stock", stock >= UNTRACKED_STOCK ? "untracked" : stock);
+  const level = stock >= UNTRACKED_STOCK ? "untracked" : stock;
+  setAttribute(badge, "data-stock", preorderDate ? "preorder" : level);
   setText(badge, text);
   if (isFilledIn) return null;
   void badge.offsetWidth; // Force a reflow to restart the animation.

@@ -1,16 +1,21 @@
 // @ts-check
 // The notes that say when a pre-order is expected.
 
-import { h, icon, setText } from "../../lib/dom.js";
+import { h, icon, setAttribute, setText } from "../../lib/dom.js";
 import { formatIsoDate } from "../../lib/format.js";
 import { gettext, interpolate } from "../../lib/i18n.js";
 
 /** @param {string} day a date such as "2027-03-05", which ends at the customer's own midnight */
-function expectedText(day) {
-  const message =
-    new Date(`${day}T23:59:59`) < new Date()
-      ? gettext("Delayed, was expected on %(date)s")
-      : gettext("Expected to ship on %(date)s");
+function isOverdue(day) {
+  return new Date(`${day}T23:59:59`) < new Date();
+}
+
+/** @param {string} day */
+function expectedText(day, isPickup = false) {
+  const onTime = isPickup
+    ? gettext("Expected to be ready on %(date)s")
+    : gettext("Expected to ship on %(date)s");
+  const message = isOverdue(day) ? gettext("Delayed, was expected on %(date)s") : onTime;
   return interpolate(message, { date: formatIsoDate(day) });
 }
 
@@ -22,6 +27,7 @@ function expectedText(day) {
  */
 export function showPreorderDate(container, day) {
   const note = container.querySelector(".preorder-date") ?? h("p", { class: "preorder-date" });
+  setAttribute(container, "data-preorder", day || null);
   if (!day) {
     note.remove();
     return;
@@ -34,21 +40,32 @@ export function showPreorderDate(container, day) {
  * Create the note for a line of a cart or an order.
  *
  * @param {string} day
- * @param {string} [promised] the date at the time of the order
+ * @param {object} [options]
+ * @param {string} [options.promised] the date at the time of the order
+ * @param {boolean} [options.showsDate] false to leave out the date unless it has passed
+ * @param {boolean} [options.isPickup]
  */
-export function preorderNote(day, promised = day) {
-  const badge = h("span", { class: "badge accent" }, gettext("Pre-order"));
+export function preorderNote(day, { promised = day, showsDate = true, isPickup = false } = {}) {
+  const badge = h("span", { class: "badge preorder" }, gettext("Pre-order"));
+  const expected = (showsDate || isOverdue(day)) && expectedText(day, isPickup);
   const original = promised !== day && [
     h("br"),
     interpolate(gettext("Originally expected on %(date)s"), { date: formatIsoDate(promised) }),
   ];
-  return h("p", { class: "line-note small muted" }, badge, " ", expectedText(day), original);
+  return h("p", { class: "line-note small muted" }, badge, " ", expected, original);
 }
 
-/** Create the notice that an order waits for its pre-ordered items. */
-export function shipsTogetherNotice(isPickup = false) {
+/**
+ * Create the notice that an order waits for its latest pre-order, or return null if it has none.
+ *
+ * @param {(string | null | undefined)[]} days the date that each line waits for
+ */
+export function shipsTogetherNotice(days, isPickup = false) {
+  const latest = days.filter(Boolean).sort().at(-1);
+  if (!latest) return null;
   const text = isPickup
     ? gettext("You can collect your whole order once the pre-ordered items have arrived.")
     : gettext("Your whole order ships together, once the pre-ordered items have arrived.");
-  return h("div", { class: "notice accent" }, icon("clock"), h("div", {}, text));
+  const title = h("p", { class: "title" }, expectedText(latest, isPickup));
+  return h("div", { class: "notice accent" }, icon("clock"), h("div", {}, title, text));
 }

@@ -30,6 +30,19 @@ const CHANGE_LABELS = {
   refund_pending: gettext("Refund pending"),
   refund_done: gettext("Refund completed"),
 };
+const PICKUP_LABELS = {
+  packed: pgettext("order status", "Ready to collect"),
+  shipped: pgettext("order status", "Collected"),
+};
+
+function pickupLabel(order, kind) {
+  return order.shipping_method?.pickup ? PICKUP_LABELS[kind] : undefined;
+}
+
+/** Return the label of a kind of change to an order, such as "packed". */
+export function changeLabel(order, kind) {
+  return pickupLabel(order, kind) ?? CHANGE_LABELS[kind] ?? gettext("Order updated");
+}
 
 /** Return a title such as "Order 1042", or "Order" if the order has no number. */
 export function orderTitle(order) {
@@ -60,9 +73,9 @@ export function statusBadge(order) {
   if (order.staff_entry?.handed_over && order.delivery === "shipped")
     return h("span", { class: "badge ok dot" }, gettext("Handed over"));
   if (order.lines.some((line) => line.waiting))
-    return h("span", { class: "badge accent dot" }, gettext("Pre-order"));
+    return h("span", { class: "badge preorder" }, gettext("Pre-order"));
   const [className, label] = DELIVERY_BADGES[order.delivery] ?? DELIVERY_BADGES.open;
-  return h("span", { class: `badge ${className}` }, label);
+  return h("span", { class: `badge ${className}` }, pickupLabel(order, order.delivery) ?? label);
 }
 
 /** Return whether an order was cancelled automatically because its payment deadline passed. */
@@ -102,9 +115,7 @@ export function orderHistory(order) {
     // The note of a payment is the payment provider's reference.
     return {
       at,
-      label: isOwn
-        ? gettext("Cancelled by you")
-        : (CHANGE_LABELS[kind] ?? gettext("Order updated")),
+      label: isOwn ? gettext("Cancelled by you") : changeLabel(order, kind),
       note:
         (what === "paid" || what === "settled") && note
           ? interpolate(gettext("Reference %(reference)s"), { reference: note })

@@ -98,7 +98,12 @@ function table(order, pictureOf, dates) {
           h(
             "th",
             { scope: "row", class: "wrap-anywhere" },
-            h("div", { class: "order-product" }, pictureOf(line.item), description(line, dates[n])),
+            h(
+              "div",
+              { class: "order-product" },
+              pictureOf(line.item),
+              description(order, line, dates[n]),
+            ),
           ),
           h("td", { class: "num" }, formatMoney(line.price, order)),
           h("td", { class: "num" }, formatInteger(line.quantity)),
@@ -114,13 +119,14 @@ function table(order, pictureOf, dates) {
   );
 }
 
-function description(line, date) {
+function description(order, line, date) {
+  const isPickup = order.shipping_method?.pickup;
   const texts = line.texts?.map((entry) => personalText(entry, line));
   return h(
     "div",
     { class: "line-notes" },
     line.name ?? line.item,
-    date && preorderNote(date, line.preorder_date),
+    date && preorderNote(date, { promised: line.preorder_date, isPickup }),
     texts?.length > 0 && h("div", { class: "line-texts" }, texts),
   );
 }

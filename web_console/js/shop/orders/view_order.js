@@ -22,6 +22,7 @@ import { documentsCard } from "./order_documents.js";
 import { isExpired, orderHistory, orderTitle, timeLeftText } from "./order_labels.js";
 import { orderLoader, pollDelay } from "./order_loader.js";
 import { cancellationPanel, paymentPanel, thankYouPanel } from "./order_panels.js";
+import { orderProgress } from "./order_progress.js";
 import { refundsCard } from "./order_refunds.js";
 import { receipt } from "./receipt.js";
 import { withdrawalLink } from "./withdrawal_link.js";
@@ -128,12 +129,14 @@ export function orderView(shop) {
     thumbnails = new Map(order.lines.map(({ item }) => [item, thumbnail(inventory, item)]));
     if (body.isConnected) inventory.watch("view", thumbnails.keys());
     shownDates = awaitedDates();
+    // In a shop with shipping methods, an order without one has nothing to pack.
+    const hasGoods = order.shipping_method || !settings.shipping_methods?.length;
     setChildren(
       body,
       testPaymentNote(order, "notice warn"),
       statusPanel(),
-      order.lines.some((line) => line.waiting) &&
-        shipsTogetherNotice(order.shipping_method?.pickup),
+      hasGoods && orderProgress(order),
+      shipsTogetherNotice(shownDates, order.shipping_method?.pickup),
       receipt(order, settings, (item) => thumbnails.get(item).element, shownDates),
       refundsCard(order),
       documentsCard(order, settings),
