@@ -12,7 +12,7 @@ from cartnet.base.i18n import format_money, format_percent, ngettext, use_langua
 from tests.browser.browsers import UNREPLICATED, Browsers, ShopHelper, open_browsers
 from tests.browser.german_shop import SETTINGS, place_order
 from tests.browser.operator_page import open_page
-from tests.browser.order_pages import open_order
+from tests.browser.order_pages import click_action, open_order
 from tests.browser.orders.printed_documents import OLD_ORDER, RENDER, SHOP
 from tests.browser.shops import change_settings
 from tests.browser.storefront.steps import IMPORT
@@ -147,7 +147,7 @@ def test_staff_print_invoices_in_the_shops_language(
 
     expect(page.locator(".printout h2")).to_contain_text(f"{title}INV-")
     expect(page.locator(".printout")).to_contain_text("68,87\u00a0€")
-    page.get_by_role("button", name="Refund …").click()
+    click_action(page, "Refund …")
     page.get_by_role("button", name="Select everything").click()
     expect(page.get_by_role("dialog").get_by_role("status")).to_contain_text("€68.87")
 

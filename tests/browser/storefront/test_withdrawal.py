@@ -17,6 +17,7 @@ from tests.browser.browsers import (
 )
 from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import dialog, open_page
+from tests.browser.order_pages import order_action
 from tests.browser.storefront.steps import mail_with
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import temporary_cluster
@@ -124,7 +125,8 @@ def test_guest_withdraws_on_a_phone_and_staff_resolve_it(browsers, shop, smtp) -
     staff.get_by_role("link", name="View withdrawals").click()
     cards = staff.get_by_role("region", name="Withdrawal")
     cards.get_by_role("link", name=str(order["number"])).click()
-    expect(staff.get_by_role("button", name="Cancel order")).to_be_visible()
+    expect(order_action(staff, "Cancel order")).to_be_attached()
+    expect(staff.locator("#beside").get_by_text("Withdrawal")).to_be_visible()
     card = staff.get_by_role("region", name="Withdrawal")
     expect(card).to_contain_text("<b>Only</b> the first")
     expect(card).not_to_contain_text("may not be the order's customer")
