@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import PASSWORD, UNREPLICATED, ShopHelper, open_browsers
 from tests.browser.german_shop import card, confirm, open_refund_dialog
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import (
     add_chip,
     add_shirts,
@@ -372,7 +373,7 @@ def test_variants_share_their_date_and_arrival(browsers, shop, smtp):
     assert [shop.stock(each) for each in ids] == [0, 6, 4]
     assert "held_by" not in fetch_order(shop, filled)
     assert fetch_order(shop, waiting)["held_by"]
-    page.get_by_role("link", name="Duplicate").click()
+    in_more_menu(page, "Duplicate").click()
     expect(page.get_by_label("Title", exact=True)).to_have_value("Copy of Cap")
     expect(page.get_by_text("Pre-order for April 6, 2099")).to_be_visible()
 
