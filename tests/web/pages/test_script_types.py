@@ -34,8 +34,9 @@ export function wishRow(wish) {
   const input = h("input", { type: "number", value: readStored("quantity", 1) });
   async function save() {
     const body = { quantity: Math.min(Number(input.value), QUANTITY_MAX) };
+    const key = newIdempotencyKey();
     try {
-      const saved = await api("PUT", "/wishes", { body, key: newIdempotencyKey() });
+      const saved = await api("PATCH", `/inventory/${wish.id}`, { body, key });
       toast(interpolate(gettext("Saved %(name)s"), saved), [gettext("Again"), save]);
     } catch (error) {
       if (!(error instanceof ApiError) || !error.details.reason) throw error;
@@ -70,6 +71,23 @@ def test_new_script_must_be_typed(tmp_path: Path) -> None:
     assert "// @ts-check" in output
 
 
+def test_uses_of_any_are_limited(tmp_path: Path) -> None:
+    source = TYPED + "console.log(/** @type {any} */ (0));\n" * 100
+    passed, output = check(tmp_path, "wish.js", source)
+    assert not passed
+    assert "'any'" in output
+
+
+def test_renaming_a_field_of_a_response_fails(tmp_path: Path) -> None:
+    # Python prefers the package in the current directory to the installed one.
+    shutil.copytree(TOP / "cartnet", tmp_path / "cartnet")
+    module = tmp_path / "cartnet/shop/accounts/apps/calls.py"
+    module.write_text(module.read_text().replace("consumer_secret:", "secret:"))
+    passed, output = check(tmp_path, "wish.js", TYPED)
+    assert not passed
+    assert re.search(r"apps\.js.*'consumer_secret' does not exist", output)
+
+
 @pytest.mark.parametrize(
     ("name", "correct", "mistakes"),
     [
@@ -81,6 +99,11 @@ def test_new_script_must_be_typed(tmp_path: Path) -> None:
                 "QUANTITY_MAX.trim();",
                 'api("/wishes", "GET");',
                 'api("PUT", "/wishes", { data: {} });',
+                '(await api("GET", "/cart")).totl;',
+                '(await api("GET", "/kart")).total;',
+                '(await api("GET", `/orders/${location.hash}?stale=true`)).totl;',
+                '(await api("DELETE", "/session")).user;',
+                "/** @type {Api.Wish} */ let wish;",
                 'gettext("Saved %(name)s", { name: "Tea" });',
                 'wishRow({ id: 7, name: "Tea" });',
                 "export function untyped(wish) {}",

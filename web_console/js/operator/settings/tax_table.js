@@ -16,9 +16,8 @@ import { UploadPreview } from "../widgets/upload_preview.js";
 /**
  * Show a warning in `element` if the table has postcodes that no address has, or else hide it.
  * @param {HTMLElement} element
- * @param {HTMLElement | null} link
  */
-export async function warnOfUnusablePostcodes(element, link = null) {
+async function warnOfUnusablePostcodes(element) {
   // If this fails, the shop is still being upgraded, or the page reports an outage anyway.
   /** @type {Partial<Api.CheckedTaxTable>} */
   const saved = (await attempt(() => api("GET", "/tax-table"))) ?? {};
@@ -32,7 +31,6 @@ export async function warnOfUnusablePostcodes(element, link = null) {
         `The tax rates of ${plural(count, "postcode")} are never charged`,
         `No address has these postcodes: ${list}. Load your rate file again, and correct the ` +
           "postcodes that its preview still lists.",
-        link,
       ),
   );
 }
