@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import partial
 
 import pytest
 from playwright.sync_api import expect
@@ -13,6 +14,7 @@ from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import dialog, open_page, row, stored
 from tests.browser.settings_page import click, fill
 from tests.browser.shops import change_settings
+from tests.system.conditions import eventually
 
 
 def filter_by(page, category):
@@ -74,6 +76,32 @@ def test_move_replaces_the_filtered_category_and_warns(browsers, shop):
     expect(modal.locator(".notice")).to_be_hidden()
     confirm(modal, "Move")
     assert categories("POT") == ["Home", "Outlet"]
+
+
+def test_merged_category_redirects(browsers, shop):
+    def merge(category, into):
+        filter_by(page, category)
+        modal = start_moving_all(page)
+        fill(modal, {"New category": into})
+        confirm(modal, "Move")
+
+    def target_of(path):
+        get = partial(page.request.get, f"/categories/{path}", max_redirects=0)
+        return eventually(lambda: get().headers.get("location"), "a redirect")
+
+    shop.put_item("MUG", "Mug", category="Küche > Ann's mugs > Big")
+    shop.put_item("POT", "Pot", category="Küche")
+    shop.put_item("CUP", "Cup", category="Cups")
+    page = open_page(browsers, shop, "items")
+    merge("Küche > Ann's mugs", "Cups")
+    assert target_of("K%C3%BCche/Ann%27s%20mugs") == "/categories/Cups"
+    assert target_of("K%C3%BCche/Ann%27s%20mugs/Big") == "/categories/Cups"
+    assert shop.operator.call("list_redirects")["total"] == 2
+
+    page.goto("/operator#items")
+    page.reload()
+    merge("Cups", "Küche > Ann's mugs")
+    assert target_of("Cups") == "/categories/K%C3%BCche/Ann's%20mugs"
 
 
 @pytest.mark.parametrize("shop", ["replicas"], indirect=True)

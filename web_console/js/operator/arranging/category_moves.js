@@ -8,11 +8,17 @@ import { categoryPath } from "../items/item_fields.js";
 import { listSales, regularPrice } from "../items/sale_api.js";
 
 /** @typedef {Partial<Omit<Api.ListedSale, keyof Api.Discount> & Api.Discount>} Promotion */
+/** @typedef {[before: Api.Item, after: Api.Item]} Move */
 
 function pathAndAncestors(/** @type {Api.Item["category"]} */ category) {
   /** @type {string[]} */
   const levels = categoryPath(category ?? "").split(CATEGORY_SEPARATOR);
   return levels.map((_, index) => levels.slice(0, index + 1).join(CATEGORY_SEPARATOR));
+}
+
+/** Return the categories that list an item, including their ancestors. */
+export function categoriesOf(/** @type {Api.Item} */ item) {
+  return [item.category, ...(item.extra_categories ?? [])].flatMap(pathAndAncestors);
 }
 
 /**
@@ -33,7 +39,7 @@ export function movedCategories(item, from, to) {
  */
 export function appliesTo(promotion, item) {
   const { categories, groups, items, excluded_categories: excluded } = promotion;
-  const paths = [item.category, ...(item.extra_categories ?? [])].flatMap(pathAndAncestors);
+  const paths = categoriesOf(item);
   /** @type {(categories?: string[], groups?: string[], items?: string[]) => boolean} */
   const isAmong = (categories = [], groups = [], items = []) =>
     items.includes(item.id) ||
@@ -56,7 +62,7 @@ export async function listPromotions(/** @type {boolean} */ withCodes) {
 
 /**
  * Return a sentence for each promotion that a move takes items out of, or puts items into.
- * @type {(promotions: Promotion[], moves: [before: Api.Item, after: Api.Item][]) => string[]}
+ * @type {(promotions: Promotion[], moves: Move[]) => string[]}
  */
 export function describeEffects(promotions, moves) {
   return promotions.flatMap((promotion) => {

@@ -5,6 +5,7 @@ import { ApiError, api } from "../../lib/api.js";
 import { toast } from "../../lib/toast.js";
 import { categoryPath } from "../items/item_fields.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
+import { removeCategoryRedirect } from "./category_redirects.js";
 
 const POLL_INTERVAL_MS = 300;
 
@@ -12,7 +13,7 @@ const POLL_INTERVAL_MS = 300;
 export function openRenameDialog(category, renamed) {
   const hint =
     "Garden > Chairs is a subcategory of Garden. To merge with an existing category instead, " +
-    "select the products under Products, and click Move.";
+    "select the products under Products, and choose Move under More.";
   const name = new TextField("to", "New name", { value: category, missing: "Enter a name.", hint });
   openFormDialog({
     title: `Rename “${category}”`,
@@ -29,6 +30,7 @@ export function openRenameDialog(category, renamed) {
         job = await api("GET", `/imports?batch=${job.batch}`);
       }
       if (job.state === "cancelled") throw new ApiError("conflict", job.reason);
+      await removeCategoryRedirect(to);
       return to;
     },
     done: (to) => {

@@ -153,10 +153,8 @@ export class ProductSelection {
 
   #confirm(createDialog, { selected, others, isComplete, query, ...data }) {
     const getItems = () => (include.value ? [...selected, ...others] : selected);
-    const { verb, edit, outcome, update, columns, includesVariants, ...options } = createDialog(
-      getItems,
-      data,
-    );
+    const { verb, edit, afterEdit, outcome, update, columns, includesVariants, ...options } =
+      createDialog(getItems, data);
     const { fields = [], content = fields.map(({ element }) => element) } = options;
     const canInclude = others.length > 0 && selected.length + others.length <= ITEM_IDS_MAX;
     const include = new CheckboxField(
@@ -210,6 +208,7 @@ export class ProductSelection {
         } finally {
           draw();
         }
+        await afterEdit?.();
       },
       done: () => {
         toast(`${plural(getItems().length, "item")} ${outcome}.`);

@@ -7,6 +7,7 @@
 //   edit(values)  returns the edit for `changeItems`
 //   outcome       the words after the number of items, in the toast that confirms the action
 //   update()      optional: is called when the items or the fields change
+//   afterEdit()   optional: is awaited once the edit is saved
 //   columns       optional: further columns for the list of affected items
 //   includesVariants  optional: true if a product should stay together by default
 
@@ -14,6 +15,7 @@ import { CATEGORY_CHARACTERS_MAX, ITEM_IDS_MAX } from "../../../generated/consta
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
 import { describeEffects, movedCategories } from "../arranging/category_moves.js";
+import { redirectEmptiedCategories } from "../arranging/category_redirects.js";
 import { listCategories } from "../items/item_api.js";
 import { categoryPath } from "../items/item_fields.js";
 import { changesTo, variantName } from "../items/item_values.js";
@@ -69,7 +71,9 @@ export function moveDialog(getItems, { from, promotions, withCodes }) {
     (found) => suggestions.append(...found.map(({ path }) => h("option", { value: path }))),
     () => {}, // The dialog works without suggestions.
   );
-  const moved = (item) => movedCategories(item, from, categoryPath(category.value ?? ""));
+  const target = () => categoryPath(category.value ?? "");
+  const moved = (item) => movedCategories(item, from, target());
+  const moves = () => getItems().map((item) => [item, { ...item, ...moved(item) }]);
   const changesOf = (item) => {
     const { category: main, extra_categories: extra } = moved(item);
     return changesTo(item, { categories: [main, ...extra] });
@@ -84,10 +88,10 @@ export function moveDialog(getItems, { from, promotions, withCodes }) {
     content: [category.element, suggestions, warning],
     includesVariants: true,
     update() {
-      const moves = getItems().map((item) => [item, { ...item, ...moved(item) }]);
-      setText(warning, describeEffects(promotions, moves).join("\n"));
+      setText(warning, describeEffects(promotions, moves()).join("\n"));
     },
     edit: () => ({ changes: getItems().map((item) => [item.id, changesOf(item)]) }),
+    afterEdit: () => redirectEmptiedCategories(moves(), target()),
     outcome: "moved",
   };
 }

@@ -7,6 +7,7 @@ import {
   SOCIAL_LINKS_MAX,
 } from "../../../generated/constants.js";
 import { h, icon, setText } from "../../lib/dom.js";
+import { categoryUrl } from "../arranging/category_redirects.js";
 import { FieldGroup, FieldList, fieldRow, reportEdit, SelectField } from "../widgets/fields.js";
 import { TextField } from "../widgets/form_dialog.js";
 import { loadCategories } from "./home_category_field.js";
@@ -193,6 +194,5 @@ function decode(text = "") {
 
 function categoryTarget(/** @type {string} */ name) {
   const levels = name.split(CATEGORY_SEPARATOR);
-  const path = `/categories/${levels.map(encodeURIComponent).join("/")}`;
-  return { label: levels[levels.length - 1], name, path };
+  return { label: levels[levels.length - 1], name, path: categoryUrl(name) };
 }

@@ -1,0 +1,63 @@
+// @ts-check
+// Keeps a category's address working after all its items have moved to another category.
+
+import { CATEGORY_SEPARATOR } from "../../../generated/constants.js";
+import { api } from "../../lib/api.js";
+import { toast } from "../../lib/toast.js";
+import { findWhile } from "../items/item_api.js";
+import { attempt } from "../widgets/requests.js";
+import { categoriesOf } from "./category_moves.js";
+
+/** @typedef {import("./category_moves.js").Move} Move */
+
+/** Return the address of a category in the storefront. */
+export function categoryUrl(/** @type {string} */ category) {
+  return `/categories/${category.split(CATEGORY_SEPARATOR).map(encodeURIComponent).join("/")}`;
+}
+
+/**
+ * Redirect the categories that some moves have emptied to the category `to`, or to all products if
+ * that is "". The moves have already been saved, so a failure only causes a warning.
+ * @type {(moves: Move[], to: string) => Promise<unknown>}
+ */
+export function redirectEmptiedCategories(moves, to) {
+  const target = to ? categoryUrl(to) : "/products";
+  const redirect = async () => {
+    const emptied = await findEmptiedCategories(moves);
+    if (emptied.length === 0) return;
+    await removeCategoryRedirect(to);
+    const redirects = emptied.map((category) => ({ source: categoryUrl(category), target }));
+    await api("POST", "/redirects", { body: { redirects } });
+  };
+  const warning =
+    "Links to the old category may no longer work, because no redirect could be saved. " +
+    "Somebody with the Settings permission can add one under Redirects.";
+  return attempt(redirect, () => toast(warning, null, { persistent: true }));
+}
+
+/** Remove any redirect from a category that is in use again, so that no loop can form. */
+export async function removeCategoryRedirect(/** @type {string} */ category) {
+  const source = categoryUrl(category);
+  await attempt(async () => {
+    const { redirects } = await api("GET", `/redirects?search=${encodeURIComponent(source)}`);
+    if (redirects.some((each) => each.source === source))
+      await api("POST", "/redirects/remove", { body: { source } });
+  });
+}
+
+/**
+ * Return the categories that some moves have left without items. The result is the same whether or
+ * not the search index knows of the moves yet.
+ * @param {Move[]} moves
+ */
+async function findEmptiedCategories(moves) {
+  const ids = new Set(moves.map(([{ id }]) => id));
+  const areMoved = (/** @type {{ id: string }[]} */ items) => items.every(({ id }) => ids.has(id));
+  const kept = new Set(moves.flatMap(([, after]) => categoriesOf(after)));
+  const emptied = [];
+  for (const category of new Set(moves.flatMap(([before]) => categoriesOf(before)))) {
+    if (!category || kept.has(category)) continue;
+    if (areMoved(await findWhile({ category }, areMoved))) emptied.push(category);
+  }
+  return emptied;
+}
