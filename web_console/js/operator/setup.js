@@ -152,7 +152,7 @@ export class SetupChecklist {
         "section",
         { class: "setup", "aria-label": "Setup guide" },
         this.#steps,
-        h("button", { type: "button", class: "button small", onclick }, "Dismiss the guide"),
+        h("button", { type: "button", class: "button small", onclick }, "Dismiss"),
       ),
     });
   }
