@@ -63,7 +63,7 @@ def test_notices_share_a_line_with_the_urgent_one_first(busy: BusyShop) -> None:
 
 def test_variants_have_their_full_names(busy: BusyShop) -> None:
     ids = [MUG["item"], OTHER_MUG["item"]]
-    change = {"ids": ids, "preorder_date": "2099-01-02", "quantity": 1}
+    change = {"ids": ids, "preorder_date": "2099-01-02", "stock": 1}
     busy.shop.operator.call("change_items", {"items": [change]})
     page = open_page(busy.browsers, busy.shop, "sales", width=390)
     page.get_by_role("link", name="Stoneware mug (Sage)").click()
