@@ -528,4 +528,5 @@ def _outcome(
         format_amount(old.price, decimals) if old and old.price != new.price else None,
         format_amount(former, decimals) if former > new.price else None,
         new.category or None,
+        " / ".join(new.options.values()) if new.options else new.option or None,
     )

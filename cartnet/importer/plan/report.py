@@ -39,6 +39,7 @@ class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar stock_before: the item's present stock, if the import changes it.
     :ivar price_before: the item's present price, if the import changes it.
     :ivar compare_at_price: the regular price, if the item is on sale.
+    :ivar option: the values of a variant's options, such as ``Blue / M``.
     """
 
     id: str
@@ -51,6 +52,7 @@ class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
     price_before: str | None = None
     compare_at_price: str | None = None
     category: str | None = None
+    option: str | None = None
 
 
 class Report(msgspec.Struct, frozen=True):

@@ -4,6 +4,7 @@ import { UNTRACKED_STOCK } from "../../../generated/constants.js";
 import { h } from "../../lib/dom.js";
 import { decimals, formatDateTime, formatInteger, formatMoney, plural } from "../../lib/format.js";
 import { parseAmount } from "../../lib/input.js";
+import { variantName } from "../items/item_values.js";
 import { icon } from "../widgets/icons.js";
 import { capitalise } from "../widgets/words.js";
 import { encodingLabel } from "./import_encodings.js";
@@ -230,7 +231,7 @@ export function itemsTable({ items, added, changed }) {
         "tbody",
         {},
         items.map((item) => {
-          const { id, name, stock, stock_before: stockBefore, change, hidden } = item;
+          const { id, stock, stock_before: stockBefore, change, hidden } = item;
           const [label, tone] = CHANGES[change];
           return h(
             "tr",
@@ -238,7 +239,7 @@ export function itemsTable({ items, added, changed }) {
             h(
               "th",
               { scope: "row", class: "wrap-anywhere" },
-              h("bdi", {}, name),
+              h("bdi", {}, variantName(item)),
               h("div", { class: "item-id mono" }, id),
               item.category &&
                 h("div", { class: "muted small" }, "Category: ", h("bdi", {}, item.category)),
