@@ -16,7 +16,7 @@ const ORDERS_LISTED_MAX = 50;
 /**
  * Resolve to the notice, or to null if no such order is known.
  *
- * @param {import("../accounts/account.js").StaffAccount} account
+ * @param {{ hasPermission(name: string): boolean }} account
  * @param {() => void} onIssued
  */
 export async function uninvoicedNotice(account, onIssued) {

@@ -16,8 +16,9 @@ import { OrderForm } from "./new_order_form.js";
 import { Scanner } from "./scanner.js";
 
 /**
- * @typedef {{ shop: { info: Api.ShopInfo }, account: any, countries: Map<string, string>, mayCharge: boolean,
- *   seesHidden: boolean }} Context
+ * @typedef {{ user: string, hasPermission(name: string): boolean }} StaffAccount
+ * @typedef {{ shop: { info: Api.ShopInfo }, account: StaffAccount, countries: Map<string, string>,
+ *   mayCharge: boolean, seesHidden: boolean }} Context
  */
 
 /** @type {{ order: Api.Order, paidBy: string, notify: boolean } | null} A sale for the next form. */
@@ -34,7 +35,7 @@ export class NewOrder {
   #scanner = new Scanner(() => this.form.lines);
   #isDone = false;
 
-  constructor(/** @type {any} */ shop, /** @type {any} */ account) {
+  constructor(/** @type {any} */ shop, /** @type {StaffAccount} */ account) {
     const mayCharge = account.hasPermission("payments");
     const seesHidden = account.hasPermission("catalogue");
     this.context = { shop, account, mayCharge, seesHidden, countries: new Map() };

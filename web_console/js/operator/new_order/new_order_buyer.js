@@ -157,7 +157,9 @@ function postal(/** @type {string} */ argument, /** @type {Context} */ { countri
     [line1, line2],
     [postcode, city, region, typedRegion],
   ];
-  const show = (/** @type {any} */ address = { country: shop.info.country }) => {
+  const show = (
+    /** @type {Record<string, unknown>} */ address = { country: shop.info.country },
+  ) => {
     for (const field of [...texts, country, region])
       field.showValue(address[field.name.split(".")[1]]);
     typedRegion.showValue("");

@@ -113,7 +113,7 @@ export function openExchangeDialog(order, context) {
     const gone = exchanged.filter(({ item }) => item === line.item);
     const left = gone.reduce((rest, { quantity }) => Math.max(0, rest - quantity), line.left);
     returned.add(line, ` · ${formatInteger(left)} left to exchange`, left);
-    if (!line || line.texts) returned.element.append(h("div", {}, textList(line, false)));
+    if (line.texts) returned.element.append(h("div", {}, textList(line, false)));
   }
   const personal = order.lines.filter((line) => line.texts);
   const returnedTexts = () =>

@@ -38,7 +38,7 @@ export const PAID_BY = {
 };
 
 /** Return whether the customer collects an order. */
-export function isPickup({ shipping_method: method }) {
+export function isPickup(/** @type {Api.Order} */ { shipping_method: method }) {
   return Boolean(method?.pickup);
 }
 
@@ -74,12 +74,12 @@ function holdLabel({ held_by: holders }) {
 }
 
 /** Return whether the shop refuses to pack or ship an order. */
-export function isBlocked({ refunding, held_by: holders }) {
+export function isBlocked(/** @type {Api.Order} */ { refunding, held_by: holders }) {
   return Boolean(refunding || holders);
 }
 
 /** Return whether the customer's bank has taken back an order's payment, or may do so. */
-export function isDisputed({ disputes = [] }) {
+export function isDisputed(/** @type {Api.Order} */ { disputes = [] }) {
   return disputes.some(({ status }) => status !== "won");
 }
 

@@ -36,10 +36,9 @@ const OUTCOMES = {
 
 /**
  * Return why the server leaves an order out of the address file, as far as the order shows it.
- * @param {any} order
+ * @param {Api.Order} order
  */
 function reasonLeftOut(order) {
-  /** @type {{ status: string, delivery: string, total: number, refunds?: { amount: number }[] }} */
   const { status, delivery, total, refunds = [] } = order;
   if (status === "cancelled" || delivery === "returned") return "Cancelled or returned";
   if (status === "unpaid") return "Unpaid";
@@ -48,7 +47,7 @@ function reasonLeftOut(order) {
     if (order.payment?.test) return "Test payment";
     if (order.exchange_problem) return "Unsettled exchange";
     const refunded = refunds.reduce((sum, { amount }) => sum + amount, 0);
-    if (total > 0 && refunded >= total) return "Refunded";
+    if (total && refunded >= total) return "Refunded";
   }
   if (isPickup(order)) return "Pickup";
   return order.address || order.contact?.address ? null : "No address";
@@ -56,7 +55,7 @@ function reasonLeftOut(order) {
 
 /**
  * Create the warning that names the orders which the address file leaves out.
- * @param {any[]} orders
+ * @param {Api.Order[]} orders
  */
 function leftOutWarning(orders) {
   const sentences = [...new Set(orders.map(reasonLeftOut))].map(
@@ -67,7 +66,7 @@ function leftOutWarning(orders) {
 
 /**
  * Open the dialog that downloads the selected orders or, without any, the orders to pack.
- * @param {any[]} selected
+ * @param {Api.Order[]} selected
  * @param {string} method the id of the shipping method that the list is filtered by, if any
  * @param {Set<string>} withdrawn the ids of the orders that have an open withdrawal
  */
@@ -132,6 +131,7 @@ export class TrackingUpload {
    */
   async #send(content, query) {
     const path = `/shipments.csv?${new URLSearchParams(query)}`;
+    /** @type {Api.ShipmentReport & { question?: string }} */
     const report = await upload(path, content).catch((error) => {
       if (!(error instanceof ApiError && error.details.columns)) throw error;
       return { ...error.details, question: error.message };
@@ -145,7 +145,7 @@ export class TrackingUpload {
     const titles = Object.entries(report.columns).map(([id, title]) => [id, `${id}: ${title}`]);
     const fields = Object.entries(COLUMNS).map(([name, label]) => {
       const field = new SelectField(name, label, [[undefined, "Choose …"], ...titles]);
-      field.showValue(report[name]);
+      field.showValue(report[/** @type {keyof typeof COLUMNS} */ (name)]);
       field.input.onchange = () =>
         this.file.run(field.input, async () => {
           await this.#send(content, { ...query, [name]: field.value ?? "" });
@@ -169,7 +169,7 @@ export class TrackingUpload {
 
 /**
  * Warn of open withdrawals from the orders that a file would ship.
- * @param {{ rows: Record<string, any>[] }} report
+ * @param {Api.ShipmentReport} report
  */
 async function withdrawalWarnings({ rows }) {
   const shipping = rows.filter(({ outcome }) => outcome === "ship");
@@ -188,7 +188,7 @@ function lines(...texts) {
 
 /**
  * Create the table of a file's rows, starting with those that need attention.
- * @param {{ rows: Record<string, any>[], imported: boolean }} report
+ * @param {Api.ShipmentReport} report
  */
 function parcelTable({ rows, imported }) {
   const cells = Object.entries(OUTCOMES).flatMap(([name, [tone, before, after]]) =>

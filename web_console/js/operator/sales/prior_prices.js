@@ -55,7 +55,7 @@ export function sizeWarning({ large_during_sales: isLarge }) {
   );
 }
 
-/** @param {{ shop: Shop, account: import("../accounts/account.js").StaffAccount }} context */
+/** @param {{ shop: Shop, account: { hasPermission(name: string): boolean } }} context */
 export function reductionsSection({ shop, account }) {
   const field = new CheckboxField("prior_prices", "Show the lowest price of the previous 30 days", {
     hint: "It replaces the struck-through price. If it is not higher, no reduction is shown.",
