@@ -6,6 +6,7 @@ import { h, setChildren } from "../lib/dom.js";
 import { plural } from "../lib/format.js";
 import { needsSeries, noSeriesRow } from "./books/books_notices.js";
 import { findOrders } from "./orders/order_api.js";
+import { UnsettledExchanges } from "./orders/order_copies.js";
 import { isPreorderHold } from "./orders/order_labels.js";
 import { backlogNotice, undeliveredNotice } from "./orders/undelivered_mail.js";
 import { openWithdrawalsNotice } from "./orders/withdrawals.js";
@@ -29,7 +30,12 @@ export class TodoCard {
     this.account = account;
     /** @type {PreorderCard} */
     this.preorders = new PreorderCard(shop, account, () => this.preorders.showReminders());
-    this.notices = [openWithdrawalsNotice(), undeliveredNotice(shop), backlogNotice()];
+    this.notices = [
+      openWithdrawalsNotice(),
+      new UnsettledExchanges(),
+      undeliveredNotice(shop),
+      backlogNotice(),
+    ];
     this.element = h(
       "section",
       { class: "card todo-list", "aria-labelledby": "todo-title" },

@@ -3,6 +3,7 @@
 import { ApiError, api } from "../../lib/api.js";
 import { normaliseText, parseInteger } from "../../lib/input.js";
 import { describeChange } from "./order_labels.js";
+import { listUnmatchedPayments } from "./unmatched_payments.js";
 
 const NUMBER_PREFIX = /^(order ?)?(n[or]\.?|№)? ?#?/i;
 
@@ -47,13 +48,16 @@ async function findText(filters) {
   return text && text !== filters.text ? find({ ...filters, text }) : page;
 }
 
-/** Resolve to the number of orders that each filter lists, for the filters that mean work. */
-export async function countOrders() {
-  const counts = await api("GET", "/order-counts");
+/** Resolve to the number of entries that each filter lists, for the filters that mean work. */
+export async function countOrders(account) {
+  const [counts, unmatched] = await Promise.all([
+    api("GET", "/order-counts"),
+    listUnmatchedPayments(account),
+  ]);
   return {
     "to-pack": counts.to_pack,
     packed: counts.packed,
-    "pay-back": counts.refunds_due,
+    "pay-back": counts.refunds_due + unmatched.length,
     "on-hold": counts.on_hold,
     unpaid: counts.unpaid,
   };

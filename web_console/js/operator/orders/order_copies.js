@@ -128,7 +128,7 @@ export function exchangeNotices(order, original = { id: order.staff_entry?.copie
   return [warningNotice(title, text, view(original)), ...notices];
 }
 
-/** The notice above the order list that links to the exchanges with a problem. */
+/** The to-do row that links to the exchanges with a problem. */
 export class UnsettledExchanges {
   element = h("div", { hidden: true });
   #shownSignature = "";

@@ -29,6 +29,7 @@ const STOCK_CHANGE_DELAY_MS = 1_000;
 const RETRY_MS = 2_000;
 const SEARCH_DELAY_MS = 300;
 const DEFAULT_FILTER = "to-pack";
+const PHONE = matchMedia("(max-width: 39.99rem)");
 const REFUND_FILTER = "pay-back";
 const UNAVAILABLE =
   "Orders cannot be listed because part of the shop is not responding. They will appear when it " +
@@ -59,7 +60,7 @@ export class Orders {
     this.periodText = h("span", {});
     this.allDatesLink = h("a", {}, "Show all dates");
     this.periodNotice = h("p", { class: "row-s" }, this.periodText, this.allDatesLink);
-    this.unmatched = new UnmatchedPayments(shop, account);
+    this.unmatched = new UnmatchedPayments(shop, account, () => this.#loadCounts());
     this.pages = new OrderPages();
     const filters = Object.entries(FILTERS).map(([name, [label]]) => [name, label]);
     this.tabs = new FilterTabs("Filter orders", filters);
@@ -118,13 +119,13 @@ export class Orders {
     this.mainButton = h("a", { class: "button primary", href: "#new-order" }, "New order");
     this.withdrawalsLink = h("a", { class: "button", href: "#withdrawals" }, "Withdrawals");
     const exportButton = button("Export …", () => exportOrders(this.shop, this.filter));
-    this.actions = h(
-      "div",
-      { class: "row-s order-list-actions" },
-      this.mainButton,
-      h("div", { class: "row-s label-actions" }, download, upload),
-      new MoreMenu([this.withdrawalsLink, exportButton]).element,
-    );
+    const labels = h("div", { class: "row-s label-actions" }, download, upload);
+    const menu = new MoreMenu([this.withdrawalsLink, exportButton]).element;
+    this.actions = h("div", { class: "row-s order-list-actions" }, this.mainButton, menu);
+    // On a phone, the label buttons get a line below the menu. CSS could not make Tab follow that.
+    const placeLabels = () => (PHONE.matches ? menu.after(labels) : menu.before(labels));
+    PHONE.addEventListener("change", placeLabels);
+    placeLabels();
   }
 
   #drawSettings() {
@@ -300,7 +301,7 @@ export class Orders {
   async #loadCounts() {
     const isOutdated = this.#countLoads.start();
     const isPartial = this.text || this.method || this.period || this.pages.missingShards.length;
-    const counts = isPartial ? null : await attempt(countOrders);
+    const counts = isPartial ? null : await attempt(() => countOrders(this.account));
     if (!isOutdated()) this.tabs.showCounts(counts ?? {});
   }
 

@@ -78,8 +78,8 @@ export class UnmatchedPayments {
   element = h("div", {});
   #shownSignature = "";
 
-  constructor(shop, account) {
-    Object.assign(this, { shop, account });
+  constructor(shop, account, onResolved = () => {}) {
+    Object.assign(this, { shop, account, onResolved });
   }
 
   async load() {
@@ -144,6 +144,7 @@ export class UnmatchedPayments {
       done: () => {
         toast("Payment marked as refunded.");
         this.load();
+        this.onResolved();
       },
     });
   }
