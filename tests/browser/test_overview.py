@@ -26,7 +26,12 @@ def test_only_work_is_amber(busy: BusyShop) -> None:
     todos = page.get_by_role("region", name="To do")
     expect(todos).to_contain_text("1 order awaiting goods")
     expect(todos.locator(".todo-line:has(.warn) strong")).to_have_text(
-        ["1 open withdrawal", "1 email was not delivered", "1 order on hold"]
+        [
+            "1 open withdrawal",
+            "1 unsettled exchange",
+            "1 email was not delivered",
+            "1 order on hold",
+        ]
     )
     expect(page.get_by_role("list", name="Key figures")).to_be_in_viewport(ratio=1)
 
