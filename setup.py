@@ -13,6 +13,8 @@ HERE = Path(__file__).resolve().parent
 # A path in the repository -> its place inside the installed package.
 EXTRA = {
     "web_console": "web_console",
+    "docs": "docs",
+    "CHANGELOG.md": "CHANGELOG.md",
     "cartnet.ini": "cartnet.ini",
     "deploy/cartnet.service": "deploy/cartnet.service",
 }

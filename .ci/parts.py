@@ -64,7 +64,7 @@ def under(top: str, folders: str) -> tuple[str, ...]:
 
 
 def pages(names: str) -> tuple[str, ...]:
-    """Return the paths of the named pages of the manual."""
+    """Return patterns for the named pages of the manual, such as ``operator/*``."""
     return tuple(f"docs/{name}.md" for name in names.split())
 
 
@@ -86,8 +86,8 @@ WHEEL_TESTS: Final = (
 
 NOT_SIMULATED: Final = (*TEST_MODULES, *BROWSER_CODE)
 
-README: Final = ("README.md",)
-"""pip puts the README into the package, so a part that installs cartnet reads it."""
+SHIPPED: Final = ("README.md", "CHANGELOG.md", "docs/*")
+"""The packaged prose, which a part reads if it installs cartnet or opens the manual."""
 
 PARTS: Final = {
     # ruff also formats the Python examples in Markdown files.
@@ -98,43 +98,43 @@ PARTS: Final = {
     "unit": Part(
         under("tests", "base benchmark config importer ops replication server shop")
         + under("tests", "supervisor tools verification web"),
-        prose=pages("api certificates limits monitoring repair settings"),
+        prose=SHIPPED,
     ),
-    "coverage": Part(command=(".ci/coverage",), prose=pages("settings"), unread=()),
+    "coverage": Part(
+        command=(".ci/coverage",), prose=pages("reference/settings"), unread=()
+    ),
     "simulator": Part(("tests/simulator/*",), MUTANTS),
     "mutants": Part(MUTANTS, unread=NOT_SIMULATED),
     "seeds": Part(command=(".ci/seeds",), unread=NOT_SIMULATED),
-    "postgres": Part(("tests/postgres/*",), prose=pages("postgresql")),
+    "postgres": Part(("tests/postgres/*",), prose=pages("operator/postgresql")),
     "upgrades": Part(("tests/released/*",), FORMATS + PROGRAMS),
     "programs": Part(PROGRAMS),
     "processes": Part(
         ("tests/system/test_*", *under("tests/system", "shards")),
         OPENAPI,
-        prose=README + pages("extending guide-developer guide-operator members"),
+        prose=SHIPPED,
     ),
     "faults": Part(
         under("tests/system", "faults backups"),
-        prose=README + pages("guide-operator repair"),
+        prose=SHIPPED,
     ),
     "selling": Part(under("tests/system", "shop clients")),
     "hosts": Part(
         under("tests/system", "hosts"),
-        prose=README + pages("certificates deployment guide-operator"),
+        prose=SHIPPED,
     ),
     "openapi": Part(OPENAPI),
-    "storefront": Part(STOREFRONT, prose=pages("storefront")),
+    "storefront": Part(STOREFRONT, prose=pages("integrator/themes")),
     "console": Part(CONSOLE),
-    "operator": Part(("tests/browser/*",), STOREFRONT + CONSOLE),
+    "operator": Part(("tests/browser/*",), STOREFRONT + CONSOLE, prose=SHIPPED),
     "wheel": Part(
         command=(".ci/wheel", "-n2", "--no-skips", *WHEEL_TESTS),
-        prose=README,
+        prose=SHIPPED,
         unread=(),
     ),
     "newest": Part(
         command=(".ci/newest",),
-        prose=README
-        + pages("api certificates commands deployment extending guide-developer")
-        + pages("limits monitoring protocol settings"),
+        prose=SHIPPED,
         unread=(),
         valid_days=7,
     ),

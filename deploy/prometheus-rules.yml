@@ -1,5 +1,5 @@
 # Alerting rules for Prometheus 2.42 or later. List this file under `rule_files`, and
-# scrape every host's /metrics as the job `cartnet`. docs/monitoring.md has the details.
+# scrape every host's /metrics as the job `cartnet`. See docs/operator/monitoring.md.
 #
 # Each web server reports the whole shop, so the rules drop the label `instance`. To
 # monitor several shops, give their targets a label that tells them apart.

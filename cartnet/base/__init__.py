@@ -8,6 +8,7 @@ Read in this order::
     environment.py     interfaces to the clock, randomness, network, disk and threads
     stripe_api.py      the part of Stripe's API that the shop uses
     resources.py       finds the files that ship with the package
+    manual.py          lets messages refer to the manual
     timeouts.py        timeouts, sleeps, backoff and concurrency for Deferreds
     child_process.py   starts child processes with limited memory
     worker_process.py  runs functions in such a child, one call at a time

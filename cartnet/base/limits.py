@@ -1,8 +1,8 @@
 """Size, count and time limits that several modules share.
 
 A limit that only one module uses is defined in that module, unless an assertion at the
-end of this file relates it to another limit. ``docs/limits.md`` lists the limits that
-users can reach.
+end of this file relates it to another limit. ``docs/reference/limits.md`` lists the
+limits that users can reach.
 
 A name gives the unit, and ends in ``_MAX`` or ``_MIN`` if the value is a bound.
 """

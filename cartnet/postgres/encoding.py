@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
+from cartnet.base.manual import cite_manual
+
 if TYPE_CHECKING:
     from psycopg import Connection
 
@@ -12,7 +14,8 @@ UNCHECKED: Final = "SQL_ASCII"
 
 REMEDY: Final = (
     "Stop cartnet, copy the database into a new one with the encoding UTF8, and name"
-    " that one in [cluster] engine. See `Encoding` in docs/postgresql.md."
+    " that one in [cluster] engine."
+    f" See {cite_manual('operator/postgresql', 'Encoding')}."
 )
 
 

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 from psycopg import OperationalError, errors
 
 from cartnet.base.errors import ApiError
+from cartnet.base.manual import cite_manual
 from cartnet.postgres.connection import DatabaseLost, Unprepared
 from cartnet.postgres.transaction import BEGIN_READ, BEGIN_WRITE, Transaction
 from cartnet.shop.search.patterns import BOUNDARY, word_expression
@@ -128,7 +129,8 @@ class DatabaseIndex:
         if not usable:
             self._logger.warn(
                 "the extension pg_trgm cannot be created, so searching a large"
-                " catalogue is slow; see docs/search.md"
+                " catalogue is slow; see {section}",
+                section=cite_manual("operator/postgresql", "Search"),
             )
             return
         for column in ("title", "words"):

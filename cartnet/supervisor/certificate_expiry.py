@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from twisted.application.internet import TimerService
 
+from cartnet.base.manual import cite_manual
 from cartnet.config.placement import ProcessPlan
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint, tls_files
 from cartnet.replication.rpc.tls.pem import for_replica, read_certificates
@@ -135,7 +136,8 @@ def _warning(expiry: Expiry, now: float) -> str:
         case "authority":
             return (
                 f"the authority {expiry.name} {when}, and with it every certificate"
-                " that it issued: replace it as docs/certificates.md describes"
+                " that it issued: replace it, following"
+                f" {cite_manual('operator/certificates', 'Replacing the authority')}"
             )
         case "replica":
             return f"the certificate of {expiry.name} {when}: renew it"

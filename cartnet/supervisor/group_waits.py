@@ -14,6 +14,7 @@ from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.wait_notice import WaitNotice
+from cartnet.base.manual import cite_manual
 from cartnet.base.timeouts import gather, pause
 from cartnet.replication.client.link import (
     NO_ANSWER,
@@ -40,7 +41,7 @@ if TYPE_CHECKING:
 WAIT_CHECK_SECONDS: Final = 1.0
 """The pause between two checks that every group has a leader."""
 
-_RENEW: Final = "Renew it as docs/certificates.md describes."
+_RENEW: Final = f"Renew it: see {cite_manual('operator/certificates', 'Renewing')}."
 _ADVICE: Final = {
     NOT_RUNNING: "Start the missing replicas.",
     NO_ANSWER: "Check the network and the hosts' load.",
@@ -143,7 +144,8 @@ def _explain(group: Group, replies: Mapping[str, Status | str]) -> str:
         if isinstance(reply, str):
             absent[reply].append(f"{member.name} at {member.address}")
         elif reply.stopped:
-            return f"the group has stopped: {reply.stopped}. See docs/repair.md."
+            section = cite_manual("operator/repair", "Repairing a stopped group")
+            return f"the group has stopped: {reply.stopped}. See {section}."
         else:
             running.append(member.name)
     needed, names = majority(len(group.voters)), ", ".join(running)

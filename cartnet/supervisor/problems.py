@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import msgspec
 
 from cartnet.base import versions
+from cartnet.base.manual import cite_manual
 from cartnet.config.notifications import PREFIX
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.topology import describe_group
@@ -48,7 +49,7 @@ KINDS: Final = {
     "group": Kind(
         "a part of the shop is down",
         "Start the group's replicas, and check the network between them. If it has "
-        "stopped, see docs/repair.md.",
+        f"stopped, see {cite_manual('operator/repair', 'Repairing a stopped group')}.",
     ),
     "address": Kind(
         "customers cannot reach the shop",
@@ -64,7 +65,8 @@ KINDS: Final = {
     ),
     "recovery_warning": Kind(
         "a recovery has discarded writes",
-        "They may include orders. See `Writes that were set aside` in docs/members.md."
+        "They may include orders. See"
+        f" {cite_manual('operator/recovery', 'Writes that were set aside')}."
         " This problem ends when you move the file out of the data folder.",
         is_notice=True,
     ),
@@ -125,7 +127,8 @@ KINDS: Final = {
         "there is a warning about the off-site backup", "", is_notice=True
     ),
     "certificate": Kind(
-        "a certificate expires", "Renew it as docs/certificates.md describes."
+        "a certificate expires",
+        f"Renew it: see {cite_manual('operator/certificates', 'Renewing')}.",
     ),
 }
 """The kinds of problem, most urgent first. Their names are labels in ``/metrics``."""

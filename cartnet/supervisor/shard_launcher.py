@@ -13,6 +13,7 @@ from twisted.internet.defer import Deferred, DeferredList, DeferredLock
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
+from cartnet.base.manual import cite_manual
 from cartnet.replication.cluster.address import split
 from cartnet.replication.storage.claims import discard_if_unformed
 from cartnet.replication.storage.owner import Owner
@@ -140,8 +141,8 @@ class ShardLauncher:
                 self._logger,
                 f"{missing} and no leader to copy them from, so {names} cannot start"
                 " yet. Start the shard's other replicas, or stop cartnet and put the"
-                " files back. If they are gone, see `A group without data` in"
-                " docs/repair.md",
+                " files back. If they are gone, see"
+                f" {cite_manual('operator/repair', 'A group without data')}",
             )
         if self._retry is None or not self._retry.active():
             self._retry = self._clock.callLater(LEADER_RETRY_SECONDS, self._on_change)

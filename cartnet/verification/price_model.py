@@ -1,4 +1,4 @@
-"""A reference model of prices, written from ``docs/prices.md`` with exact fractions.
+"""A reference model of prices, written from the manual with exact fractions.
 
 It shares no code with the shop. Items, sales, codes and settings are dicts with the
 field names of the API. An item has its stored prices, unless a function says otherwise.

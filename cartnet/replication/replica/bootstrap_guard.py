@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, Final, TypeAlias
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import ApiError
+from cartnet.base.manual import cite_manual
 from cartnet.base.timeouts import pause
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.replica.bootstrap import Veto
@@ -169,7 +170,9 @@ class BootstrapGuard:
             f"no replica has the group's data, but {evidence}. Stop cartnet, then "
             f"{way_back}, or move the data folder away and run `cartnet restore`, "
             "which rolls back all groups. Starting the group empty harms the other "
-            "groups too, so read docs/repair.md before you create the file "
+            "groups too, so read "
+            f"{cite_manual('operator/repair', 'A group without data')} "
+            "before you create the file "
             f"{traces.start_empty_file}"
         )
 

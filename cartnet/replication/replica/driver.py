@@ -18,6 +18,7 @@ from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, APPLY_BYTES_MAX
+from cartnet.base.manual import cite_manual
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import NotInMemory, Tables
 from cartnet.replication.raft.follower import Follower
@@ -387,7 +388,8 @@ class Driver:
                 "replica's log were committed, but the other replicas run on "
                 "older copies of their database files that lack them. The "
                 "group continues without these entries; to continue from this "
-                "file instead, see `Copying replica files` in docs/backups.md"
+                "file instead, see "
+                f"{cite_manual('operator/recovery', 'Copying replica files')}"
             )
         if self.raft.has_diverged:
             raise OutdatedDatabase(

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 from cartnet.base import versions
 from cartnet.base.limits import TICK_SECONDS
 from cartnet.base.logs.latencies import milliseconds
+from cartnet.base.manual import cite_manual
 from cartnet.replication.raft.candidate import Candidate, PreCandidate
 from cartnet.replication.raft.follower import Follower
 from cartnet.replication.raft.leader import Leader
@@ -42,7 +43,9 @@ _ROLES: Final[dict[type[Any], Role]] = {
     Leader: "leader",
 }
 
-_REPAIR_HINT: Final = "see `Repairing a stopped group` in docs/repair.md"
+_REPAIR_HINT: Final = (
+    f"see {cite_manual('operator/repair', 'Repairing a stopped group')}"
+)
 _STOPPED_TICKS: Final = round(QUORUM_LOST_WARNING_SECONDS / TICK_SECONDS)
 
 

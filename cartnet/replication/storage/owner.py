@@ -16,6 +16,7 @@ import msgspec
 
 from cartnet import __version__
 from cartnet.base import versions
+from cartnet.base.manual import cite_manual
 from cartnet.replication.raft.messages import ClusterConfiguration, Incarnation
 from cartnet.replication.storage.journal import Damaged, checksum
 
@@ -240,7 +241,8 @@ def check(cursor: Cursor, owner: Owner, path: str) -> None:
         raise StartError(
             f"{path} has the additions of cartnet {meta['release']}, which this "
             f"release ({__version__}) does not know: start the replica with that code,"
-            " or undo its change as docs/extending.md describes"
+            " or undo its change; see"
+            f" {cite_manual('developer/extending', 'Undoing a change')}"
         )
     actual = (meta["replica"], meta["group"], meta["cluster"])
     expected = (owner.replica, owner.group, owner.cluster)
@@ -333,7 +335,8 @@ def _unsupported_format(path: str, file_format: str, release: str | None) -> Sta
     """
     maker = "the release that made it"
     if release is not None:
-        maker = f"cartnet {release}, or go back as docs/upgrading.md describes"
+        section = cite_manual("operator/upgrading", "Going back")
+        maker = f"cartnet {release}, or go back as {section} describes"
     return StartError(
         f"{path} has format {file_format}, but this release ({__version__}) "
         f"reads formats {versions.FIRST} to {versions.NEWEST}: start the "

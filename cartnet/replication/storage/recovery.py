@@ -10,6 +10,7 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.base.limits import ENTRIES_LOST_MAX, ENTRIES_PER_SECOND_MAX
+from cartnet.base.manual import cite_manual
 from cartnet.replication.cluster.topology import count_slots
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
@@ -99,8 +100,8 @@ def force_single_voter(
     if group.version(Tables(cursor)) < versions.V6_MEMBERSHIP:
         raise StartError(
             f"cannot recover from {name}: its tables have a format version "
-            f"below {versions.V6_MEMBERSHIP}; see `Repairing a stopped group` "
-            "in docs/repair.md"
+            f"below {versions.V6_MEMBERSHIP}; see "
+            f"{cite_manual('operator/repair', 'Repairing a stopped group')}"
         )
     tables, founders = Tables(cursor), owner.founders(meta)
     for entry in list(journal.unapplied(cursor)):

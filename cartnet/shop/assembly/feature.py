@@ -42,7 +42,7 @@ if TYPE_CHECKING:
     from cartnet.shop.shards.keeper import MapKeeper
 
 Topic = Literal["shopping", "accounts", "catalogue", "orders", "settings"]
-"""The topic under which docs/protocol.md lists a feature's calls."""
+"""The topic under which the manual's reference lists a feature's calls."""
 
 
 @dataclass(frozen=True)

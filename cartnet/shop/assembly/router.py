@@ -135,7 +135,7 @@ class Router:
             self._routed[name] = call, limits.wrap(name, audit.wrap(call, route))
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Handle one request. Errors have one of the codes in ``docs/protocol.md``."""
+        """Handle one request. Errors have one of the documented codes."""
         routed = self._routed.get(request.call)
         if routed is None:
             return fail(ApiError("bad_request", f"there is no call {request.call!r}"))

@@ -11,6 +11,7 @@ from twisted.internet.task import deferLater
 from cartnet.base import versions
 from cartnet.base.disk_room import DiskRoom
 from cartnet.base.errors import ApiError
+from cartnet.base.manual import cite_manual
 from cartnet.ops.backups.archive import (
     BackupWriter,
     open_backup,
@@ -205,7 +206,8 @@ async def _require_answer(shop: RunningShop) -> None:
         "is the cluster running? To back up a stopped cluster's files, use --data DIR"
     )
     if expiries:
-        advice = f"{expiries[0]}. Renew it as docs/certificates.md describes"
+        section = cite_manual("operator/certificates", "Renewing")
+        advice = f"{expiries[0]}. Renew it: see {section}"
     elif NoAnswer.REJECTING in replies.values():
         advice = (
             "does the cluster use the same [cluster] secret, name and TLS settings?"

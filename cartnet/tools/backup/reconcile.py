@@ -16,6 +16,7 @@ from cartnet.base.limits import (
     ORDER_NUMBERS_SKIPPED_MIN,
     ORDERS_PER_DAY_MAX,
 )
+from cartnet.base.manual import cite_manual
 from cartnet.replication.objects import group as groups
 from cartnet.replication.objects.group import GroupRow, group_id
 from cartnet.replication.storage.recovery import index_after_gap
@@ -58,13 +59,14 @@ if TYPE_CHECKING:
 DAY_SECONDS: Final = 24 * 3600
 
 INVOICED_TWICE: Final = (
-    "Recent sales may be invoiced twice: see `Invoices after a restore` in"
-    " docs/backups.md"
+    "Recent sales may be invoiced twice: see"
+    f" {cite_manual('operator/restoring', 'Invoices')}"
 )
 
 REVIEW_NOTE: Final = (
     f"Unpaid orders do not expire for {reviews.REVIEW_DAYS} days, or until you finish"
-    " the review on the operator's page: see `The review` in docs/backups.md"
+    " the review on the operator's page: see"
+    f" {cite_manual('operator/restoring', 'After a restore')}"
 )
 
 

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from cartnet.base.escapes import one_line
+from cartnet.base.manual import cite_manual
 from cartnet.ops.admin.format import columns
 from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.errors import ToolError
@@ -121,8 +122,8 @@ def run(
     yield (
         "Before you start them, stop the shop and run cartnet check on the files of "
         "all groups: it lists the orders and users that now exist in only one group. "
-        "Resolve those before the shop opens: see `Settling what was lost` in "
-        "docs/members.md"
+        "Resolve those before the shop opens: see "
+        f"{cite_manual('operator/recovery', 'Settling what was lost')}"
     )
 
 
@@ -165,7 +166,8 @@ def _choose(files: Sequence[SurvivingFile], source: str | None) -> SurvivingFile
     usable = [file for file in named if not file.problem]
     if not usable:
         advice = (
-            "restore a backup, or see `Repairing a stopped group` in docs/repair.md"
+            "restore a backup, or see "
+            f"{cite_manual('operator/repair', 'Repairing a stopped group')}"
             if all(file.problem for file in files)
             else "name an intact file, or leave --from out"
         )

@@ -14,6 +14,7 @@ from urllib.parse import urlsplit
 import msgspec
 from prometheus_client.parser import text_string_to_metric_families
 
+from cartnet.base.manual import cite_manual
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.topology import describe_group
 from cartnet.shop.api.responses import ShopId
@@ -135,7 +136,8 @@ def check_shop(configuration: Configuration, reactor: Any = None) -> Iterator[Fi
                 group = describe_group(name, "the group ").capitalize()
                 yield failed("shop", f"{group} has stopped: {reason}.")
         # Staff may be unable to log in to the operator's page.
-        yield from _list_problems(configuration, server, "See docs/monitoring.md.")
+        advice = f"See {cite_manual('reference/problems')}."
+        yield from _list_problems(configuration, server, advice)
     else:
         yield failed(
             "shop",

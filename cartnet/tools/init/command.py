@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+from cartnet.base.manual import cite_manual
 from cartnet.base.resources import resource
 from cartnet.config.configuration import load, parse
 from cartnet.config.demo_defaults import FILE_NAME
@@ -70,7 +71,8 @@ def run(parsed: argparse.Namespace, token_bytes: Callable[[int], bytes]) -> None
         else:
             _write_missing(folder, files)
     if parsed.source is not None:
-        print("\nContinue with 'Growing from one server' in docs/members.md.")
+        section = cite_manual("operator/cluster", "Growing from one server")
+        print(f"\nContinue with {section}.")
         return
     if parsed.hosts:
         _print_distribution(folder, parsed.hosts)

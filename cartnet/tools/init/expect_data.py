@@ -17,7 +17,8 @@ PLACEHOLDER: Final = """\
 """The lines of a new file that may be replaced. Files without them are never edited."""
 
 _SETTING: Final = """\
-# The shop has data, so an empty data folder must not open a new one (docs/repair.md).
+# The shop has data, so an empty data folder must not open a new one.
+# See docs/operator/repair.md.
 expect_data = yes"""
 
 ADVICE: Final = (

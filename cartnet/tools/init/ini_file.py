@@ -6,6 +6,7 @@ import re
 from base64 import b32encode
 from typing import TYPE_CHECKING, Final
 
+from cartnet.base.manual import cite_manual
 from cartnet.config.configuration import parse
 from cartnet.config.ini_text import with_line_feeds
 from cartnet.ops.errors import ToolError
@@ -16,7 +17,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
 _TEMPLATE: Final = """\
-# The configuration of {domain}. docs/configuration.md lists all keys.
+# The configuration of {domain}. docs/reference/configuration.md lists all keys.
 # Check each change with cartnet doctor, and then run: systemctl restart cartnet
 #
 # Keep a private, current copy of this file OFF THE SERVER, such as in a password
@@ -63,14 +64,15 @@ account_limit = all=600 checkout=10
 folder = /var/lib/cartnet/backups
 # The off-site backup is encrypted with this key, and cannot be read without it.
 encryption_key = {encryption_key}
-# To survive the loss of the server, name an S3-compatible bucket (docs/offsite.md).
+# To survive the loss of the server, name an S3-compatible bucket.
+# See docs/operator/backups.md.
 # bucket = s3://NAME/shop
 # endpoint = https://s3.example
 # region = auto
 # access_key = ...
 # secret_key = ...
 
-# The mail server for order confirmations and alerts (docs/mail.md).
+# The mail server for order confirmations and alerts (docs/operator/services.md).
 # [mail]
 # server = mail.example
 # user = shop@{domain}
@@ -79,13 +81,14 @@ encryption_key = {encryption_key}
 # owner = you@{domain}
 # unpaid_per_client = 30
 
-# Card payments (docs/payments.md).
+# Card payments (docs/operator/services.md).
 # [stripe]
 # secret_key = sk_live_...
 # webhook_secret = whsec_...
 
 # A dead server cannot send mail. cartnet requests this URL every minute while all is
-# well, so that a monitoring service can tell you when it stops (docs/monitoring.md).
+# well, so that a monitoring service can tell you when it stops.
+# See docs/operator/monitoring.md.
 # [alerts]
 # ping = https://monitor.example/...
 """
@@ -142,6 +145,7 @@ def for_hosts(text: str, source: str, hosts: Sequence[str]) -> str:
     if before.engine is not None or count != len(before.topology.groups):
         raise ToolError(
             f"{source} does not list exactly one replica for each group. Add hosts to"
-            " this shop with cartnet ctl add-replica, as docs/members.md describes."
+            " this shop with cartnet ctl add-replica: see"
+            f" {cite_manual('operator/cluster', 'Adding a replica')}."
         )
     return _CLUSTER.sub(with_tls, text)

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
+from cartnet.base.manual import cite_manual
 from cartnet.ops import ctl
 from cartnet.ops.backups.offsite.bucket import open_bucket, require_settings
 from cartnet.ops.backups.offsite.encryption import Cipher
@@ -137,7 +138,7 @@ def require_server(folder: Path) -> None:
     if not PROGRAM.exists():
         raise ToolError(
             f"The service runs cartnet from {PROGRAM.parents[1]}, but it is not there."
-            " Install it as docs/guide-operator.md describes."
+            f" Install it as {cite_manual('operator/README', 'Installing')} describes."
         )
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from cartnet.base.manual import cite_manual
 from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.output import Progress, count
 from cartnet.ops.replica_files import no_files_error
@@ -105,8 +106,8 @@ def _check_majority(
     if len(names) - len(lost) < majority(len(names)):
         section.problems.append(
             f"{describe_group(group.name)} has lost its majority: the files of"
-            f" {', '.join(lost)} are missing or new; see `Repairing a stopped group`"
-            " in docs/repair.md"
+            f" {', '.join(lost)} are missing or new; see"
+            f" {cite_manual('operator/repair', 'Repairing a stopped group')}"
         )
     elif len(admitted) < majority(len(names)):
         section.notes.append(

@@ -1,6 +1,6 @@
 """Checks that carts, usernames and the inventory are linearizable (guarantee S5).
 
-The sequential models here follow ``docs/protocol.md`` and share no code with the shop.
+The sequential models here follow the manual and share no code with the shop.
 An operation that was definitely not executed is left out. An operation with an unknown
 outcome may take effect at any time after its invocation, or never. No workload
 sets a stock of ``STOCK_MAX``, so that value stands for stock that is not tracked.

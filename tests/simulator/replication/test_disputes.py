@@ -87,7 +87,7 @@ class DisputeTests(DisputeCase):
         (line, *_) = [each for each in self.cluster.logs.lines if "stopped:" in each]
         for name in self.names:
             self.assertRegex(line, f"{name} has [0-9a-f]{{16}}")
-        self.assertIn("docs/repair.md", line)
+        self.assertIn("docs/operator/repair.md", line)
         self.assertEqual(self.logged_by(REBUILDS), [])
 
     def test_new_leader(self) -> None:
