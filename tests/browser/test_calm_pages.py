@@ -44,6 +44,7 @@ def test_every_view_has_few_buttons(browsers: Browsers, shop: ShopHelper) -> Non
         order = customer.call("checkout", {"contact": contact})
     details = (f"people/{user}", f"orders/{order['id']}")
     page = open_page(browsers, shop)
+    browsers.allow_error("404.*feed-report")  # This shop has no feed.
     crowded = {}
     for view in (*VIEWS, *SETTINGS_VIEWS, *SUBPAGES, *details):
         page.goto(f"/operator#{view}")

@@ -36,6 +36,16 @@ def test_only_work_is_amber(busy: BusyShop) -> None:
     expect(page.get_by_role("list", name="Key figures")).to_be_in_viewport(ratio=1)
 
 
+def test_newer_preorders_do_not_hide_a_hold(busy: BusyShop) -> None:
+    page = open_page(busy.browsers, busy.shop, "items")
+    page.route(
+        "**/orders/search?on_hold=*",
+        lambda route: route.continue_(url=f"{route.request.url}&limit=1"),
+    )
+    page.goto("/operator#sales")
+    expect(page.get_by_text("1 order on hold", exact=True)).to_be_visible()
+
+
 def test_dismissed_mail_returns_with_the_next_refusal(busy: BusyShop) -> None:
     page = open_page(busy.browsers, busy.shop, "sales", width=390)
     row = page.get_by_text("1 email was not delivered")

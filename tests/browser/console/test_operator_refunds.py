@@ -130,7 +130,10 @@ def test_print_documents(browsers: Browsers, shop: ShopHelper) -> None:
         "Print credit note": ("Credit note INV-", "Jörg Müller", "€68.87"),
         "Print packing slip": ("Parcel", "REFUNDED: DO NOT SHIP"),
     }.items():
-        page.get_by_role("button", name=button).click()
+        if button == "Print packing slip":
+            click_action(page, button)
+        else:
+            page.get_by_role("button", name=button).click()
         page.emulate_media(media="print")
         expect(page.locator("body")).to_contain_text(texts[0], use_inner_text=True)
         printed = page.locator("body").inner_text()

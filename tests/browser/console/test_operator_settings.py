@@ -286,7 +286,7 @@ def test_stripe_switch_says_what_is_missing_and_blocks_nothing(
 
     expect(stripe).not_to_be_checked()
     expect(section(page, "Payment")).to_contain_text(
-        "Card payments need a [stripe] section in cartnet.ini."
+        "ask whoever runs your server to connect your Stripe account"
     )
     assert saved(shop)["payment_methods"] == [{"id": "on_delivery"}]
 

@@ -83,6 +83,12 @@ def test_three_orders_fit_on_a_phone_below_the_warnings(page):
     expect(page.get_by_role("link", name="Upload tracking")).to_be_in_viewport()
 
 
+def test_current_tab_stays_in_view_on_a_phone(busy):
+    with open_page(busy.browsers, busy.shop, "orders?show=all", width=390) as page:
+        expect(tab(page, "To pack 7")).to_be_visible()
+        expect(tab(page, "All")).to_be_in_viewport(ratio=0.99)
+
+
 def test_accessibility(page):
     tab(page, "All").click()
     page.get_by_label("14 orders").check()

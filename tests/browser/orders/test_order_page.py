@@ -28,7 +28,8 @@ def pay(shop, order):
 
 
 def test_buttons_follow_the_order(browsers, shop):
-    page = open_order(browsers, shop, place_order(shop))
+    order = place_order(shop)
+    page = open_order(browsers, shop, order)
     buttons = page.get_by_role("group", name="Actions").get_by_role("button")
     rest = ["Mark as shipped …", "Print packing slip", "More"]
     expect(buttons).to_have_text(["Mark as packed", *rest])
@@ -46,6 +47,25 @@ def test_buttons_follow_the_order(browsers, shop):
     expect(buttons).to_have_text(["Refund …", "Exchange …", "More"])
     buttons.last.click()
     check_accessibility(page)
+
+    line = {"item": order["lines"][0]["item"], "quantity": 1}
+    shop.operator.call("refund_order", {"order": order["id"], "lines": [line]})
+    expect(buttons).to_have_text(["Mark as refunded …", "Exchange …", "More"])
+
+
+def test_preorder_leads_to_its_arrival(browsers, shop):
+    shop.put_item("BOWL", "Bowl", preorder_date="2099-03-05")
+    order = pay(shop, enter_order(shop, {"item": "BOWL", "quantity": 1}))
+    page = open_order(browsers, shop, order)
+    buttons = page.get_by_role("group", name="Actions").get_by_role("button")
+    expect(buttons).to_have_text(["Record arrival …", "More"])
+
+    page.locator(".primary:visible").click()
+    arrival = dialog(page, "has arrived")
+    arrival.get_by_label("Unpacked units on the shelf now").fill("4")
+    expect(arrival).to_contain_text("the stock will be 3")
+    confirm(arrival, "Record arrival")
+    expect(buttons.first).to_have_text("Mark as packed")
 
 
 def test_waiting_is_no_warning(browsers, shop):
@@ -70,7 +90,7 @@ def test_waiting_is_no_warning(browsers, shop):
 
 
 @pytest.mark.parametrize("label", ["Engraving", ""])
-def test_slip_labels_a_personal_text(browsers, shop, label):
+def test_personal_text_has_its_label(browsers, shop, label):
     ring = shop.put_item(shop.unique_name("RING"), "Ring")
     texts = [{"text": "Zoe", "quantity": 1}]
     order = enter_order(shop, {"item": ring, "quantity": 1, "texts": texts})
@@ -80,6 +100,12 @@ def test_slip_labels_a_personal_text(browsers, shop, label):
     page = open_order(browsers, shop, order)
 
     expect(page.locator(".slip-label")).to_have_text(label or "Personal text")
+    expect(page.locator(".text-label")).to_have_text(label or "Personal text")
+
+    pay(shop, order)
+    shop.operator.call("mark_order", {"order": order["id"], "delivery": "shipped"})
+    click_action(page, "Exchange")
+    expect(dialog(page, "Exchange items")).to_contain_text(label or "Personal text")
 
 
 def test_exchange_names_each_variant(browsers, shop):

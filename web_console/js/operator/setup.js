@@ -220,9 +220,10 @@ function mailStep() {
       h(
         "p",
         {},
-        "Whoever runs your server adds these lines to ",
+        "Your customers get no emails yet. Ask your email provider for its SMTP details, and give ",
+        "them to whoever runs your server, with the lines below. The lines go into ",
         h("code", {}, "cartnet.ini"),
-        " with your own values, and restarts cartnet.",
+        ", and take effect after a restart.",
       ),
       h("pre", { tabindex: "0" }, MAIL_SECTION),
       h("div", {}, copyButton(MAIL_SECTION, "Copy lines")),

@@ -14,7 +14,7 @@ import { PreorderCard } from "./preorders/preorder_card.js";
 import { attempt } from "./widgets/requests.js";
 import { todoRow } from "./widgets/todo.js";
 
-const HELD_ORDERS_COUNTED = 20;
+const HELD_ORDERS_COUNTED = 1000;
 
 /** The card that lists what needs the owner's attention, apart from the daily work on orders. */
 export class TodoCard {
@@ -81,10 +81,21 @@ export class TodoCard {
 
   async #loadHeldOrders() {
     // This fails during an upgrade, while the shop does not know the filter.
-    const page = await attempt(() => findOrders({ on_hold: true, limit: HELD_ORDERS_COUNTED }));
+    const page = await attempt(findHeldOrders);
     const rows = h("div", {}, page && heldRows(page));
     if (!rows.isEqualNode(this.#held)) setChildren(this.#held, ...rows.children);
   }
+}
+
+/** Read the held orders page by page, because an app's hold may be older than many pre-orders. */
+async function findHeldOrders() {
+  let { orders, next } = await findOrders({ on_hold: true });
+  while (next && orders.length < HELD_ORDERS_COUNTED) {
+    const page = await findOrders({ on_hold: true, before: next });
+    orders.push(...page.orders);
+    next = page.next;
+  }
+  return { orders, next };
 }
 
 /**
@@ -107,7 +118,9 @@ function heldRows({ orders, next }) {
     waiting > 0 &&
       todoRow({
         title: `${atLeast}${plural(waiting, "order")} awaiting goods`,
-        text: "When the goods come, record their arrival on the product's page.",
+        text: next
+          ? "Older orders were not checked, and an app may hold some of them."
+          : "When the goods come, record their arrival on one of these orders.",
         calmIcon: "box",
         label: "View pre-orders",
         href,

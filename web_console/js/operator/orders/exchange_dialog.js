@@ -9,7 +9,7 @@ import { formatInteger, formatMoney, isolateText } from "../../lib/format.js";
 import { findItems, isTracked } from "../items/item_api.js";
 import { describeItem, matchCode, stockWords } from "../items/item_picker.js";
 import { variantName } from "../items/item_values.js";
-import { LineTexts, textList } from "../personal_text/line_texts.js";
+import { createTextLabels, LineTexts, textList } from "../personal_text/line_texts.js";
 import { combobox } from "../widgets/combobox.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { areValid, integerField, SelectField } from "../widgets/fields.js";
@@ -109,11 +109,13 @@ export function openExchangeDialog(order, context) {
   const exchanged = exchangesOf(order).flatMap((each) =>
     each.status === "cancelled" ? [] : (each.returned ?? []),
   );
+  const labels = createTextLabels(order.lines, context.account);
   for (const line of new Refundable(order).lines) {
     const gone = exchanged.filter(({ item }) => item === line.item);
     const left = gone.reduce((rest, { quantity }) => Math.max(0, rest - quantity), line.left);
     returned.add(line, ` · ${formatInteger(left)} left to exchange`, left);
-    if (line.texts) returned.element.append(h("div", {}, textList(line, false)));
+    if (line.texts)
+      returned.element.append(h("div", {}, labels.get(line.item), textList(line, false)));
   }
   const personal = order.lines.filter((line) => line.texts);
   const returnedTexts = () =>

@@ -13,7 +13,7 @@ import {
 import { labelledValues, paymentMethodName, totalParts } from "../../lib/invoice.js";
 import { trackingLink } from "../../lib/tracking_links.js";
 import { thumbnail } from "../items/thumbnails.js";
-import { textList } from "../personal_text/line_texts.js";
+import { createTextLabels, textList } from "../personal_text/line_texts.js";
 import { errorNotice } from "../widgets/error_notice.js";
 import { MoreMenu } from "../widgets/more_menu.js";
 import { attempt, Submission } from "../widgets/requests.js";
@@ -46,6 +46,7 @@ import { UndeliveredMail } from "./undelivered_mail.js";
 import { orderWithdrawals } from "./withdrawals.js";
 
 const REFRESH_MS = 5_000;
+const LINK_STYLE = "link-button small";
 
 /** The view of one order. It calls `retitle()` once its title is known. */
 export class OrderDetail {
@@ -168,7 +169,10 @@ export class OrderDetail {
       h("span", { class: "muted small" }, this.shop.formatDateTime(order.placed_at)),
     );
     const problems = exchangeProblems(order, this.original).map((problem) =>
-      problemNotice(problem, this.#stepButtons(problemSteps(order, problem, this.account))),
+      problemNotice(
+        problem,
+        this.#stepButtons(problemSteps(order, problem, this.account), "button small"),
+      ),
     );
     const notices = [paymentNotices(order, this.shop), copiesNotice(order, this.original)];
     setChildren(this.notices, problems, notices);
@@ -201,10 +205,10 @@ export class OrderDetail {
     );
   }
 
-  #makeStep(step) {
+  #makeStep(step, className) {
     const button = h(
       "button",
-      { type: "button", class: "button small", "data-step": step.name },
+      { type: "button", class: className, "data-step": step.name },
       step.label,
     );
     const row = {
@@ -221,8 +225,8 @@ export class OrderDetail {
   }
 
   /** Create a row of small buttons for a card, or null if there are no steps. */
-  #stepButtons(steps) {
-    const buttons = steps.map((step) => this.#makeStep(step).element);
+  #stepButtons(steps, className = LINK_STYLE) {
+    const buttons = steps.map((step) => this.#makeStep(step, className).element);
     return buttons.length > 0 ? h("div", { class: "row-s" }, buttons) : null;
   }
 
@@ -271,6 +275,7 @@ export class OrderDetail {
       );
     const textButtons = this.#stepButtons(textSteps(order));
     this.thumbnails ??= lines.map(({ item }) => thumbnail(item, this.account));
+    const textLabels = createTextLabels(lines, this.account);
     const waiting = describeWaiting(order, this.shop);
     const unitCount = lines.reduce((all, { quantity }) => all + quantity, 0);
     return card(
@@ -320,7 +325,8 @@ export class OrderDetail {
                     left < quantity &&
                       order.status === "placed" &&
                       h("span", { class: "badge" }, `${quantity - left} refunded`),
-                    this.#awaitedGoods(lines[index]),
+                    awaitedDate(lines[index]),
+                    textLabels.get(item),
                     textList(lines[index], left > 0 && left < quantity),
                   ),
                 ),
@@ -339,18 +345,6 @@ export class OrderDetail {
         ),
       ),
       textButtons && h("div", { class: "card-pad" }, textButtons),
-    );
-  }
-
-  /** Create a waiting line's date, and a link to the page on which its arrival is recorded. */
-  #awaitedGoods({ item, waiting, preorder_date: date }) {
-    if (!waiting) return null;
-    const link = h("a", { href: `#items/${encodeURIComponent(item)}` }, "Record arrival");
-    return h(
-      "p",
-      { class: "row-s order-awaited" },
-      h("span", { class: "badge" }, `Pre-order for ${formatIsoDate(date)}`),
-      this.account.hasPermission("catalogue") && link,
     );
   }
 
@@ -385,7 +379,7 @@ export class OrderDetail {
           ),
         refund.waiting_reason &&
           h("p", { class: "field-error" }, describeWait(refund.waiting_reason)),
-        this.#stepButtons(refundSteps(order, refund, this.account)),
+        this.#stepButtons(refundSteps(order, refund, this.account), "button small"),
       );
     });
     return entries.length > 0 && card("refunds", "Refunds", h("ol", { class: "refunds" }, entries));
@@ -497,7 +491,7 @@ export class OrderDetail {
             "div",
             { class: "row between" },
             h("p", {}, "Tracking ", h("bdi", { class: "mono" }, link(number))),
-            copyButton(number, "Copy"),
+            copyButton(number, "Copy", { class: LINK_STYLE }),
           ),
         ),
         this.#stepButtons(steps),
@@ -539,13 +533,20 @@ export class OrderDetail {
   }
 }
 
+/** Create the badge with a waiting line's date. */
+function awaitedDate({ waiting, preorder_date: date }) {
+  if (!waiting) return null;
+  const badge = h("span", { class: "badge" }, `Pre-order for ${formatIsoDate(date)}`);
+  return h("p", { class: "order-awaited" }, badge);
+}
+
 /** Create the paragraphs with a contact's name, address, email address and phone number. */
 export function contactLines({ name, email, address, phone }) {
   const postalAddress = [name, address].filter(Boolean).join("\n");
   return [
     name && h("p", { class: "order-name", dir: "auto" }, name),
     address && h("p", { class: "typed", dir: "auto" }, address),
-    address && h("div", {}, copyButton(postalAddress, "Copy address")),
+    address && h("div", {}, copyButton(postalAddress, "Copy address", { class: LINK_STYLE })),
     email &&
       h("p", {}, h("a", { href: `mailto:${encodeURIComponent(email)}` }, h("bdi", {}, email))),
     phone &&

@@ -10,6 +10,8 @@ import { h, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, isolateText } from "../../lib/format.js";
 import { parseInteger } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
+import { getItems } from "../items/item_api.js";
+import { openArrival, openRelease } from "../preorders/arrival_dialog.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { integerField } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
@@ -33,6 +35,7 @@ import {
   isBlocked,
   isDisputed,
   isPickup,
+  isPreorderHold,
   isToBePaid,
   mayNotBeOwed,
   orderName,
@@ -77,14 +80,18 @@ export function mainSteps(order, account) {
   if (mayShip && delivery === "packed") steps.push(handOver);
   const isShipped = status === "placed" && delivery === "shipped";
   if (isShipped && awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
+  const [arrival, ...laterArrivals] = account.hasPermission("catalogue") ? arrivalSteps(order) : [];
+  if (arrival) steps.push(arrival);
   const urgent = bindSteps(steps, order, account);
   if (urgent.length > 0 && !isDisputed(order) && !doubtfulMatch(order))
     urgent[0].className = "primary";
-  const others = bindSteps(otherSteps(order), order, account).filter(
+  const others = bindSteps([...laterArrivals, ...otherSteps(order)], order, account).filter(
     ({ name }) => !urgent.some((step) => step.name === name),
   );
-  const likely = isShipped ? ["refund", "exchange"] : mayShip ? ["print"] : [];
-  if (order.held_by?.length === 1) likely.push(`release-${order.held_by[0]}`);
+  const likely = isShipped ? ["exchange"] : mayShip ? ["print"] : [];
+  if (isShipped && !owesRefund(order)) likely.push("refund");
+  const apps = (order.held_by ?? []).filter((holder) => !isPreorderHold(holder));
+  if (apps.length === 1) likely.push(`release-${apps[0]}`);
   const candidates = [...urgent, ...others.filter(({ name }) => likely.includes(name))];
   const buttons = candidates.slice(0, BUTTONS_MAX);
   return { buttons, more: [...urgent, ...others].filter((step) => !buttons.includes(step)) };
@@ -232,6 +239,26 @@ const COPY = [
   ({ id }) => location.assign(`#new-order?${new URLSearchParams({ copy: id })}`),
 ];
 const MOVE = ["move", "Move payment …", "", movePayment];
+
+/** Create a step for each item that an order waits for, the earliest first. */
+function arrivalSteps({ lines }) {
+  const awaited = lines.filter(({ waiting }) => waiting);
+  awaited.sort((a, b) => a.preorder_date.localeCompare(b.preorder_date));
+  return awaited.map((line) => [
+    `arrival-${line.item}`,
+    awaited.length === 1 ? "Record arrival …" : `Record arrival of ${line.name}\u00a0…`,
+    "",
+    (_order, _done, { reload }) => recordArrival(line, reload),
+  ]);
+}
+
+/** Open the arrival dialog. If the item is no longer a pre-order, offer to release its orders. */
+async function recordArrival({ item, name }, reload) {
+  const { preorder_date, track_stock } = (await getItems([item])).get(item) ?? {};
+  const entry = { item, name, preorder_date, track_stock };
+  if (preorder_date) openArrival([entry], reload, reload);
+  else openRelease(entry, reload);
+}
 
 /** Create the step that ends one hold, so that a hold that was added meanwhile remains. */
 function releaseStep(held, holder) {

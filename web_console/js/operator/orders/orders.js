@@ -64,7 +64,8 @@ export class Orders {
     this.pages = new OrderPages();
     const filters = Object.entries(FILTERS).map(([name, [label]]) => [name, label]);
     this.tabs = new FilterTabs("Filter orders", filters);
-    this.search = searchField("Number, name, email, SKU or tracking", () => {
+    const hint = PHONE.matches ? "Search orders" : "Number, name, email, SKU or tracking";
+    this.search = searchField(hint, () => {
       clearTimeout(this.#searchTimer);
       this.#searchTimer = setTimeout(() => this.#onSearch(), SEARCH_DELAY_MS);
     });

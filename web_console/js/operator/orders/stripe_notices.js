@@ -42,7 +42,12 @@ function notices({ mode, problems, stuck_refunds: stuck, disputes = [] }) {
   const lost = disputes.filter(({ status }) => status === "lost");
   const urgent = (title, text) => ({ title, text, isUrgent: true });
   return [
-    ...problems.map((problem) => urgent("Stripe needs your attention", problem)),
+    ...problems.map((problem) =>
+      urgent(
+        "Stripe needs your attention",
+        `Card payments or refunds may not work. Send this to whoever runs your server: ${problem}`,
+      ),
+    ),
     open.length > 0 &&
       urgent("Payments are disputed", ["See what to do on ", ...orderLinks(open), "."]),
     lost.length > 0 &&

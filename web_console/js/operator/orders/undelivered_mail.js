@@ -19,7 +19,7 @@ const ADVICE = {
   "mail to customers":
     "If the address is wrong, click “Correct details” on the order's page. Otherwise retry there, or contact the customer in another way.",
   "mail to the owner":
-    "Ask whoever runs your server to check your address in [mail] owner. Then retry on the order's page.",
+    "This email did not reach you. Ask whoever runs your server to check your address ([mail] owner). Then retry on the order's page.",
 };
 const EVENT_LABELS = { ...CHANGE_LABELS, invoice: "Invoice", credit_note: "Credit note" };
 

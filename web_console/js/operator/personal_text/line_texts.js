@@ -2,11 +2,30 @@
 // Shows and edits the personal texts of an order's line.
 
 import { QUANTITY_MAX, TEXT_CHARACTERS_MAX } from "../../../generated/constants.js";
-import { h } from "../../lib/dom.js";
+import { h, setText } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
 import { gettext } from "../../lib/i18n.js";
+import { getItems } from "../items/item_api.js";
 import { FieldGroup, FieldList, integerField } from "../widgets/fields.js";
 import { TextField } from "../widgets/form_dialog.js";
+import { attempt } from "../widgets/requests.js";
+
+/**
+ * Create a label such as "Engraving" for each line with texts, by item. An order does not store
+ * these labels, so they are filled in from the catalogue.
+ * @param {Pick<Api.ShownLine, "item" | "texts">[]} lines
+ * @param {{ hasPermission(name: string): boolean }} account
+ */
+export function createTextLabels(lines, account) {
+  const ids = lines.filter(({ texts }) => texts).map(({ item }) => item);
+  const labels = new Map(ids.map((id) => [id, h("p", { class: "text-label" }, "Personal text")]));
+  attempt(async () => {
+    const items = await getItems(ids, account.hasPermission("catalogue"));
+    for (const [id, { text_field: field }] of items)
+      if (field) setText(labels.get(id), field.label);
+  });
+  return labels;
+}
 
 /**
  * Create the list of a line's texts. A refund names no text, so a partial one adds a warning.

@@ -257,6 +257,7 @@ function importInvitation() {
       ),
     ],
   });
+  zone.button.className = "link-button";
   return h(
     "section",
     { class: "card welcome", "aria-label": "Import your products", hidden: true },

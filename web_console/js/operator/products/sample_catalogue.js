@@ -68,6 +68,7 @@ export class SampleCatalogue {
     setText(this.title, title);
     setText(this.text, text);
     setText(this.button, label);
+    this.element.classList.toggle("loaded", this.#count > 0);
     this.view.hidden = !this.#count;
     this.element.hidden = !this.#count && !this.#isNewShop;
   }

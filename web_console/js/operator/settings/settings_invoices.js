@@ -62,7 +62,12 @@ export function invoicesSection({ shop }) {
     update(saved) {
       const lacksMail = shop.info?.mail === false;
       mail.input.disabled = lacksMail && !saved.mail_invoices;
-      setText(mailHint, lacksMail ? "This needs a [mail] section in cartnet.ini." : "");
+      setText(
+        mailHint,
+        lacksMail
+          ? "Your shop cannot send email yet. Ask whoever runs your server to connect a mail server."
+          : "",
+      );
     },
   };
 }

@@ -13,7 +13,7 @@ export function mailSection({ shop, account }) {
   const submission = new Submission();
   const send = () => submission.run(button, sendTestMail, showError);
   const to = new TextField("to", "Send a test email to", {
-    hint: "Leave this empty to use the owner's address from cartnet.ini.",
+    hint: "Leave this empty to send it to the shop's owner.",
     inputmode: "email",
     onkeydown: (event) => {
       if (event.key !== "Enter") return;
@@ -40,7 +40,8 @@ export function mailSection({ shop, account }) {
   }
 
   return {
-    description: "The mail server is set in cartnet.ini. Check that its emails arrive.",
+    description:
+      "Check that your shop's emails arrive. If they do not, show the result to whoever runs your server.",
     fields: [],
     content: [to.element, h("div", {}, button), result],
     below: undelivered.element,

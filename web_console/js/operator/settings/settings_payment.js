@@ -59,7 +59,7 @@ export function paymentSection({ draft, shop }) {
   const keysNote = h(
     "p",
     { class: "notice", id: "stripe-keys-note" },
-    "Card payments need a [stripe] section in cartnet.ini. Add one with your keys, and restart cartnet.",
+    "To take cards, ask whoever runs your server to connect your Stripe account. Its keys go into the [stripe] section of cartnet.ini.",
   );
   const stripeMethods = new SelectField(
     "stripe_methods",

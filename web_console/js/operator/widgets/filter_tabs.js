@@ -28,18 +28,24 @@ export class FilterTabs {
     for (const { name, link } of this.tabs) {
       link.href = urlOf(name);
       setAttribute(link, "aria-current", name === current && "true");
-      if (name === current) {
-        const margin = (this.element.clientWidth - link.offsetWidth) / 2;
-        this.element.scrollLeft = link.offsetLeft - margin;
-      }
     }
+    this.#scrollToCurrent();
+  }
+
+  #scrollToCurrent() {
+    const link = this.element.querySelector("[aria-current]");
+    if (!link) return;
+    const margin = (this.element.clientWidth - link.offsetWidth) / 2;
+    this.element.scrollLeft = link.offsetLeft - margin;
   }
 
   /** @param {Record<string, number | null>} counts by name. A missing count or 0 is not shown. */
   showCounts(counts) {
+    const width = this.element.scrollWidth;
     for (const { name, count } of this.tabs) {
       const number = counts[name] ?? 0;
       setText(count, number > COUNT_SHOWN_MAX ? `${COUNT_SHOWN_MAX}+` : String(number || ""));
     }
+    if (this.element.scrollWidth !== width) this.#scrollToCurrent();
   }
 }
