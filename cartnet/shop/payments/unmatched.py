@@ -2,6 +2,10 @@
 
 They are stored in the inventory's state machine, and not in a shard, because the order
 that a payment names may not exist.
+
+A payment leaves the list when staff mark it as refunded, when it is refunded in full at
+Stripe, or when it is later confirmed with the right amount. It never returns, even if
+its refund fails.
 """
 
 from __future__ import annotations

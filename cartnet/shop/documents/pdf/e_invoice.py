@@ -2,6 +2,9 @@
 
 This is the profile ``EN 16931`` of Factur-X and ZUGFeRD. The schema fixes the order of
 all elements. Comments name the standard's business rules (BR).
+
+An invoice for an advance payment says so in a note, and keeps the type 380 (commercial
+invoice).
 """
 
 from __future__ import annotations

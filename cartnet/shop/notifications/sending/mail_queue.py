@@ -3,6 +3,9 @@
 A mail that is rejected, or that the server is slow to accept, is recorded in the
 inventory group's log, and delivery continues with the next order event. The inventory
 group's current leader retries the recorded mails.
+
+A change of leader can repeat up to 26 mails to customers, and as many to the owner: a
+batch of 10, and 16 slow or delayed ones. A repeated mail keeps its ``Message-ID``.
 """
 
 from __future__ import annotations
