@@ -1,4 +1,4 @@
-"""Follows ``docs/guide-owner.md`` in a shop of its own, and retakes its pictures."""
+"""Follows the pages of ``docs/owner/`` in a new shop, and retakes their pictures."""
 
 from __future__ import annotations
 
@@ -13,8 +13,9 @@ from playwright.sync_api import Locator, Page, expect, sync_playwright
 from tests.browser.browsers import UNREPLICATED, open_browsers
 from tests.browser.conftest import launch
 from tests.browser.german_shop import confirm
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import add_chip, choose_files, dialog, open_view
-from tests.browser.order_pages import click_action, download
+from tests.browser.order_pages import click_action, download, order_action
 from tests.browser.readme_pictures import FOLDER
 from tests.browser.settings_page import (
     add_method,
@@ -126,14 +127,14 @@ def _ship(page: Page) -> None:
     expect(section(page, "Documents")).to_contain_text("INV-1")
     _save_picture(page, "order")
     click_action(page, "Mark as packed")
-    expect(page.get_by_role("button", name="Mark as unpacked")).to_be_visible()
+    expect(order_action(page, "Mark as unpacked")).to_be_attached()
     click_action(page, "Mark as shipped")
     fill(page, {"Tracking number": "00340434161094042557"})
     confirm(dialog(page, "Ship order"), "Mark as shipped")
 
 
 def _refund(page: Page) -> None:
-    click(section(page, "Payment"), "Refund …")
+    click_action(page, "Refund …")
     refund = dialog(page, "Refund order")
     refund.get_by_label("Stoneware mug").fill("1")
     expect(refund.get_by_role("status")).to_have_text("Refund amount €18.00")
@@ -149,7 +150,7 @@ def _schedule_sale(page: Page) -> None:
     saturday = today + timedelta(days=12 - today.weekday())
     monday = saturday + timedelta(days=2)
     open_view(page, "Products")
-    page.get_by_role("link", name="Sales").click()
+    in_more_menu(page, "Sales").click()
     click(page, "Create sale …")
     sale = dialog(page, "Create sale")
     fill(sale, {"Name": "Kitchen weekend", "Percentage off": "20"})
