@@ -1,4 +1,8 @@
-"""Finds the header of each sheet of a file, and chooses the sheets to import."""
+"""Finds the header of each sheet of a file, and chooses the sheets to import.
+
+By default, every visible sheet with a recognised header is read. If some of them have
+prices or stock, only those are read.
+"""
 
 from __future__ import annotations
 

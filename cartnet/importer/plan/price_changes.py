@@ -1,4 +1,9 @@
-"""Compares a file's prices with the shop's, to find a column that was misread."""
+"""Compares a file's prices with the shop's, to find a column that was misread.
+
+If two mugs cost 18.00 and 20.00, an ambiguous "19" and "21" are read as whole amounts,
+with a warning. At least 90% of the compared prices must point to the other reading, and
+a single price is usually not enough.
+"""
 
 from __future__ import annotations
 

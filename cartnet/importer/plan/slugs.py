@@ -1,4 +1,9 @@
-"""Plans the import of a WordPress export, which only sets existing items' handles."""
+"""Plans the import of a WordPress export, which only sets existing items' handles.
+
+Items are matched by SKU, or else by WordPress's id. Variants and items that shared a
+SKU are also matched by a unique product name, if they have no handle yet. Products in
+the trash are ignored, and the report lists published products that have no item.
+"""
 
 from __future__ import annotations
 

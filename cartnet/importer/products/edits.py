@@ -4,6 +4,9 @@ An export for editing has a digest in each row. For each field that is not blank
 digest has a letter that names the field, and a hash of the value. It begins
 with a hash of the item's id and of the other hashes. A digest consists of letters, so
 that no spreadsheet takes it for a number, and replacing digits or points spares it.
+
+All of a row's cells are applied if the shop lacks its item, or if its digest belongs to
+another row. An import that replaces the catalogue keeps the items of unedited rows.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Chooses a buyer's name, phone number and addresses from her orders."""
+"""Chooses a buyer's name, phone number and addresses from her orders.
+
+An order's billing name and address take precedence over those of its recipient.
+"""
 
 from __future__ import annotations
 

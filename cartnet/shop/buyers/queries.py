@@ -3,6 +3,9 @@
 A shard runs its reads one after another, so each query examines a limited number of
 orders. Only indexed orders have a ``buyer_email``. If an older release has erased one,
 the address remains until the order is indexed again, so the queries test ``contact``.
+
+A search compares only the last seven digits of a phone number, so "+49 30 1234567"
+finds "030 / 123 45 67".
 """
 
 # ruff: noqa: S608 (the SQL is made of constants)

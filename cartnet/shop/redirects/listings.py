@@ -1,4 +1,8 @@
-"""Matches other shops' addresses of product lists, and of the products below them."""
+"""Matches other shops' addresses of product lists, and of the products below them.
+
+An address leads to the category with that whole path, or else to the only one with that
+name. Case, accents, punctuation, a language prefix and a page number are ignored.
+"""
 
 from __future__ import annotations
 

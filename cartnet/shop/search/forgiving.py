@@ -4,6 +4,10 @@ The text is rewritten into words that an item for sale really has, and those are
 searched for as usual. This needs no dictionary in the index, so it adds no cost to
 indexing. The rewriting does not depend on the sort order, the filters or the page, so a
 shopper who changes those still sees results for the same words.
+
+The first rewriting that finds an item wins. Punctuation, stop words, endings and
+spelt-out umlauts are tried first. Next come one typo in a word without digits, and two
+words written as one. Last, one word is dropped, but never a number or a negation.
 """
 
 from __future__ import annotations

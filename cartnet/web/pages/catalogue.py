@@ -1,4 +1,9 @@
-"""Reads the catalogue for pages, and falls back on recent results during an outage."""
+"""Reads the catalogue for pages, and falls back on recent results during an outage.
+
+If no inventory replica answers within a second, a page uses responses that are at most
+a day old. Without any, it has status 503 and ``Retry-After``, so that search engines
+keep it listed. The checkout always checks the current price and stock.
+"""
 
 from __future__ import annotations
 

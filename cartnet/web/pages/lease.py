@@ -4,6 +4,11 @@ While pages are being requested, the web server polls the inventory's leader. Ea
 renews the lease, counted from the time at which the poll was sent. If the reply reports
 a change to data that appears on pages, a new cache generation begins, and everything
 that is cached becomes outdated.
+
+A change therefore shows within a second, and at once to anyone who is logged in or
+reloads the page. A change of stock that stays above five units outdates nothing,
+because the browser fills in such numbers. On PostgreSQL, that exception covers only the
+changes that orders make.
 """
 
 from __future__ import annotations

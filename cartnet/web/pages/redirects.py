@@ -1,4 +1,8 @@
-"""Redirects requests for a previous shop's URLs, instead of answering with a 404."""
+"""Redirects requests for a previous shop's URLs, instead of answering with a 404.
+
+A redirect has status 301, and can take a second to reach every web server. An unknown
+address gets 503 while the inventory is unavailable.
+"""
 
 from __future__ import annotations
 

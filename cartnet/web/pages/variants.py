@@ -4,6 +4,9 @@ The page's URL holds everything that the customer has chosen so far. ``/items/ID
 a variant. With ``?choose=0.2``, the options at positions 0 and 2 (say, size and
 material) are still open, meaning not chosen yet. The other options have the values of
 that variant. With a bare ``?choose``, all options are open.
+
+Options are chosen separately only if the product has at most 500 variants, all with the
+same option names and each with its own values. Otherwise the variants form one list.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Applies a row's sale price, discount and surcharges to its price."""
+"""Applies a row's sale price, discount and surcharges to its price.
+
+A sale's dates are read as UTC. If they do not show clearly whether the sale is running,
+the regular price applies.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Reads an item's main category and its further ones."""
+"""Reads an item's main category and its further ones.
+
+WooCommerce's further categories replace the item's, and those of other platforms are
+added to them. A platform's categories that are only numbers are left out.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,11 @@
-"""Reads an item's tax rate and its tax class."""
+"""Reads an item's tax rate and its tax class.
+
+Untaxed items of Shopify and WooCommerce get a rate of 0%. Those of other platforms do
+so only if they have no rate or class yet, and those platforms' other classes count only
+if the shop has a rate for them. A class without a rate never replaces an item's class.
+``reduced-rate`` becomes ``reduced``, unless the shop has the former. An empty cell,
+``taxable`` and ``TRUE`` change nothing.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""State machine rules that check codes and limit guesses."""
+"""State machine rules that check codes and limit guesses.
+
+Changing the password ends the wait after wrong codes, but resetting it does not.
+"""
 
 from __future__ import annotations
 
