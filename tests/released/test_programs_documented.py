@@ -6,33 +6,42 @@ import re
 from pathlib import Path
 from typing import Any
 
-import msgspec
 from twisted.trial.unittest import SynchronousTestCase
-from typing_extensions import override
 
 from cartnet.web.http.routes import ROUTES
 from tests.released import source
 from tests.released.comparison import differences
-from tests.web.documented_examples import DocumentedExamples, normalise
+from tests.web.documented_examples import ExampleRunner, comparable
+from tests.web.http_harness import ConsoleHarness, asset_folder
 
 
-class ReleasedPageTests(DocumentedExamples, SynchronousTestCase):
+class ReleasedPageTests(SynchronousTestCase):
     """Responses contain everything that the page shows, and may contain more."""
 
-    @property
-    def page(self) -> Path:
-        return source() / "docs" / "api.md"
+    def setUp(self) -> None:
+        page = (source() / "docs" / "api.md").read_text("utf-8")
+        self.page = page.replace("TOKEN", "$SESSION")
+        self.console = ConsoleHarness(asset_folder(Path(self.mktemp())))
+        self.addCleanup(self.console.stop)
 
-    @override
-    def compare(self, got: Any, shown: str, where: str) -> None:
-        expected = msgspec.json.decode(shown) if shown else ""
-        released = normalise(expected, expected)
-        today = normalise(got, expected)
-        self.assertEqual(list(differences(where, released, today)), [])
+    def compare(self, examples: list[tuple[str, Any, str]]) -> None:
+        for where, got, shown in examples:
+            today, released = comparable(got, shown)
+            self.assertEqual(list(differences(where, released, today)), [])
 
-    @override
+    def test_requests(self) -> None:
+        examples = list(ExampleRunner(self.console).run_requests(self.page))
+        self.assertGreater(len(examples), 12)
+        self.compare(examples)
+
+    def test_frames(self) -> None:
+        self.console.token("ann")
+        examples = list(ExampleRunner(self.console).run_frames(self.page))
+        self.assertGreater(len(examples), 4)
+        self.compare(examples)
+
     def test_tables(self) -> None:
         """Every route on the page still exists."""
-        routes = re.findall(r"(?m)^\| `([A-Z]+) (/\S+)`", self.page.read_text("utf-8"))
+        routes = re.findall(r"(?m)^\| `([A-Z]+) (/\S+)`", self.page)
         self.assertGreater(len(routes), 15)
         self.assertLessEqual({*routes}, {(each.method, each.path) for each in ROUTES})

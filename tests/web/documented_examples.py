@@ -1,120 +1,128 @@
-"""Runs the examples of an API page against the real API."""
+"""Runs the examples of a manual page against the real API.
+
+A page shows ``$ curl ...`` and then the status and the body, or WebSocket messages
+after ``>`` and ``<``. Indented lines continue the line above. A string or an object
+that ends with ``...`` is abbreviated.
+"""
 
 from __future__ import annotations
 
 import re
 import shlex
-from pathlib import Path
+from base64 import b64encode
+from collections.abc import Iterator
+from string import Template
 from typing import Any
+from urllib.parse import urlsplit
 
 import msgspec
 
-from cartnet.web.http.errors import STATUS_OF
-from cartnet.web.http.routes import ROUTES
-from tests.web.http_harness import ConsoleHarness, HttpResponse, asset_folder
+from tests.web.http_harness import ConsoleHarness, HttpResponse
 from tests.web.websocket_harness import WebSocketTestClient
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "api.md"
 VARIES = {"version", "revision", "placed_at"}
 """The fields whose values depend on earlier state."""
 
 
-def blocks(page: Path) -> list[list[str]]:
-    """Return the lines of each fenced example on a page."""
-    found = re.findall(r"(?ms)^```\n(.*?)^```$", page.read_text("utf-8"))
-    return [block.splitlines() for block in found]
+class ExampleRunner:
+    """Sends a page's requests in order, as a reader would.
 
+    :ivar variables: The shell's variables. ``SESSION`` and ``ORDER`` are taken from
+        the latest response that has one.
+    :ivar files: The contents of the files that the examples upload, by name.
+    """
 
-class DocumentedExamples:
-    """Runs every example in order and compares the results with the page."""
+    def __init__(self, console: ConsoleHarness, **variables: str) -> None:
+        self.console = console
+        self.variables = variables
+        self.files: dict[str, bytes] = {}
 
-    page = PAGE
+    def run_requests(self, page: str) -> Iterator[tuple[str, Any, str]]:
+        """Check each curl's status, and yield it with the real and the shown body."""
+        lines = iter(re.sub(r"\\?\n +", " ", page).splitlines())
+        for command in lines:
+            if command.startswith("$ curl "):
+                status, _, shown = next(lines).partition(" ")
+                response = self._curl(Template(command[7:]).substitute(self.variables))
+                assert response.status == int(status), (command, response.body)
+                body = response.json if response.body else ""
+                self._remember(body)
+                yield command, body, shown
 
-    def setUp(self) -> None:
-        self.console = ConsoleHarness(asset_folder(Path(self.mktemp())))
-        self.addCleanup(self.console.stop)
-        self.session = ""
-
-    def test_requests(self) -> None:
-        """Each curl gets the status and the body that the page shows."""
-        done = 0
-        for lines in blocks(self.page):
-            for command, shown in zip(lines[::2], lines[1::2], strict=False):
-                if command.startswith("$ curl "):
-                    status, _, body = shown.partition(" ")
-                    response = self.curl(shlex.split(command)[2:])
-                    self.assertEqual(response.status, int(status), command)
-                    self.compare(response.json if response.body else "", body, command)
-                    done += 1
-        self.assertGreater(done, 12)
-
-    def curl(self, words: list[str]) -> HttpResponse:
-        method, headers, data = "GET", {}, None
-        headers["Content_Type"] = "application/x-www-form-urlencoded"
-        url = ""
-        while words:
-            match words.pop(0):
-                case "-X":
-                    method = words.pop(0)
-                case "-H":
-                    name, _, value = words.pop(0).partition(": ")
-                    value = value.replace("TOKEN", self.session)
-                    headers[name.replace("-", "_")] = value
-                case "-d":
-                    data = words.pop(0).encode()
-                case word:
-                    url = word
-        path = url.removeprefix("http://127.0.0.1:8080")
-        response = self.console.request(method, path, data, **headers)
-        if path.endswith("/session") and method == "POST":
-            self.session = response.json["session"]
-        return response
-
-    def compare(self, got: Any, shown: str, where: str) -> None:
-        expected = msgspec.json.decode(shown) if shown else ""
-        self.assertEqual(normalise(got, expected), normalise(expected, expected), where)
-
-    def test_frames(self) -> None:
-        """Each WebSocket example gets the messages that the page shows."""
-        self.console.token("ann")
+    def run_frames(self, page: str) -> Iterator[tuple[str, Any, str]]:
+        """Yield each line from the server with the real and the shown message."""
         wire: Any = self.console
         client = WebSocketTestClient(wire, "127.0.0.1", {})
-        self.assertEqual(client.status(), 101)
+        assert client.status() == 101
         received: list[Any] = []
-        done = 0
-        for line in (line for lines in blocks(self.page) for line in lines):
-            if line.startswith("> "):
+        for line in page.splitlines():
+            if line.startswith("> {"):
                 client.send_frame(line[2:].encode())
                 self.console.clock.advance(0.1)
                 received += client.received()
-            elif line.startswith("< "):
-                self.compare(received.pop(0), line[2:], line)
-                done += 1
-        self.assertEqual(received, [])
-        self.assertGreater(done, 4)
+            elif line.startswith("< {"):
+                yield line, received.pop(0), line[2:]
+        assert received == []
 
-    def test_tables(self) -> None:
-        """The page lists all routes, and all error codes with their statuses."""
-        page = self.page.read_text("utf-8")
-        routes = re.findall(r"(?m)^\| `([A-Z]+) (/\S+)`", page)
-        errors = re.findall(r"(?m)^\| (\d{3}) \| (.*) \|$", page)
-        codes = {
-            (int(s), c) for s, text in errors for c in re.findall(r"`(\w+)`", text)
-        }
+    def _remember(self, body: Any) -> None:
+        match body:
+            case {"session": session}:
+                self.variables["SESSION"] = session
+            case {"id": order, "delivery": _} | {"orders": [{"id": order}, *_]}:
+                self.variables["ORDER"] = order
 
-        self.assertEqual(routes, [(route.method, route.path) for route in ROUTES])
-        self.assertEqual({(s, c) for c, s in STATUS_OF.items()} - codes, set())
+    def _curl(self, arguments: str) -> HttpResponse:
+        method, target, data = "", "", None
+        headers = {"Content-Type": "application/x-www-form-urlencoded"}
+        words = iter(shlex.split(arguments))
+        for word in words:
+            match word:
+                case "-X":
+                    method = next(words)
+                case "-H":
+                    name, _, value = next(words).partition(": ")
+                    headers[name] = value
+                case "-u":
+                    credentials = b64encode(next(words).encode()).decode()
+                    headers["Authorization"] = f"Basic {credentials}"
+                case "-d":
+                    data = next(words).encode()
+                case "--json":
+                    data = next(words).encode()
+                    headers["Content-Type"] = "application/json"
+                case "--data-binary":
+                    data = self.files[next(words).removeprefix("@")]
+                case _:
+                    assert word.startswith("http"), f"unknown option {word}"
+                    target = word
+        url = urlsplit(target)
+        path = target.removeprefix(f"{url.scheme}://{url.netloc}")
+        connection = self.console.connect(secure=url.scheme == "https")
+        connection.send(method or ("POST" if data else "GET"), path, data, **headers)
+        for _ in range(100):
+            if connection.has_response:
+                break
+            self.console.clock.advance(0.05)
+        return connection.read_response()
 
 
-def normalise(value: Any, shown: Any) -> Any:
-    """Mask the fields that vary and the values that the page abbreviates."""
-    if isinstance(shown, str) and shown.endswith("..."):
+def comparable(got: Any, shown: str) -> tuple[Any, Any]:
+    """Return the real value and the page's, without the parts that may differ."""
+    text = shown.replace(",...}", ',"...":null}')
+    expected = msgspec.json.decode(text) if text else ""
+    return _normalise(got, expected), _normalise(expected, expected)
+
+
+def _normalise(value: Any, shown: Any) -> Any:
+    if isinstance(value, str) and isinstance(shown, str) and shown.endswith("..."):
         return "..."
     if isinstance(value, dict) and isinstance(shown, dict):
+        kept = shown.keys() - {"..."} if "..." in shown else value.keys()
         return {
-            key: 0 if key in VARIES else normalise(each, shown.get(key))
+            key: 0 if key in VARIES else _normalise(each, shown.get(key))
             for key, each in value.items()
+            if key in kept
         }
     if isinstance(value, list) and isinstance(shown, list):
-        return [normalise(*pair) for pair in zip(value, shown, strict=True)]
+        return [_normalise(*pair) for pair in zip(value, shown, strict=True)]
     return value

@@ -30,7 +30,9 @@ from tests.repository import TOP
 from tests.system.clusters import temporary_cluster
 
 EXAMPLE = (TOP / "examples/theme/theme.css").read_text()
-[LIGHT_ONLY] = re.findall(r"```css([^`]+)", (TOP / "docs/storefront.md").read_text())
+[LIGHT_ONLY] = re.findall(
+    r"```css([^`]+)", (TOP / "docs/integrator/themes.md").read_text()
+)
 
 COLOURS = """(selector) => [...document.querySelectorAll(selector)].map((element) => {
   const { color, backgroundColor } = getComputedStyle(element);

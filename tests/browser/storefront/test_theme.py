@@ -111,7 +111,9 @@ def test_slots_survive_navigation_and_are_not_printed(browsers: Browsers) -> Non
 
 
 def test_documented_variables_take_effect(browsers: Browsers, shop: ShopHelper) -> None:
-    unused = re.findall(r"`(--[\w-]+)`", (ROOT / "docs/storefront.md").read_text())
+    unused = re.findall(
+        r"`(--[\w-]+)`", (ROOT / "docs/integrator/themes.md").read_text()
+    )
     styles = (EXAMPLE / "theme.css").read_text()
     assert {*re.findall(r"--[\w-]+", styles)} == {*unused}
 
@@ -127,7 +129,9 @@ def test_documented_variables_take_effect(browsers: Browsers, shop: ShopHelper) 
 
 
 def test_documented_light_only_recipe(browsers: Browsers) -> None:
-    [css] = re.findall(r"```css([^`]+)", (ROOT / "docs/storefront.md").read_text())
+    [css] = re.findall(
+        r"```css([^`]+)", (ROOT / "docs/integrator/themes.md").read_text()
+    )
     page = browsers.page("dark")
     page.goto("/")
     (switch := page.get_by_label("Dark theme")).click()
