@@ -139,7 +139,8 @@ CREATE_SHARD: Final = Call(
     "create_shard",
     AddShardArgs,
     "staff",
-    "Add a [shard](shards.md). It opens once its replicas run",
+    "Add a shard, which stores a part of the accounts, carts and orders. It opens"
+    " once its replicas run",
     ShardSummary,
     http="POST /cluster/shards",
     errors=("conflict",),

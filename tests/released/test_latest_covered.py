@@ -22,6 +22,7 @@ from tests.released import (
     source,
 )
 from tests.released.conversation import conversations_of, read
+from tests.released.documented_calls import read_arguments, read_routes
 from tests.repository import TOP
 
 each_release = pytest.mark.parametrize("release", releases_from(BEFORE_V7))
@@ -85,29 +86,23 @@ def list_names(code: Path, imports: str) -> Any:
     return json.loads(subprocess.check_output(command, cwd=code))
 
 
-def page(release: str, name: str) -> str:
-    return (source(release) / "docs" / name).read_text("utf-8")
-
-
 @each_release
 def test_calls_and_their_arguments(release: str) -> None:
-    calls = page(release, "protocol.md").partition("## Between processes")[0]
-    tables = "".join(re.findall(r"(?m)^\| call \| args .*\n((?:\|.*\n)+)", calls))
-    rows = re.findall(r"(?m)^\| `(\w+)` \|([^|]*)\|", tables)
+    calls = read_arguments(source(release) / "docs")
     texts = requests(release)
 
     missing = set()
-    for call, arguments in rows:
+    for call, arguments in calls.items():
         uses = " ".join(text for text in texts if f'"call": "{call}"' in text)
-        names = (call, *re.findall(r"`(\w+)[`:]", arguments))
+        names = (call, *arguments)
         missing |= {(call, name) for name in names if f'"{name}"' not in uses}
-    assert len(rows) > 50
+    assert len(calls) > 50
     assert missing == set()
 
 
 @each_release
 def test_routes(release: str) -> None:
-    routes = re.findall(r"(?m)^\| `([A-Z]+) (/\S+)`", page(release, "api.md"))
+    routes = read_routes(source(release) / "docs")
     texts = "\n".join(requests(release))
 
     missing = set()

@@ -97,6 +97,8 @@ class CredentialsArgs(Arguments, frozen=True):
 
     Only balancers may set ``address``. It is the client's address, which is used to
     throttle password guessing.
+
+    :ivar username: It is normalised (NFKC) and case-folded, so letter case is ignored.
     """
 
     username: Logged[Username]
@@ -110,9 +112,10 @@ class CredentialsArgs(Arguments, frozen=True):
 class CreateAccountArgs(CredentialsArgs, frozen=True):
     """The arguments of ``create_account``.
 
-    With ``keep_orders``, the orders of the calling guest move to the account. Only
-    balancers may set ``shard_epoch``, which the directory returns when it assigns the
-    username to a shard.
+    Only balancers may set ``shard_epoch``, which the directory returns when it
+    assigns the username to a shard.
+
+    :ivar keep_orders: If the caller is a guest, moves her orders to the new account.
     """
 
     email: Email | None = None
@@ -136,6 +139,11 @@ class LoginArgs(CredentialsArgs, frozen=True):
     Only balancers may set ``retry_after``. They do so if the client's address has had
     too many failed logins. For the next ``retry_after`` seconds, a login is refused
     unless it presents an earlier session token of the account.
+
+    :ivar code: Required if the account has a second factor. Without a valid code, the
+        call fails as ``unauthenticated`` with the reason ``code_required``,
+        ``code_wrong`` or ``code_used``. Scripts should use an API token instead of
+        logging in.
     """
 
     retry_after: Annotated[Trusted[Total], Omittable(versions.V8)] | None = None
@@ -150,6 +158,10 @@ class ChangePasswordArgs(Arguments, frozen=True):
     """The arguments of ``change_password``.
 
     Only balancers may set ``address``, which is the client's network address.
+
+    :ivar password: The current password.
+    :ivar refuse_common: Refuses a common password for staff, as ``bad_request`` with
+        the reason ``common_password``. By default, the API accepts common passwords.
     """
 
     password: Password
@@ -159,7 +171,10 @@ class ChangePasswordArgs(Arguments, frozen=True):
 
 
 class DeleteAccountArgs(AccountArgs, frozen=True):
-    """Users must give their ``password`` to change or delete their own account."""
+    """Selects an account to change or delete.
+
+    :ivar password: The current password. It is required for the caller's own account.
+    """
 
     password: Password | None = None
     address: ClientAddress | None = None
@@ -186,7 +201,12 @@ class RequestResetArgs(Arguments, frozen=True):
 
 
 class ResetPasswordArgs(RequestResetArgs, frozen=True, kw_only=True):
-    """``reset_token`` is the last path segment of the reset link."""
+    """The arguments of ``reset_password``.
+
+    :ivar reset_token: The last path segment of the reset link.
+    :ivar password: The new password.
+    :ivar refuse_common: Refuses a common password for staff, as in ``change_password``.
+    """
 
     reset_token: LinkSecret
     password: Password
@@ -245,8 +265,9 @@ CREATE_ACCOUNT: Final = Call(
     "create_account",
     CreateAccountArgs,
     "anyone",
-    "Create an account. With `keep_orders` and a guest's session, the guest's"
-    " orders move to the new account",
+    "Create a customer's account. The username `operator` is reserved. The"
+    " idempotency key is stored with the account, so a retry is recognised for as long"
+    " as the account exists",
     Account,
     http="POST /accounts 201",
     errors=("username_taken", "rate_limited", "conflict"),
@@ -269,8 +290,9 @@ LOGIN: Final = Call(
     "login",
     LoginArgs,
     "anyone",
-    "Log in. Returns the session token. Over HTTP, the token is also set as a cookie."
-    " An account with a second factor needs `code`",
+    "Log in, and get a session token. Over HTTP, the token is also set as a cookie,"
+    " and any session that the request carries ends. A common password is reported as"
+    " `common_password`, but the session has its usual rights",
     Session,
     http="POST /session",
     errors=("unauthenticated", "rate_limited"),
@@ -282,7 +304,7 @@ LOGOUT: Final = Call(
     "logout",
     NoArguments,
     "user",
-    "Log out",
+    "Log out. This ends the session and its subscriptions",
     http="DELETE /session",
     group="session",
     direct=True,
@@ -318,8 +340,7 @@ CHANGE_PASSWORD: Final = Call(
     "change_password",
     ChangePasswordArgs,
     "user",
-    "Change the password. This ends the account's other sessions. With"
-    " `refuse_common`, staff cannot choose a common password",
+    "Change the caller's password. This ends the account's other sessions",
     OwnAccount,
     http="POST /account/password",
     errors=("rate_limited", "conflict", "unauthenticated"),
@@ -369,9 +390,7 @@ RESET_PASSWORD: Final = Call(
     "reset_password",
     ResetPasswordArgs,
     "anyone",
-    "Set a new password with a reset link. This ends all sessions. `reset_token`"
-    " is the secret at the end of the link. With `refuse_common`, staff cannot choose"
-    " a common password",
+    "Set a new password with a reset link. This ends all of the account's sessions",
     http="PUT /password-reset",
     errors=("not_found", "rate_limited"),
     group="account",
@@ -395,7 +414,8 @@ CREATE_TOKEN: Final = Call(
     "create_token",
     CreateTokenArgs,
     "operator",
-    "Create an API token with the given rights, valid for `days` days",
+    "Create an API token with the given rights, valid for `days` days. Send it in"
+    " place of a session token",
     NewToken,
     http="POST /tokens 201",
     errors=("conflict",),
@@ -417,7 +437,8 @@ REMOVE_TOKEN: Final = Call(
     "remove_token",
     RemoveTokenArgs,
     "operator",
-    "Revoke an API token",
+    "Revoke an API token. Calls with the token then fail with `unauthenticated`, and"
+    " its subscriptions end within five seconds",
     Tokens,
     http="DELETE /tokens/{name}",
     errors=("not_found",),

@@ -33,7 +33,13 @@ AddressText = Annotated[
 
 
 class AddressArgs(Arguments, frozen=True):
-    """A postal address. The country decides which fields a checkout requires."""
+    """A postal address. The country decides which fields a checkout requires.
+
+    :ivar country: An ISO 3166-1 alpha-2 code.
+    :ivar region: A region's code or name. It is stored as the code.
+    :ivar postcode: It may have the prefix that its country prints on labels:
+        Luxembourg's ``L-1234`` is stored as ``1234``.
+    """
 
     country: Country
     name: AddressText | None = None
@@ -72,7 +78,8 @@ GET_ADDRESS_FORM: Final = Call(
     "get_address_form",
     GetAddressFormArgs,
     "anyone",
-    "Get the fields of an address in one country",
+    "Get a country's required address fields, regions, postcodes and layout. They"
+    " come from Google's address data, through the package google-i18n-address",
     AddressForm,
     http="GET /countries/{country}",
     errors=("not_found",),

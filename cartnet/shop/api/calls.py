@@ -38,7 +38,7 @@ PING: Final = Call(
     "ping",
     NoArguments,
     "anyone",
-    "Do nothing",
+    "Check that the connection works. The call does nothing else",
     group="any",
 )
 

@@ -23,6 +23,8 @@ class AccountArgs(Arguments, frozen=True):
 
     Only balancers may set ``by``: the name of the staff member whose rights the
     balancer has checked.
+
+    :ivar user: The username of another account, for staff with the right ``customers``.
     """
 
     user: Logged[SingleLine] | None = None
@@ -76,8 +78,7 @@ GET_ACCOUNT: Final = Call(
     "get_account",
     AccountArgs,
     "user",
-    "Get the caller's account. Staff can name another account in `user`. `sessions`"
-    " is the number of open sessions",
+    "Get the caller's account, or another one",
     OwnAccount,
     http="GET /account",
     errors=("not_found",),

@@ -92,11 +92,22 @@ class StartInvoiceSeriesArgs(Arguments, frozen=True):
 
 
 class GetDocumentArgs(ReadDocumentArgs, frozen=True):
+    """The arguments of ``get_document``.
+
+    :ivar document: The ``id`` of one of the order's ``documents``.
+    :ivar access_key: The secret of the order's private link. Over HTTP, send it in the
+        header ``Access-Key`` instead, because proxies may log queries.
+    """
+
     access_key: LinkSecret | None = None
 
 
 class PeriodArgs(Arguments, frozen=True):
-    """The first and the last day of a period. Null leaves that end open."""
+    """A period of whole days. Null leaves that end open.
+
+    :ivar since: The first day to include.
+    :ivar until: The last day to include.
+    """
 
     since: Date | None = None
     until: Date | None = None
@@ -110,6 +121,12 @@ class PeriodArgs(Arguments, frozen=True):
 
 
 class TaxReportArgs(PeriodArgs, frozen=True):
+    """The arguments of ``get_tax_report``.
+
+    :ivar by_place: Also splits the rows by ``tax_place``. Fetch a report with thousands
+        of places over HTTP, because it may be ``too_large`` for the line protocol.
+    """
+
     by_place: Flag = False
 
 
@@ -163,8 +180,8 @@ LIST_DOCUMENTS: Final = Call(
     "list_documents",
     ListDocumentsArgs,
     "staff",
-    "List the numbered invoices and credit notes dated from `since` to `until`,"
-    " newest first. Pass `next` as `before` to get the next page",
+    "List a period's numbered invoices and credit notes, by default newest first."
+    " Documents of test payments are included, and marked `test`",
     LedgerPage,
     http="GET /documents",
     right="payments",
@@ -178,8 +195,8 @@ GET_TAX_REPORT: Final = Call(
     "get_tax_report",
     TaxReportArgs,
     "staff",
-    "Sum the invoices and credit notes dated from `since` to `until`, by currency,"
-    " country, region and tax rate. With `by_place`, also by `tax_place`",
+    "Sum a period's invoices and credit notes by currency, country, region and tax"
+    " rate. Documents of test payments are left out",
     TaxReport,
     http="GET /tax-report",
     right="payments",

@@ -27,7 +27,12 @@ _Text = Annotated[
 
 
 class FindBuyersArgs(Arguments, frozen=True):
-    """``text`` is an email address, a phone number, or part of an order's contact."""
+    """Selects a page of buyers.
+
+    :ivar text: An email address, a phone number, or part of an order's contact details.
+        A search sorts buyers by their last matching order. It also finds accounts, and
+        customers without an email address.
+    """
 
     text: _Text | None = None
     before: PageCursor | None = None
@@ -65,7 +70,12 @@ class Spent(msgspec.Struct, frozen=True):
 
 
 class BuyerSummary(BuyerDetails, frozen=True):
-    """An email address that has ordered. Unpaid and cancelled orders count too."""
+    """An email address that has ordered.
+
+    :ivar orders: The number of its orders, including unpaid and cancelled ones.
+    :ivar spent: The totals of its paid orders less their refunds, without test
+        payments.
+    """
 
     email: str
     orders: int
@@ -76,9 +86,11 @@ class BuyerSummary(BuyerDetails, frozen=True):
 class Buyers(msgspec.Struct, frozen=True, omit_defaults=True):
     """A page of buyers, latest first. It can be short although ``next`` is set.
 
-    :ivar incomplete: Whether older orders are left out until they have been indexed.
-    :ivar without_email: A few matching customers who ordered without an email address.
-    :ivar accounts: On the first page, a few other matching accounts.
+    :ivar incomplete: True after an upgrade, until the older orders have been indexed.
+    :ivar without_email: Up to ten customers whose orders match ``text`` and have no
+        email address. One customer can appear on several pages.
+    :ivar accounts: On the first page, up to ten accounts that match ``text`` and are
+        not among its buyers.
     """
 
     buyers: tuple[BuyerSummary, ...]
@@ -92,8 +104,10 @@ FIND_BUYERS: Final = Call(
     "find_buyers",
     FindBuyersArgs,
     "staff",
-    "List the email addresses that have ordered, latest first. A search for `text`"
-    " also finds accounts, and customers without an email address. Also needs `orders`",
+    "List or search the email addresses that have ordered, latest first. It also"
+    " needs the right `orders`. A slow search returns a short page, so continue until"
+    " `next` is null. The call fails unless every shard responds, and is recorded in"
+    " the audit log",
     Buyers,
     http="GET /buyers",
     errors=("not_found",),

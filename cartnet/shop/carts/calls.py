@@ -54,6 +54,8 @@ class SetQuantityArgs(Arguments, frozen=True):
 
 
 class CartItemArgs(Arguments, frozen=True):
+    """An item to add to the cart."""
+
     item: ItemId
     quantity: Quantity
     texts: Texts = ()
@@ -78,6 +80,14 @@ class MergeCartArgs(Arguments, frozen=True):
 
 
 class AddToCartArgs(Arguments, frozen=True):
+    """The arguments of ``add_to_cart``.
+
+    :ivar text: The personal text for these units. If it does not suit the item's
+        ``text_field``, the call fails as ``bad_request`` with the reason
+        ``text_required``, ``text_too_long`` or ``text_not_offered``. The error's
+        details name the ``item``.
+    """
+
     item: ItemId
     quantity: Quantity
     unchecked: Trusted[Flag] = False
@@ -92,6 +102,12 @@ class AddToCartArgs(Arguments, frozen=True):
 
 
 class SetCartTextsArgs(Arguments, frozen=True):
+    """The arguments of ``set_cart_texts``.
+
+    :ivar texts: The new texts. Equal texts are merged.
+    :ivar cart_version: Refuses the call unless the cart still has this ``version``.
+    """
+
     item: ItemId
     texts: Texts
     cart_version: Revision | None = None
@@ -120,7 +136,8 @@ ADD_TO_CART: Final = Call(
     "add_to_cart",
     AddToCartArgs,
     "shopper",
-    "Add an item to the cart. If it is already there, the quantities are added",
+    "Add an item to the cart. If it is already there, the quantities are added. Stock"
+    " is neither checked nor reserved until `checkout`",
     PricedCart,
     http="POST /cart/items",
     errors=("not_found", "conflict", "too_large"),
@@ -133,7 +150,8 @@ SET_QUANTITY: Final = Call(
     "set_quantity",
     SetQuantityArgs,
     "shopper",
-    "Set an item's quantity; 0 removes it",
+    "Set an item's quantity; 0 removes it. Lowering the quantity drops the units"
+    " without a personal text first, and then those with the newest texts",
     PricedCart,
     http="PUT /cart/items/{item}",
     errors=("not_found", "conflict", "too_large"),
@@ -146,7 +164,8 @@ SET_CART_TEXTS: Final = Call(
     "set_cart_texts",
     SetCartTextsArgs,
     "shopper",
-    "Replace the personal texts of an item in the cart",
+    "Replace the personal texts of an item in the cart. The texts are not compared"
+    " with the item's `text_field` until `checkout`",
     PricedCart,
     http="PUT /cart/items/{item}/texts",
     errors=("not_found", "conflict", "too_large"),
@@ -172,7 +191,8 @@ MERGE_CART: Final = Call(
     "merge_cart",
     MergeCartArgs,
     "shopper",
-    "Add several items to the cart atomically",
+    "Add several items to the cart atomically. Personal texts are not compared with"
+    " the items' `text_field` until `checkout`",
     PricedCart,
     http="POST /cart/merge",
     errors=("not_found", "conflict", "too_large"),

@@ -88,12 +88,20 @@ class MayIncludeHidden(Protocol):
 
 
 class GetInventoryArgs(Arguments, frozen=True):
-    """Setting ``all`` includes hidden items; it needs the ``catalogue`` staff right."""
+    """The arguments of ``get_inventory``.
+
+    :ivar all: Includes hidden items. It needs the right ``catalogue``.
+    """
 
     all: Annotated[Flag, Omittable(versions.V5)] = False
 
 
 class GetItemArgs(Arguments, frozen=True):
+    """The arguments of ``get_item``.
+
+    :ivar all: Finds a hidden item too. It needs the right ``catalogue``.
+    """
+
     item: ItemId
     all: Annotated[Flag, Omittable(versions.V5)] = False
     with_revision: Annotated[Trusted[Flag], Omittable(versions.V8)] = False
@@ -104,6 +112,11 @@ class GetPageRevisionArgs(Arguments, frozen=True):
 
 
 class ItemIdsArgs(Arguments, frozen=True):
+    """The arguments of ``get_items`` and ``watch_items``.
+
+    :ivar all: Includes hidden items. It needs the right ``catalogue``.
+    """
+
     ids: ItemIds
     all: Annotated[Flag, Omittable(versions.V5)] = False
 
@@ -114,6 +127,11 @@ class WatchInventoryArgs(Arguments, frozen=True):
     ``reloads`` says that the subscriber understands ``reload`` events, and so need not
     be sent the whole catalogue. Balancers set it, so that they can also follow a large
     catalogue.
+
+    :ivar from_revision: The last revision that you received, to get only the changes
+        since then. If it is omitted or unknown, the first event has the whole
+        catalogue.
+    :ivar all: Includes hidden items. It needs the right ``catalogue``.
     """
 
     from_revision: Revision | None = None
@@ -154,10 +172,14 @@ class SharedChangeArgs(ItemDetails, frozen=True):
     """The arguments of ``change_item``, for all the items in ``ids``.
 
     :ivar quantity_change: The amount to add to each item's stock. Stock that would fall
-        below 0 is set to 0.
+        below 0 is set to 0. Unlike setting ``stock``, this does not put back units that
+        were sold in the meantime.
     :ivar expected_preorder_date: Refuses the call unless each item has this date, and
         enough stock for ``quantity_change``. A call that also clears the date can
         therefore take effect only once.
+    :ivar expected_price: Refuses the call with ``conflict`` unless this is each item's
+        stored price, before any sale. ``details.items`` names up to ten items that
+        differ.
     """
 
     ids: Logged[ItemIds]
@@ -173,6 +195,17 @@ class SharedChangeArgs(ItemDetails, frozen=True):
 
 
 class ChangeItemsArgs(Arguments, frozen=True):
+    """The arguments of ``change_items``.
+
+    :ivar items: The changes. Each has the arguments of ``change_item``, with ``ids`` in
+        place of ``item``, and may have a ``quantity_change``. If several set the same
+        field of an item, the last one counts, but quantity changes add up. An id that
+        neither exists nor is in ``add`` fails with ``not_found``.
+    :ivar add: The ids of the items to create, whose fields you give in ``items``. An id
+        that already exists fails with ``conflict``.
+    :ivar remove: The ids of the items to remove. They need not exist.
+    """
+
     items: Annotated[
         Logged[tuple[SharedChangeArgs, ...]], list_of(SHARED_CHANGES_MAX, "changes", 0)
     ] = ()
@@ -182,7 +215,7 @@ class ChangeItemsArgs(Arguments, frozen=True):
 
 
 class StagedItemArgs(ItemChange, frozen=True):
-    pass
+    """One item of an import, with the arguments of ``change_item``."""
 
 
 class StageItemsArgs(Arguments, frozen=True):
@@ -276,7 +309,8 @@ GET_INVENTORY: Final = Call(
     GetInventoryArgs,
     "anyone",
     "List all items with their prices and stock, sorted by id. It fails with"
-    " `too_large` if the catalogue is large",
+    " `too_large` if the catalogue is large. Use `find_items`, `list_items` or"
+    " `get_items` in that case",
     Items,
     http="GET /inventory",
     errors=("too_large",),
@@ -317,7 +351,8 @@ WATCH_ITEMS: Final = Call(
     "watch_items",
     ItemIdsArgs,
     "anyone",
-    "Subscribe to the current values of some items, and to their changes",
+    "Subscribe to the current values of some items, and to their changes. Only"
+    " balancers and web servers serve it",
     errors=("overloaded", "too_large"),
     group="router",
 )
@@ -337,7 +372,11 @@ PUT_ITEM: Final = Call(
     "put_item",
     PutItemArgs,
     "staff",
-    "Create an item, or update its name, price, stock and any other given fields",
+    "Create an item, or update its name, price, stock and any other given fields. It"
+    " always sets the stock, so writing back an item that you read earlier restores"
+    " the units sold in between. Use `change_item` to avoid that. The response lists"
+    " all items of a small catalogue, so use an import to add thousands. For a large"
+    " catalogue, the response has only this item, and `partial` is true",
     Items,
     http="PUT /inventory/{item}",
     errors=("conflict", "too_large"),
@@ -368,9 +407,8 @@ CHANGE_ITEMS: Final = Call(
     "change_items",
     ChangeItemsArgs,
     "staff",
-    f"Change, add and remove up to {ITEM_IDS_MAX} items atomically. Each of `items` has"
-    " the arguments of `change_item`, with `ids` in place of `item`, and may have a"
-    " `quantity_change`. The ids in `add` must be new, and all others must exist",
+    f"Change, add and remove up to {ITEM_IDS_MAX} items atomically. If the call fails"
+    " because of one id, `details.item` names it",
     InventoryChanged,
     http="PATCH /inventory",
     errors=("not_found", "conflict", "too_large"),
@@ -399,7 +437,7 @@ UPDATE_INVENTORY: Final = Call(
     ChangeStockArgs,
     "staff",
     "Add to or subtract from an item's stock. It fails with `conflict` if the stock"
-    " would fall below 0",
+    " would fall below 0. Over HTTP, use `quantity_change` in `change_items`",
     Items,
     errors=("not_found", "conflict", "too_large"),
     right="catalogue",
@@ -468,9 +506,10 @@ BEGIN_IMPORT: Final = Call(
     "begin_import",
     BeginImportArgs,
     "staff",
-    "Start an import job of any size. `replace` removes the items that are not in"
-    " the import, and `total` is the number of items that will be uploaded. While"
-    " another job runs, the call fails with `conflict`",
+    "Start an import job of any size. `replace` removes the items that are not in the"
+    " import, and `total` is the number of items that will be uploaded. While another"
+    " job runs, the call fails with `conflict`. The job is cancelled if a minute"
+    " passes in which no part arrives and this call is not repeated",
     ImportStatus,
     http="PUT /imports/{batch}",
     errors=("conflict", "too_large"),
@@ -501,7 +540,10 @@ COMMIT_IMPORT: Final = Call(
     "commit_import",
     CommitImportArgs,
     "staff",
-    "Apply an import job atomically, provided that exactly `count` items were uploaded",
+    "Apply an import job atomically, provided that exactly `count` items were"
+    " uploaded. It is safe to repeat. If staff have meanwhile removed one of the job's"
+    " items, and the job lacks the name or price to recreate it, the job is cancelled."
+    " It is also cancelled if an item's price no longer equals its `expected_price`",
     ImportStatus,
     http="POST /imports/{batch}/commit",
     errors=("not_found", "conflict", "too_large"),
@@ -539,9 +581,12 @@ RENAME_CATEGORY: Final = Call(
     "rename_category",
     RenameCategoryArgs,
     "staff",
-    "Rename a category with its subcategories, in items, sales, codes and the menu. It"
-    " also needs the right `settings`. The result is an import job, which has taken"
-    " effect once it is `merging`",
+    "Rename a category with its subcategories, in items, sales, codes and the menu."
+    " It also needs the right `settings`. The result is an import job, which has taken"
+    " effect once it is `merging`. The call fails with `not_found` if the category is"
+    " empty, and with `conflict` if the renaming is refused or another job is running."
+    " It checks only the first 1,000 items, so a problem that is found later cancels"
+    " the job",
     ImportStatus,
     http="POST /categories/rename",
     errors=("not_found", "conflict", "too_large"),

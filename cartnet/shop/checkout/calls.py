@@ -49,7 +49,11 @@ assert 96 * BATCH_ORDERS_MAX + 12 * BATCH_LINES_MAX < JSON_DELIMITERS_MAX
 
 
 class ContactArgs(Arguments, frozen=True):
-    """The contact details of an order's recipient."""
+    """The contact details of an order's recipient.
+
+    :ivar address: The postal address as plain text.
+    :ivar note: The customer's note to the shop.
+    """
 
     name: SingleLine | None = None
     email: Email | None = None
@@ -69,6 +73,23 @@ ContactObject = Annotated[
 
 
 class CheckoutArgs(QuoteArgs, frozen=True):
+    """The arguments of ``checkout``.
+
+    :ivar expected_total: The total that the customer saw. If the total has changed, the
+        call fails with ``price_changed``. Only the amount is compared, not the
+        currency.
+    :ivar version: The version of the cart that the customer saw. If the cart has
+        changed, the call fails with ``cart_changed``.
+    :ivar contact: The details that the shop asks for. If a discount code needs
+        ``contact.email`` and it is missing, the reason is ``code_needs_email``.
+    :ivar payment_method: The default is ``outside`` if the shop offers it, or else the
+        first method whose minimum total is reached. A method can be refused as
+        ``bad_request`` with the reason ``payment_method_unavailable`` or
+        ``payment_minimum``, which comes with ``details.minimum``.
+    :ivar billing_address: The address for the invoice. It does not affect tax.
+    :ivar vat_id: The buyer's VAT ID for the invoice. It does not affect tax.
+    """
+
     expected_total: Total | None = None
     version: Annotated[Index, Advertised(versions.V3)] | None = None
     contact: Annotated[ContactObject, Advertised(versions.V4)] | None = None
@@ -188,10 +209,12 @@ CHECKOUT: Final = Call(
     "checkout",
     CheckoutArgs,
     "shopper",
-    "Order everything in the cart, or nothing. `version` is the version of the"
-    " cart that the customer saw. `billing_address` and `vat_id` are for the invoice,"
-    " and do not affect tax. The call fails with `too_large` if the customer would"
-    " have too many unpaid units of an item",
+    "Order everything in the cart, or nothing. A retry with the same idempotency key"
+    " returns the original order, even if `version` differs. A shop with tax rates or"
+    " shipping methods needs `address`, unless every method is a pickup. Personal"
+    " texts are checked as in `add_to_cart`. The call fails with `too_large` if the"
+    " customer would have too many unpaid units of an item. It also fails if the total"
+    " exceeds 2^53",
     PlacedOrder,
     http="POST /checkout 201",
     errors=(

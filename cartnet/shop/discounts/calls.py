@@ -88,6 +88,17 @@ def _check_stored_form(code: str) -> None:
 
 
 class PutDiscountArgs(SelectionArgs, frozen=True):
+    """The arguments of ``put_discount``.
+
+    :ivar code: The code that customers type, in any letter case.
+    :ivar minimum: The value that the cart's items must reach before the discount.
+    :ivar ends_at: The time at which the code is no longer valid.
+    :ivar uses: The most orders that can use the code.
+    :ivar shipping_methods: Limits free shipping to these methods.
+    :ivar if_absent: Fails with ``conflict`` if the code already exists.
+    :ivar exclude_reduced: Leaves out reduced items, including those in a sale.
+    """
+
     code: DiscountCode
     percent: Logged[Percent] | None = None
     amount: Positive | None = None
@@ -133,9 +144,11 @@ PUT_DISCOUNT: Final = Call(
     "put_discount",
     PutDiscountArgs,
     "staff",
-    "Create a discount code, or replace its terms. Give one of `percent`, `amount`"
-    " and `free_shipping`. The selection, `shipping_methods` and `once_per_customer`"
-    " are kept if omitted. With `if_absent`, an existing code is a `conflict`",
+    "Create a discount code, or replace its terms. Give exactly one of `percent`,"
+    " `amount` and `free_shipping`. To limit the code to some products, list their"
+    " `categories`, `groups` or `items`. These three lists, `exclude_reduced`,"
+    " `shipping_methods` and `once_per_customer` keep their values if you omit them,"
+    " and `[]` clears a list",
     Discount,
     http="PUT /discounts/{code}",
     errors=("not_found", "conflict", "too_large"),

@@ -26,13 +26,19 @@ class ResumeSubscriberArgs(Arguments, frozen=True):
 
 
 class OrderMailArgs(Arguments, frozen=True):
-    """Selects the mails of one order or, without ``order``, of all orders."""
+    """Selects undelivered mails.
+
+    :ivar order: Selects only this order's mails, instead of those of all orders.
+    """
 
     order: Logged[OrderId] | None = None
 
 
 class SendTestMailArgs(Arguments, frozen=True):
-    """Without ``to``, the mail goes to ``[mail] owner``, or else to ``[mail] from``."""
+    """The arguments of ``send_test_mail``.
+
+    :ivar to: The recipient. The default is ``[mail] owner``, or else ``[mail] from``.
+    """
 
     to: Email | None = None
     by: Trusted[SingleLine] | None = None

@@ -57,7 +57,8 @@ PAGE_ORDERS: Final = Call(
     PageOrdersArgs,
     "staff",
     "Count the matching orders, and list a page of their numbers. `statuses` are"
-    " WooCommerce's",
+    " WooCommerce's, such as `processing`. A period includes its start, but not its"
+    " end. The call fails unless every shard responds",
     NumberedPage,
     http="POST /order-pages",
     right="orders",

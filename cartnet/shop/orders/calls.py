@@ -100,9 +100,27 @@ class ViewOrderArgs(GetOrderArgs, frozen=True):
 class FindOrders(Arguments, frozen=True):
     """The filters of a search for orders.
 
-    ``refund`` selects the cancelled orders whose whole payment is due to be refunded,
-    and ``any_refund`` the orders for which any refund is due. With ``partial``, the
-    search leaves out the shards that do not respond, instead of failing.
+    :ivar user: The customer's username.
+    :ivar text: An order number, order id, invoice or credit note number, SKU, tracking
+        number or payment reference, or part of a name or address. A phone number is
+        found by its last seven digits.
+    :ivar since: Selects the orders that were placed at or after this time.
+    :ivar until: Selects the orders that were placed before this time.
+    :ivar refund: Selects the cancelled orders whose whole payment is due to be
+        refunded.
+    :ivar any_refund: Selects the orders for which any refund is due, even a partial
+        one.
+    :ivar owed_on_delivery: Selects the orders that are still to be paid on delivery.
+    :ivar partial: Leaves out the shards that do not respond, instead of failing. The
+        response names them in ``missing_shards``.
+    :ivar on_hold: Selects the unshipped orders that an app, a dispute or a pending
+        refund has put on hold.
+    :ivar exact: Matches ``text`` only as a whole number, id, SKU, reference or email
+        address.
+    :ivar buyer: Selects the orders with this email address, in any letter case.
+    :ivar uninvoiced: Selects the paid pre-orders that have no invoice.
+    :ivar exchange_problem: Selects the unsettled exchanges, which have the field of the
+        same name.
     """
 
     status: OrderStatus | None = None
@@ -127,18 +145,32 @@ class FindOrders(Arguments, frozen=True):
 
 
 class FoundOrders(OrdersPage, omit_defaults=True, frozen=True):
-    """A page of search results, newest first. ``missing_shards`` names the shards that
-    a ``partial`` search left out.
+    """A page of search results, newest first.
+
+    :ivar missing_shards: The shards that a ``partial`` search left out.
     """
 
     missing_shards: tuple[str, ...] = ()
 
 
 class WatchOrdersArgs(Arguments, frozen=True):
+    """The arguments of ``watch_orders``.
+
+    :ivar after: The cursor of the last event that you processed. Without it, the stream
+        starts at its first event. Cursors do not expire, but one that the shop does not
+        know, for example after a restore, fails with ``not_found``.
+    """
+
     after: FeedCursor | None = None
 
 
 class ListOrderEventsArgs(Arguments, frozen=True):
+    """The arguments of ``list_order_events``.
+
+    :ivar after: The cursor of the last event that you processed, as in
+        ``watch_orders``.
+    """
+
     after: FeedCursor | None = None
     limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
 
@@ -166,6 +198,18 @@ class ListEventsArgs(Arguments, frozen=True):
 
 
 class CancelOrderArgs(Arguments, frozen=True):
+    """The arguments of ``cancel_order``.
+
+    :ivar restock: Whether the items go back into stock.
+    :ivar to_cart: Moves the caller's own order back into her cart, and sends no mail.
+        An item that is already there gets the larger of the two quantities. The call
+        fails with ``too_large`` if the items do not fit. For an unpaid order, a
+        ``conflict`` has the reason ``clearing`` (a payment is on its way) or
+        ``payment_open`` (Stripe's page might still take money).
+    :ivar unless: Refuses the call if the order is in a listed state: ``shipped`` or
+        ``paid``.
+    """
+
     order: Logged[OrderId]
     restock: Flag = True
     reason: Note | None = None
@@ -175,6 +219,13 @@ class CancelOrderArgs(Arguments, frozen=True):
 
 
 class ShipOrderArgs(Arguments, frozen=True):
+    """The arguments of ``ship_order``.
+
+    :ivar tracking: A tracking number to add to the order.
+    :ivar complete: If false, the order is not shipped. The tracking number is only
+        added, and recorded as the change ``tracked``.
+    """
+
     order: Logged[OrderId]
     tracking: SingleLine | None = None
     complete: Flag = True
@@ -187,12 +238,27 @@ class HoldOrderArgs(Arguments, frozen=True):
 
 
 class ReleaseOrderArgs(Arguments, frozen=True):
+    """The arguments of ``release_order``.
+
+    :ivar holder: A name in the order's ``held_by``, such as ``preorder:ITEM``. If a
+        token and a staff member have the same name, select one with ``token:NAME`` or
+        ``account:NAME``. The plain name releases your own hold if you are one of the
+        two, and otherwise both holds.
+    """
+
     order: Logged[OrderId]
     holder: SingleLine | None = None
     by: Trusted[SingleLine] | None = None
 
 
 class AnnotateOrderArgs(Arguments, frozen=True):
+    """The arguments of ``annotate_order``.
+
+    :ivar meta: Pairs of a key and a JSON text. The text ``null`` removes the key. To
+        accept an order's ``exchange_problem``, store its reason under the key
+        ``exchange_settled``.
+    """
+
     order: Logged[OrderId]
     internal_note: Note | None = None
     meta: _Metadata = ()
@@ -207,6 +273,14 @@ class AnnotateOrderArgs(Arguments, frozen=True):
 
 
 class MarkOrderArgs(Arguments, frozen=True):
+    """The arguments of ``mark_order``.
+
+    :ivar tracking: The parcel's tracking number.
+    :ivar note: A note that the customer sees.
+    :ivar another_parcel: Adds ``tracking`` to the order's ``tracking_numbers``.
+        ``delivery`` must be ``shipped``.
+    """
+
     order: Logged[OrderId]
     delivery: Logged[Delivery]
     tracking: Tracking | None = None
@@ -231,6 +305,17 @@ class CorrectedLineArgs(Arguments, frozen=True):
 
 
 class CorrectOrderArgs(Arguments, frozen=True):
+    """The arguments of ``correct_order``.
+
+    :ivar contact: Omitted fields keep their values. Changing the email address gives
+        the order a new private link.
+    :ivar address: Changing the country or region fails with ``conflict``.
+    :ivar remove: The details to delete: any of ``email``, ``phone``, ``note``,
+        ``billing_address`` and ``vat_id``.
+    :ivar lines: Replaces all personal texts of these lines, unless the order is shipped
+        or cancelled. The texts are not compared with the items' ``text_field``.
+    """
+
     order: Logged[OrderId]
     contact: ContactObject | None = None
     address: AddressField | None = None
@@ -257,6 +342,16 @@ class NoteOrderArgs(Arguments, frozen=True):
 
 
 class ConfirmPaymentArgs(Arguments, frozen=True):
+    """The arguments of ``confirm_payment``.
+
+    :ivar amount: The amount received, which must be the order's total.
+    :ivar reference: Your identifier of the payment. Repeating the call with the same
+        reference gets the same response.
+    :ivar another_payment: Confirms that money has arrived twice for an order that a
+        copy has replaced. Staff members must send it for a replaced order, but API
+        tokens and apps need not.
+    """
+
     order: Logged[OrderId]
     amount: Total
     reference: SingleLine
@@ -277,6 +372,15 @@ class ExtendPaymentArgs(Arguments, frozen=True):
 
 
 class ConfirmRefundArgs(Arguments, frozen=True):
+    """The arguments of ``confirm_refund``.
+
+    :ivar refund: The ``id`` of one of the order's ``refunds``. Without it, the call
+        records that a cancelled order's whole payment was refunded.
+    :ivar not_owed: Closes a refund that is due after a lost dispute, without paying it.
+        The refund becomes ``done``, in the event ``refund_not_owed``. It needs
+        ``refund``.
+    """
+
     order: Logged[OrderId]
     note: Note | None = None
     by: Trusted[SingleLine] | None = None
@@ -350,10 +454,10 @@ CANCEL_ORDER: Final = Call(
     "cancel_order",
     CancelOrderArgs,
     "user",
-    "Cancel an order and restock its items. A shipped order is marked as"
-    " returned. Customers can only cancel unpaid orders. With `to_cart`, the"
-    " caller's own order goes back into their cart, and no mail is sent. `unless`"
-    " refuses an order that is `shipped` or `paid`",
+    "Cancel an order and restock its items. A shipped order is marked as returned."
+    " Customers can only cancel unpaid orders. The call responds once the items are"
+    " back in stock, and is safe to repeat. If a payment, a cancellation and the"
+    " payment deadline coincide, the one that the shop records first wins",
     PlacedOrder,
     http="POST /orders/{id=order}/cancel",
     errors=("not_found", "conflict", "too_large"),
@@ -368,19 +472,8 @@ FIND_ORDERS: Final = Call(
     "find_orders",
     FindOrders,
     "staff",
-    "Search all customers' orders, newest first. `text` is an order number, order"
-    " id, invoice or credit note number, SKU, tracking number or payment reference, or"
-    " part of a name or address. A phone number is found by its last seven digits."
-    " With `exact`, `text` is one of the whole values, or a"
-    " whole email address. `buyer` selects the orders with an email address, in any"
-    " letter case. `owed_on_delivery` selects the orders that are still"
-    " to be paid on delivery, and `on_hold` the unshipped ones that an app, a dispute"
-    " or a pending refund has put on hold."
-    " `uninvoiced` selects the paid pre-orders that have no invoice."
-    " `exchange_problem` selects the orders that have that field."
-    " `any_refund` selects the orders for which a refund is due, and `refund` those"
-    " whose whole payment is due to be refunded. With `partial`, shards that do not"
-    " respond are left out, and named in `missing_shards`",
+    "List or search all customers' orders, newest first. In a large shop, search with"
+    " `exact` or `buyer`, because other text searches read all orders",
     FoundOrders,
     http="GET /orders/search",
     errors=("not_found",),
@@ -395,8 +488,8 @@ MARK_ORDER: Final = Call(
     "mark_order",
     MarkOrderArgs,
     "staff",
-    "Set an order's delivery status. The customer sees `note`, but not `internal_note`."
-    " With `another_parcel`, `tracking` is added to the order's `tracking_numbers`",
+    "Set an order's delivery status. While the order is `refunding`, packing or"
+    " shipping it fails with `conflict`",
     PlacedOrder,
     http="POST /orders/{id=order}/mark",
     errors=("not_found", "conflict"),
@@ -412,8 +505,10 @@ SHIP_ORDER: Final = Call(
     "ship_order",
     ShipOrderArgs,
     "staff",
-    "Add a tracking number, and ship the order unless `complete` is false. Repeating"
-    " it changes nothing",
+    "Mark an order as shipped, and add a tracking number. It is safe to repeat"
+    " without an idempotency key. The call refuses an order that is unpaid, cancelled"
+    " or returned. It also refuses an unshipped order that is disputed, wholly"
+    " refunded, paid in Stripe's test mode, or put on hold by someone else",
     PlacedOrder,
     http="POST /orders/{id=order}/ship",
     errors=("not_found", "conflict", "too_large"),
@@ -441,8 +536,8 @@ RELEASE_ORDER: Final = Call(
     "release_order",
     ReleaseOrderArgs,
     "staff",
-    "Remove `holder`, or else all names but those of pre-orders, from an order's"
-    " `held_by`",
+    "Release an order from a hold. Without `holder`, all holds end except those of"
+    " pre-orders",
     PlacedOrder,
     http="POST /orders/{id=order}/release",
     errors=("not_found",),
@@ -455,8 +550,8 @@ ANNOTATE_ORDER: Final = Call(
     "annotate_order",
     AnnotateOrderArgs,
     "staff",
-    "Store a program's note or metadata, once. `meta` lists pairs of a key and JSON"
-    " text; the text `null` removes the key",
+    "Store a program's note or metadata on an order. It is safe to repeat without an"
+    " idempotency key",
     PlacedOrder,
     http="POST /orders/{id=order}/annotate",
     errors=("not_found", "conflict", "too_large"),
@@ -470,11 +565,8 @@ CORRECT_ORDER: Final = Call(
     "correct_order",
     CorrectOrderArgs,
     "staff",
-    "Correct an order's details. Omitted fields of `contact` keep their values, and"
-    " `remove` lists fields to delete. Changing the country or region in `address`"
-    " fails with `conflict`. Changing the email address gives the order a new private"
-    " link. `lines` replace the personal texts of those lines, until the order is"
-    " shipped",
+    "Correct an order's contact details, addresses or personal texts. The order"
+    " records the change `corrected`, or `text_corrected` if only texts have changed",
     PlacedOrder,
     http="POST /orders/{id=order}/correct",
     errors=("not_found", "conflict", "too_large"),
@@ -502,10 +594,11 @@ CONFIRM_PAYMENT: Final = Call(
     "confirm_payment",
     ConfirmPaymentArgs,
     "staff",
-    "Record a payment. An order that was waiting for payment becomes placed. If the"
-    " order was cancelled, a refund becomes due, unless its successor already has this"
-    " payment. The response is the order as it was just after the payment. On a"
-    " replaced order, staff must send `another_payment`",
+    "Record a payment. An unpaid order becomes placed. If the order was cancelled, a"
+    " refund becomes due, unless the order that replaced it already has this payment."
+    " If the amount is wrong, or the order was paid under another reference, the call"
+    " fails with `conflict` and records an unmatched payment. The response is the"
+    " order as it was just after the payment",
     PlacedOrder,
     http="POST /orders/{id=order}/payment",
     errors=("not_found", "conflict"),
@@ -532,9 +625,8 @@ CONFIRM_REFUND: Final = Call(
     "confirm_refund",
     ConfirmRefundArgs,
     "staff",
-    "Record that staff have paid the refund with the id in `refund`. Without"
-    " `refund`, record that they have refunded a cancelled order's whole payment."
-    " With `not_owed`, close a refund that is due after a lost dispute, without paying",
+    "Record that staff have paid a refund that was due. The call is refused once a"
+    " copy that replaces the order has claimed its payment",
     PlacedOrder,
     http="POST /orders/{id=order}/refund",
     errors=("not_found", "conflict"),

@@ -74,7 +74,8 @@ GET_OVERVIEW: Final = Call(
     GetOverviewArgs,
     "staff",
     "Get the revenue of the last `days` days, the number of orders that need"
-    " attention, and the items that are low on stock",
+    " attention, and the items that are low on stock. It fails with `unavailable`"
+    " while a shard is down",
     Overview,
     http="GET /overview",
     right="orders",
@@ -85,8 +86,9 @@ GET_TAKINGS: Final = Call(
     "get_takings",
     GetOverviewArgs,
     "staff",
-    "Get the money received and refunded by each payment method, today and in the last"
-    " `days` days, and the best sellers of those days",
+    "Get the money received and refunded by each payment method, today and in the"
+    " last `days` days, and the best sellers of those days. It fails with"
+    " `unavailable` while a shard is down",
     Takings,
     http="GET /takings",
     right="orders",
@@ -97,7 +99,8 @@ GET_ORDER_COUNTS: Final = Call(
     "get_order_counts",
     NoArguments,
     "staff",
-    "Count the orders that are to pack, packed, on hold, unpaid or due a refund",
+    "Count the orders that are to pack, packed, on hold, unpaid or due a refund. It"
+    " fails with `unavailable` while a shard is down",
     OrderListCounts,
     http="GET /order-counts",
     right="orders",

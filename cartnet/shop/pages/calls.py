@@ -94,7 +94,9 @@ PUT_PAGE: Final = Call(
     "put_page",
     PutPageArgs,
     "staff",
-    "Create or replace the page at `/pages/SLUG`",
+    "Create or replace the page at `/pages/SLUG`. Every stored page is public, and"
+    " listed in the sitemap. To link to it from the footer, add it to the setting"
+    " `pages`",
     http="PUT /pages/{slug}",
     errors=("conflict", "too_large"),
     right="settings",

@@ -61,8 +61,11 @@ START_PAYMENT: Final = Call(
     "start_payment",
     PayOrderArgs,
     "anyone",
-    "Get the address of Stripe's page for paying an unpaid order. The call needs"
-    " the customer's session, or the secret of the order's private link",
+    "Get the address of Stripe's page for paying an unpaid order. The call needs the"
+    " customer's session, or the secret of the order's private link. An order has only"
+    " one open Checkout Session, so repeating the call does not open a second. An"
+    " error's reason is `not_payable`, `stripe_refused` or `stripe_unavailable`. After"
+    " `stripe_unavailable`, you can retry",
     PaymentPage,
     http="POST /orders/{id=order}/pay",
     errors=("unauthenticated", "forbidden", "not_found", "conflict"),
@@ -73,8 +76,9 @@ CHECK_PAYMENT: Final = Call(
     "check_payment",
     PayOrderArgs,
     "anyone",
-    "Ask Stripe whether an order has been paid, and get the order. The call needs"
-    " the customer's session, or the secret of the order's private link",
+    "Ask Stripe whether an order has been paid, and get the order. The call needs the"
+    " customer's session, or the secret of the order's private link. Its errors have"
+    " the same reasons as those of `start_payment`",
     PlacedOrder,
     http="POST /orders/{id=order}/check-payment",
     errors=("unauthenticated", "forbidden", "not_found"),

@@ -21,21 +21,36 @@ from cartnet.shop.preorders.totals import ShardTotals, add_up
 
 
 class ListPreordersArgs(Arguments, frozen=True):
-    """``after`` is the value of ``next`` in the previous response."""
+    """Selects the awaited items, or one item's waiting orders.
+
+    :ivar item: Lists the orders that wait for this item, in pages of 200.
+    :ivar after: The value of ``next`` in the previous response. A page that you request
+        within ten seconds of the one before may repeat that page's totals.
+    """
 
     item: Logged[ItemId] | None = None
     after: Index = 0
 
 
 class ReleasePreordersArgs(Arguments, frozen=True, omit_defaults=True):
-    """``on_hand`` is the number of the item's unpacked units on the shelf."""
+    """The arguments of ``release_preorders``.
+
+    :ivar on_hand: The number of unpacked units on the shelf, if too few have arrived.
+        The item may then keep its date. The call sets aside the units of unpacked
+        orders that do not wait for the item, and releases the oldest placed orders that
+        the rest can fill.
+    """
 
     item: Logged[ItemId]
     on_hand: Annotated[Stock | None, Since(versions.V12)] = None
 
 
 class AnnouncePreorderDelayArgs(Arguments, frozen=True):
-    """``note`` is added to each mail, and customers see it in their order's history."""
+    """The arguments of ``announce_preorder_delay``.
+
+    :ivar note: A text to add to each mail. Customers also see it in their order's
+        history.
+    """
 
     item: Logged[ItemId]
     note: Note | None = None
@@ -85,11 +100,13 @@ class Preorders(msgspec.Struct, omit_defaults=True):
     :ivar missing_shards: The shards that did not respond, whose orders are left out.
     :ivar orders: A page of the orders that wait for the requested item, oldest first.
     :ivar next: The value of ``after`` for the next page, if there is one.
-    :ivar expected: The requested item's stock plus its waiting units. It is absent
-        unless the item has a date, and both are known exactly.
-    :ivar expected_on_hand: Its stock plus its unrefunded units in all orders that are
-        neither cancelled, packed nor shipped. It is absent whenever ``expected`` is,
-        after the first page, and while a shard runs release 0.10.0.
+    :ivar expected: The requested item's stock plus its waiting units. It is absent if
+        the item has no date or no tracked stock, if it is ``unsettled``, or if a shard
+        does not respond.
+    :ivar expected_on_hand: The item's stock plus its unrefunded units in all orders
+        that are neither cancelled, packed nor shipped, including unpaid and held ones.
+        It is absent whenever ``expected`` is, after the first page, and while a shard
+        runs release 0.10.0.
     :ivar lost_shards: The shards that were declared lost. Their orders are left out,
         so the expected numbers may be too low.
     :ivar truncated: Whether ``items`` leaves out some items.
@@ -116,8 +133,8 @@ class AnnouncedDelay(msgspec.Struct, frozen=True):
     """The numbers of waiting orders that did not know the item's date.
 
     :ivar announced: The orders that get a mail now.
-    :ivar unreachable: The orders that get none, because they have no email address or
-        have been changed too often.
+    :ivar unreachable: The orders that get no mail, because they have no email address
+        or already have 80 changes.
     """
 
     announced: int
@@ -128,7 +145,9 @@ LIST_PREORDERS: Final = Call(
     "list_preorders",
     ListPreordersArgs,
     "staff",
-    "List the pre-ordered items that orders wait for. With `item`, list its orders",
+    "List the pre-ordered items that orders wait for. The response has up to 200 of"
+    " them: first those without a date, then the earliest. Later ones appear as these"
+    " are released. It also has up to 200 items whose date has come",
     Preorders,
     right="orders",
     http="GET /preorders",
@@ -141,10 +160,9 @@ RELEASE_PREORDERS: Final = Call(
     "release_preorders",
     ReleasePreordersArgs,
     "staff",
-    "Release the orders that wait for an item, once its `preorder_date` is cleared."
-    " With `on_hand`, the item may keep its date, and only the oldest placed orders"
-    " that those units fill are released. A call that fails may have released some,"
-    " and is safe to repeat",
+    "Release the orders that wait for an item. Clear the item's `preorder_date`"
+    " first, unless you give `on_hand`. A call that fails may have released some"
+    " orders, and is safe to repeat",
     ReleasedPreorders,
     right="orders",
     http="POST /preorders/release",
@@ -157,8 +175,11 @@ ANNOUNCE_PREORDER_DELAY: Final = Call(
     "announce_preorder_delay",
     AnnouncePreorderDelayArgs,
     "staff",
-    "Email an item's `preorder_date` to the waiting customers who do not know it yet. A"
-    " call that fails may have reached some, and is safe to repeat",
+    "Email an item's `preorder_date` to the waiting customers who do not know it yet."
+    " Each order gets the change `delayed`, which causes the mail. Items of one order"
+    " that move to the same date cause one change. If the date is missing or past, the"
+    " call fails with the reason `no_new_date`. A call that fails may have reached"
+    " some customers, and is safe to repeat",
     AnnouncedDelay,
     right="orders",
     http="POST /preorders/announce-delay",

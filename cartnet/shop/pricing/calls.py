@@ -24,6 +24,23 @@ _Line = Annotated[tuple[ItemId, Quantity], Meta(description="an item and a quant
 
 
 class QuoteArgs(Arguments, frozen=True):
+    """The customer's choices that affect the price.
+
+    :ivar address: The delivery address. It can be refused as ``bad_request`` with the
+        reason ``address_missing``, ``country_not_served``, ``region_missing`` or
+        ``region_not_served``. One of its fields can be ``missing`` or ``invalid``, and
+        the postcode can be in the ``wrong_region``. ``details.field`` names the part,
+        such as ``address.country``, ``address.region`` or ``address.postcode``.
+    :ivar shipping_method: The method can be refused as ``bad_request`` with the reason
+        ``too_heavy`` or ``shipping_method_unavailable``.
+    :ivar discount_code: An unknown code fails as ``not_found`` with the reason
+        ``code_unknown``. A code that cannot be used is a ``conflict`` with the reason
+        ``code_not_started``, ``code_expired``, ``code_used_up``, ``code_already_used``,
+        ``code_minimum`` or ``code_not_applicable``. ``details.minimum`` is the amount
+        that was not reached, and ``details.reduced_items`` lists the items that were
+        left out only because they are reduced.
+    """
+
     address: AddressField | None = None
     shipping_method: MethodId | None = None
     discount_code: SingleLine | None = None
@@ -54,7 +71,9 @@ QUOTE: Final = Call(
     QuoteArgs,
     "shopper",
     "Price the cart with shipping, tax and a discount code. Only the address's"
-    " `country`, `region` and `postcode` are used",
+    " `country`, `region` and `postcode` are used. If the total depends on a part of"
+    " the address that is missing, the quote is an estimate, and its field `needs`"
+    " names that part",
     Quote,
     http="POST /cart/quote",
     errors=("not_found", "conflict", "too_large"),

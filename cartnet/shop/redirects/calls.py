@@ -67,6 +67,8 @@ RequestedPath = Annotated[
 
 
 class RedirectArgs(Arguments, frozen=True):
+    """A redirect from an old path to a new path or URL."""
+
     source: ShopPath
     target: Target
 
@@ -108,7 +110,10 @@ FIND_REDIRECT: Final = Call(
     "find_redirect",
     FindRedirectArgs,
     "anyone",
-    "Find the `item`, or the `target` path or URL, to which an old URL redirects",
+    "Find the `item`, or the `target` path or URL, to which an old URL redirects."
+    " Besides the stored redirects, it recognises Shopify's product addresses and"
+    " WooCommerce's `/product/SLUG/`. Unlike the storefront, it does not recognise"
+    " other product addresses, or those of categories",
     RedirectTarget,
     http="GET /redirects/find",
     errors=("not_found",),
@@ -139,8 +144,9 @@ PUT_REDIRECTS: Final = Call(
     "put_redirects",
     PutRedirectsArgs,
     "staff",
-    "Add redirects, or change their targets. A redirect that leads into a loop has no"
-    " effect",
+    "Add redirects, or change their targets. A target may be on another site. Unlike"
+    " an upload, the call accepts redirects that form a loop, whose addresses still"
+    " get status 404",
     StoredRedirects,
     http="POST /redirects",
     errors=("conflict", "too_large"),

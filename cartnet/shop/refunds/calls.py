@@ -40,11 +40,22 @@ RefundedShipping = Annotated[
 
 
 class RequestedLineArgs(Arguments, frozen=True):
+    """A number of units of one item."""
+
     item: ItemId
     quantity: Quantity
 
 
 class RefundOrderArgs(Arguments, frozen=True):
+    """The arguments of ``refund_order``.
+
+    :ivar lines: The units to refund.
+    :ivar shipping: The part of the shipping cost to refund, or true for all of it.
+    :ivar amount: An extra sum to refund, in addition to ``lines`` and ``shipping``.
+    :ivar restock: Whether the refunded units go back into stock.
+    :ivar fee: A return fee to deduct from the refund of ``lines`` and ``shipping``.
+    """
+
     order: Logged[OrderId]
     lines: Annotated[
         tuple[RequestedLineArgs, ...],
@@ -69,9 +80,9 @@ REFUND_ORDER: Final = Call(
     "refund_order",
     RefundOrderArgs,
     "staff",
-    "Refund a part of an order at the prices paid. `amount` is an extra sum to refund"
-    " in addition to `lines` and `shipping`, and `fee` a return fee to deduct from"
-    " them. The call requires an idempotency key",
+    "Refund a part of an order at the prices paid. It needs an idempotency key, and"
+    " at least one of `lines`, `shipping` and `amount`. The call fails with `conflict`"
+    " if the units or the amount exceed what is left to refund",
     PlacedOrder,
     http="POST /orders/{id=order}/refunds 201",
     errors=("not_found", "conflict", "too_large"),
@@ -93,7 +104,9 @@ MOVE_PAYMENT: Final = Call(
     MovePaymentArgs,
     "staff",
     "Close a cancelled order's refund without paying it, because staff have recorded"
-    " the same payment on the order with the number `to`. It is safe to repeat",
+    " the same payment on the order with the number `to`. It is safe to repeat. The"
+    " call does not check that other order. The refund becomes `done`, in the event"
+    " `refund_moved`, whose `note` is the number",
     PlacedOrder,
     http="POST /orders/{id=order}/move-payment",
     errors=("not_found", "conflict"),

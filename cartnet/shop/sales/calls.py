@@ -32,6 +32,15 @@ _EXCLUSION: Final = Needs(versions.V10, "the exclusions")
 
 
 class PutSaleArgs(SelectionArgs, frozen=True):
+    """The arguments of ``put_sale``.
+
+    :ivar sale: The sale's name, which customers do not see.
+    :ivar starts_at: An absent or past start means now.
+    :ivar ends_at: The time at which the sale no longer applies.
+    :ivar exclude_reduced: Skips the items whose stored ``compare_at_price`` exceeds
+        their stored ``price``.
+    """
+
     sale: Logged[SaleName]
     percent: Logged[SalePercent]
     starts_at: Timestamp | None = None
@@ -72,8 +81,11 @@ PUT_SALE: Final = Call(
     "put_sale",
     PutSaleArgs,
     "staff",
-    "Start or schedule a sale, or change one. Once it runs, it may only get another"
-    " `ends_at` and further exclusions",
+    "Start or schedule a sale, or change one. It reduces the listed `categories`,"
+    " `groups` and `items`, or everything if all three are empty. The three lists of"
+    " exclusions can have 200 entries in all. Each list keeps its value if you omit"
+    " it. A running sale may only get another `ends_at` and further exclusions."
+    " Changing an ended sale is a `conflict`",
     ListedSale,
     http="PUT /sales/{sale}",
     errors=("not_found", "conflict", "too_large"),
@@ -87,7 +99,9 @@ PREVIEW_SALE: Final = Call(
     "preview_sale",
     PreviewSaleArgs,
     "staff",
-    "List the items that would show no reduction after `put_sale`, and save nothing",
+    "List the items that would show no reduction after `put_sale`, and save nothing."
+    " Hidden items are treated as visible from the sale's start. Pass `next` as"
+    " `after` until it is null",
     SalePreview,
     http="POST /sale-preview",
     errors=("conflict", "too_large"),
@@ -101,7 +115,11 @@ LIST_SALES: Final = Call(
     "list_sales",
     NoArguments,
     "staff",
-    "List the scheduled, running and ended sales",
+    "List the scheduled, running and ended sales. An ended sale counts towards the"
+    " limit on sales for at least 30 days, because prior prices are computed from it."
+    " After that, the shop drops the oldest sales when it needs room. A reduction that"
+    " began within 30 days of a dropped sale's end is no longer shown, because its"
+    " prior price is unknown",
     ListedSales,
     http="GET /sales",
     right="catalogue",

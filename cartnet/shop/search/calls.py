@@ -69,18 +69,34 @@ class FindItemsArgs(Arguments, frozen=True):
     """Selects a page of products.
 
     :ivar group: Lists only the variants in this product group, each as a separate
-        result.
+        result. Sizes, such as ``XS`` or ``X-Small``, and amounts sort from small to
+        large. With ``all``, the response lists every variant that the product had at
+        the response's ``revision``, which is 0 while the index lags.
     :ivar ungrouped: Lists each variant of every group as a result of its own.
-    :ivar all: Includes hidden items; it needs the ``catalogue`` staff right.
+    :ivar all: Includes hidden items. It needs the right ``catalogue``.
     :ivar hidden: With ``all``, lists only hidden items.
     :ivar max_stock: With ``all``, lists only items for sale that have at most this much
         tracked stock.
-    :ivar forgiving: Also finds names with other forms of the words, and searches for
-        similar words if ``text`` finds nothing.
+    :ivar forgiving: Tolerates plurals and punctuation. If ``text`` finds nothing, the
+        call searches for similar words, and returns them as ``searched_for``.
     :ivar language: The shop's language. A balancer fills it in if there is a ``text``.
-    :ivar reduced: Lists only the results that show a reduced price.
+    :ivar reduced: Lists only the results that show a price struck through. For a
+        product with variants, the variant that it shows must be reduced, and must
+        itself match the other arguments.
     :ivar featured: Puts the products with a position first. A balancer sends it instead
         of the sort order ``featured``, which older replicas refuse.
+    :ivar text: The words to find. A search that reaches the limit on work is tried once
+        more with the exact words and a simpler ranking, and then fails with
+        ``too_large``. On replicas, the limit is enough to sort about 300,000 matches.
+        The index stores fragments of words, so even a search with few results can be
+        costly.
+    :ivar category: Lists only this category and its subcategories, by an item's
+        ``category`` or ``extra_categories``.
+    :ivar in_stock: Lists only products that can be ordered now, including pre-orders.
+    :ivar sort: The default is ``relevance`` with ``text``, and ``name`` without.
+        ``featured`` lists the products that have a ``position`` first, lowest first,
+        and then the rest by name. A product has the lowest position of its variants,
+        unless they are listed separately.
     """
 
     text: SearchText | None = None
@@ -115,6 +131,16 @@ class FindItemsArgs(Arguments, frozen=True):
 
 
 class ListCategoriesArgs(Arguments, frozen=True):
+    """The arguments of ``list_categories``.
+
+    :ivar parent: Lists only this category's direct children. An empty string stands for
+        the top level.
+    :ivar after: The value of ``next`` in the previous response.
+    :ivar all: Includes hidden items. It needs the right ``catalogue``.
+    :ivar pictures: Gives each of the first twelve categories a ``picture``: the first
+        one among its first eight products in the order ``featured``.
+    """
+
     parent: Category | None = None
     after: Category | None = None
     limit: CategoriesLimit = CATEGORIES_PER_PAGE_MAX
@@ -136,10 +162,11 @@ FIND_ITEMS: Final = Call(
     "find_items",
     FindItemsArgs,
     "anyone",
-    "Search or list products, one page at a time. The variants of a group are one"
-    " result, unless `group` or `ungrouped` is given. `category` includes its"
-    " subcategories. With `forgiving`, the search tolerates plurals, punctuation and"
-    " typing errors",
+    "Search or list products, one page at a time. A product's variants are one"
+    " result, unless `group` or `ungrouped` is given. A page may be shorter than"
+    " `limit`, so continue until `next` is null. Counting stops at 1,000 results."
+    " While the search index lags behind the catalogue, `total`, `variants`,"
+    " `price_max`, `group_stock`, `next` and the filter `reduced` can be out of date",
     FoundItems,
     errors=("too_large",),
     http="GET /search",
@@ -152,9 +179,8 @@ LIST_CATEGORIES: Final = Call(
     "list_categories",
     ListCategoriesArgs,
     "anyone",
-    "List the categories with their numbers of products. With `parent`, list only"
-    " its direct children; an empty `parent` stands for the top level. With"
-    " `pictures`, the first categories have the picture of one of their products",
+    "List the categories with their numbers of products. The result can be out of"
+    " date while the search index lags behind the catalogue",
     Categories,
     http="GET /categories",
     is_read=True,
@@ -165,8 +191,9 @@ GET_STOCK_SUMMARY: Final = Call(
     "get_stock_summary",
     GetStockSummaryArgs,
     "staff",
-    "Count the items and units, and list the items with the least stock."
-    " `threshold` defaults to the shop's setting `low_stock`",
+    "Count the items and units, and list the items with the least stock. `threshold`"
+    " defaults to the shop's setting `low_stock`. The result can be out of date while"
+    " the search index lags behind the catalogue",
     StockSummary,
     http="GET /stock",
     is_read=True,

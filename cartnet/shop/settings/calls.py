@@ -49,7 +49,11 @@ else:
 
 
 class ChangeSettings(_Changes, frozen=True):
-    """The settings to change. An absent one keeps its value, and null resets it."""
+    """The settings to change. An absent one keeps its value, and null resets it.
+
+    :ivar expected_version: The ``version`` from ``get_settings``. If somebody has saved
+        the settings since then, the call fails with ``conflict``.
+    """
 
     by: Trusted[SingleLine] | None = None
     # The settings in the configuration file of the process that received the call. The
@@ -80,7 +84,8 @@ GET_SETTINGS: Final = Call(
     "get_settings",
     NoArguments,
     "staff",
-    "Get the shop's settings and their `version`",
+    "Get the shop's settings and their `version`. The version is 0 until the first"
+    " save",
     Settings,
     http="GET /settings",
     right="settings",
@@ -91,9 +96,12 @@ CHANGE_SETTINGS: Final = Call(
     "change_settings",
     ChangeSettings,
     "staff",
-    "Change some of the shop's settings, unless they have been saved since"
-    " `expected_version`. A list is replaced as a whole, and null restores a"
-    " setting's default",
+    "Change some of the shop's settings. An omitted setting keeps its value, and null"
+    " restores its default. A list is replaced as a whole. An invalid value is a"
+    " `bad_request`, whose `details.field` is a path such as `tax_rates.0.rate`. If"
+    " you change `street`, `iban` or `account_holder`, also update `address` or the"
+    " bank transfer's `instructions`. Quotes and orders use the new settings at once,"
+    " but `get_shop` and carts' totals can lag by a fraction of a second",
     Settings,
     http="PATCH /settings",
     errors=("conflict", "too_large"),

@@ -42,9 +42,12 @@ def to_requested(units: _Units) -> tuple[RequestedLine, ...]:
 
 
 class OrderLineArgs(Arguments, frozen=True):
-    """A line of an order.
+    """A line of an order that staff enter.
 
-    ``price`` replaces the item's unit price, and ``discount`` is off the whole line.
+    :ivar price: Replaces the item's unit price, even a sale price. It includes tax if
+        the catalogue's prices do.
+    :ivar discount: An amount to take off the whole line.
+    :ivar texts: Personal texts, which are not compared with the item's ``text_field``.
     """
 
     item: Logged[ItemId]
@@ -62,6 +65,39 @@ class PaidArgs(Arguments, frozen=True):
 
 
 class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
+    """The arguments of ``create_order`` and ``quote_order``.
+
+    :ivar lines: Each line must have a different item, which may be hidden.
+    :ivar contact: The buyer's details, none of which is required.
+    :ivar payment_method: A buyer who is to pay by card needs the order's private link.
+        That order fails with the reason ``payment_needs_mail``, unless the shop can
+        email the buyer and ``notify`` is true.
+    :ivar expected_total: Fails with ``price_changed`` if the total differs.
+    :ivar shipping_price: Replaces the price of shipping. For an order that needs no
+        shipping, it is refused with the reason ``shipping_method_unavailable``.
+    :ivar paid: Records money that has already arrived. It needs ``expected_total``, and
+        excludes ``payment_method``.
+    :ivar handed_over: The buyer has the goods, so no address is needed. It needs
+        ``paid``, unless the total is 0.
+    :ivar notify: If false, the buyer gets no email about the order's creation.
+    :ivar copied_from: The original order, which then lists this one in its ``copies``.
+        A plain copy is not listed if the original's shard did not respond.
+    :ivar discount_percent: A percentage off all lines. It excludes a line's
+        ``discount``, and both exclude ``discount_code``.
+    :ivar replaces: Replaces the cancelled order ``copied_from``, and takes over its
+        payment. This counts as a use of its discount code, even an expired or used-up
+        one. A ``conflict`` has one of these reasons: ``not_cancelled``;
+        ``is_exchange``; ``already_replaced`` (another replacement is not cancelled);
+        ``payment_refunded``; ``payment_moved``; ``payment_not_movable`` (the payment
+        came through Stripe, is partly refunded or is in another currency); or
+        ``payment_differs`` (send ``paid``, with the payment's amount as
+        ``expected_total``).
+    :ivar returned: The units of ``copied_from`` that come back in an even exchange.
+        Unless the buyer still has them, the call fails with the reason ``not_shipped``
+        or ``too_many_returned``. They are not restocked. If you restock them yourself,
+        set ``restock`` to false in any later refund or cancellation of them.
+    """
+
     lines: Logged[
         Annotated[tuple[OrderLineArgs, ...], list_of(CART_LINES_MAX, "lines")]
     ]
@@ -121,7 +157,11 @@ class OrderCopyArgs(Arguments, frozen=True):
 
 
 class ExchangeLineArgs(RequestedLineArgs, frozen=True):
-    """New units. Without ``texts``, they may get those of the returned units."""
+    """The new units of one item in an exchange.
+
+    :ivar texts: Without this field, a single new line repeats the returned line's
+        personal texts, if it is clear which they are. Send ``[]`` to prevent that.
+    """
 
     texts: Annotated[Texts, Since(versions.V12)] | None = None
 
@@ -138,10 +178,12 @@ CREATE_ORDER: Final = Call(
     "create_order",
     StaffOrderArgs,
     "staff",
-    "Enter an order for a buyer. It needs an idempotency key. A line's `price`,"
-    " a discount without a code, `shipping_price` and `paid` also need the right"
-    " `payments`, and `paid` needs `expected_total`. With `handed_over`, the buyer has"
-    " the goods",
+    "Enter an order for a buyer. It needs an idempotency key. For 24 hours, your"
+    " retry returns the same outcome, or `conflict` if the arguments differ or the"
+    " order's shard was declared lost. The order belongs to a new guest, even if the"
+    " buyer has an account. The setting `guests` and the limits on unpaid orders do"
+    " not apply. A line's `price`, a discount without a code, `shipping_price` and"
+    " `paid` also need the right `payments`",
     PlacedOrder,
     right="orders",
     http="POST /orders 201",
@@ -168,8 +210,11 @@ GET_ORDER_COPY: Final = Call(
     "get_order_copy",
     OrderCopyArgs,
     "staff",
-    "Get the arguments with which `create_order` repeats an order. They have its"
-    " amounts if the caller has the right `payments`",
+    "Get the `arguments` with which `create_order` repeats an order. Unless they have"
+    " `paid`, add how the buyer pays. If you have the right `payments`, the copy"
+    " normally has the original's total and taxes. They can differ if an item is"
+    " `missing`, the currency or tax settings have changed, a pickup is no longer"
+    " possible, or the original is a cancelled exchange",
     OrderCopy,
     right="orders",
     http="GET /orders/{id=order}/copy",
@@ -181,9 +226,9 @@ QUOTE_EXCHANGE: Final = Call(
     "quote_exchange",
     ExchangeArgs,
     "staff",
-    "Compare the `returned` units of an order with new `lines`, at today's prices. The"
-    " response has the arguments for `create_order`. `missing_texts` lists the new"
-    " items that lack a required text",
+    "Compare the `returned` units of an order with new `lines`, at today's prices."
+    " The response has the `arguments` for `create_order`. If the exchange is even,"
+    " they make a free order",
     ExchangeQuote,
     right="orders",
     http="POST /orders/{id=order}/exchange-quote",

@@ -30,6 +30,8 @@ PostcodePattern = Annotated[
 
 
 class PostcodeRateArgs(Arguments, frozen=True, omit_defaults=True):
+    """A tax rate for some postcodes of one country."""
+
     country: Label
     rate: Rate
     postcodes: Annotated[
@@ -80,7 +82,9 @@ STAGE_TAX_RATES: Final = Call(
     "stage_tax_rates",
     StageTaxRatesArgs,
     "staff",
-    "Add rates to a future tax table, under a new `batch` id of your choice",
+    "Add rates to a future tax table, under a new `batch` id of your choice. Send at"
+    f" most {TAX_TABLE_STEP_ROWS_MAX} postcodes in each call, and finish with"
+    " `switch_tax_table`. Over HTTP, use `import_tax_table` instead",
     errors=("conflict", "too_large"),
     right="settings",
     group="inventory",

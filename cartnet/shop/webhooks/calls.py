@@ -33,6 +33,17 @@ class ListWebhooksArgs(Arguments, frozen=True):
 
 
 class PutWebhookArgs(Arguments, frozen=True):
+    """The arguments of ``put_webhook``.
+
+    :ivar webhook: The ``id`` of a webhook to change or resume.
+    :ivar url: Required for a new webhook. It can be a private address only if
+        ``[console] private_webhooks`` is set.
+    :ivar topic: Selects WooCommerce's format for the deliveries.
+    :ivar secret: Your own signing secret, which needs a ``topic``. Omit it to have one
+        generated.
+    :ivar paused: While this is true, the events wait.
+    """
+
     webhook: Total | None = None
     url: WebhookUrl | None = None
     name: SingleLine | None = None
@@ -69,7 +80,8 @@ PUT_WEBHOOK: Final = Call(
     "put_webhook",
     PutWebhookArgs,
     "staff",
-    "Add a webhook, or change the one whose id is `webhook`",
+    "Add or change a webhook for order events. The response has its `id` and signing"
+    " `secret`. Repeating the call adds no second webhook",
     Webhook,
     http="POST /webhooks",
     errors=("not_found", "conflict", "too_large"),

@@ -72,6 +72,13 @@ WithdrawalsLimit = Annotated[
 
 
 class WithdrawArgs(Arguments, frozen=True):
+    """The arguments of ``withdraw``.
+
+    :ivar contract: The customer's description of the purchase, such as its order
+        number.
+    :ivar text: A message, which may limit the withdrawal to part of the purchase.
+    """
+
     name: SingleLine
     email: Email
     contract: SingleLine
@@ -102,10 +109,10 @@ WITHDRAW: Final = Call(
     "withdraw",
     WithdrawArgs,
     "anyone",
-    "Submit a statement of withdrawal. `contract` identifies the purchase, for example"
-    " by its order number, and `text` may limit the withdrawal to part of the"
-    " purchase. The statement is stored whether or not the order exists, and an"
-    " acknowledgement is mailed to `email`. The call does not cancel the order",
+    "Submit a statement of withdrawal. It is stored whether or not the order exists,"
+    " and an acknowledgement is mailed to `email`. The call does not cancel the order,"
+    " and causes no order event. Repeating it with the same idempotency key and"
+    " arguments makes no second statement",
     WithdrawalReceipt,
     http="POST /withdrawals 201",
     errors=("forbidden",),

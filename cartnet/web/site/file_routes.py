@@ -1,4 +1,4 @@
-"""Describes the upload and download routes for the OpenAPI document."""
+"""Describes the upload and download routes for the OpenAPI document and the manual."""
 
 from __future__ import annotations
 
@@ -21,6 +21,7 @@ from cartnet.importer.uploads.shipment_rows import ShipmentReport
 from cartnet.importer.uploads.tax_plan import TaxTableReport
 from cartnet.shop.pictures.library import Uploaded
 from cartnet.shop.pictures.names import TYPES
+from cartnet.shop.sessions.users import Right
 from cartnet.web.feeds.build import FeedReport
 from cartnet.web.feeds.routes import FEED_REPORT
 from cartnet.web.files import books_export
@@ -33,8 +34,18 @@ _WORKBOOK: Final = "application/vnd.openxmlformats-officedocument.spreadsheetml.
 _DAY: Final = {"type": "string", "format": "date"}
 _COLUMN: Final = {"type": "string", "description": "a column's title or letter"}
 _CSV_FORMAT: Final[dict[str, dict[str, Any]]] = {
-    "separator": {"type": "string", "enum": list(SEPARATORS), "default": ","},
-    "decimal": {"type": "string", "enum": list(DECIMALS), "default": "."},
+    "separator": {
+        "type": "string",
+        "enum": list(SEPARATORS),
+        "default": ",",
+        "description": "the column separator",
+    },
+    "decimal": {
+        "type": "string",
+        "enum": list(DECIMALS),
+        "default": ".",
+        "description": "the decimal separator",
+    },
 }
 
 PERIOD_CSV_QUERY: Final[dict[str, dict[str, Any]]] = {
@@ -54,6 +65,8 @@ class FileRoute:
         body.
     :ivar size: the body's size limit, as text for the OpenAPI document.
     :ivar errors: its error codes, apart from those that all such routes have.
+    :ivar right: the right that its handler demands.
+    :ivar description: sentences that follow the summary in the documentation.
     """
 
     method: str
@@ -67,6 +80,8 @@ class FileRoute:
     size: str = ""
     tag: str = "catalogue"
     errors: tuple[Code, ...] = ()
+    right: Right = "catalogue"
+    description: str = ""
 
 
 FILE_ROUTES: Final = (
@@ -83,7 +98,8 @@ FILE_ROUTES: Final = (
             },
             "check": {
                 **_FLAG,
-                "description": "report what would change, without importing",
+                "description": "report what would change, without importing. The status"
+                " is 200 even if the report has `errors`",
             },
             "replace": {
                 **_FLAG,
@@ -92,7 +108,10 @@ FILE_ROUTES: Final = (
             "progress": {
                 **_FLAG,
                 "description": "respond with lines of JSON (application/x-ndjson):"
-                " `progress` once a second, and finally `report` or `error`",
+                " `progress` once a second, and finally `report` or `error`. The steps"
+                " are `reading`, `comparing`, `uploading`, and `waiting` for an earlier"
+                " import. A `total` of 0 is unknown. The status is 200, unless the"
+                " request is refused before the import starts",
             },
             "preview": {
                 **_FLAG,
@@ -187,11 +206,17 @@ FILE_ROUTES: Final = (
             },
             "skip_bad_rows": {
                 **_FLAG,
-                "description": "list the rows that cannot be read, and import the rest",
+                "description": "list the rows that cannot be read in `bad_rows`, and"
+                " import the rest",
             },
         },
         content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
         size=f"at most {IMPORT_FILE_BYTES_MAX} bytes",
+        description="A file with errors fails with `bad_request`, and changes"
+        " nothing. A large import takes longer than most proxies wait, so ask for"
+        " `progress`. If the connection breaks after the file has arrived, a check"
+        " stops, but an import carries on. An empty `header_row`, `columns` or"
+        " `omit_rows` keeps the default for its sheet.",
     ),
     FileRoute(
         "get",
@@ -202,9 +227,12 @@ FILE_ROUTES: Final = (
             **_CSV_FORMAT,
             "for_editing": {
                 **_FLAG,
-                "description": "add a column by which an import finds the edited cells",
+                "description": "add the column `export_digest`, by which an import"
+                " finds the edited cells",
             },
         },
+        description="It has the regular prices, even during a sale. A large catalogue"
+        " is read page by page, so the file is not a snapshot.",
     ),
     FileRoute(
         "post",
@@ -215,6 +243,12 @@ FILE_ROUTES: Final = (
         201,
         content_types=tuple(TYPES.values()),
         size=f"at most {UPLOADED_PICTURE_BYTES_MAX} bytes",
+        description="The right `settings` is enough too. The returned name is a hash"
+        " of the stored bytes. An unsupported format, such as HEIC, gets status 415,"
+        " and an oversized file 413. A picture that has too many pixels, or needs too"
+        " much time or memory, gets 400. So does a damaged file over 1 MiB, while a"
+        " smaller one is accepted with a `warning`. Status 503 means that too few"
+        " replicas could store the picture, so try again.",
     ),
     FileRoute(
         "post",
@@ -226,6 +260,7 @@ FILE_ROUTES: Final = (
         content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
         size=f"at most {uploads.REDIRECT_FILE_BYTES_MAX} bytes",
         tag="redirects",
+        right="settings",
     ),
     FileRoute(
         "get",
@@ -233,6 +268,7 @@ FILE_ROUTES: Final = (
         "export_redirects",
         "Export the redirects as a CSV file that can be imported again",
         tag="redirects",
+        right="settings",
     ),
     FileRoute(
         "get",
@@ -250,6 +286,8 @@ FILE_ROUTES: Final = (
         },
         tag="orders",
         errors=("not_found",),
+        right="orders",
+        description="Select orders with either `orders` or `shipping_method`.",
     ),
     FileRoute(
         "post",
@@ -265,6 +303,7 @@ FILE_ROUTES: Final = (
         content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
         size=f"at most {uploads.SHIPMENT_FILE_BYTES_MAX} bytes",
         tag="orders",
+        right="orders",
     ),
     FileRoute(
         "get",
@@ -281,8 +320,13 @@ FILE_ROUTES: Final = (
             f"Export a period's sales by {subject} as a CSV file",
             query=PERIOD_CSV_QUERY,
             tag="orders",
+            right="orders",
+            description=description,
         )
-        for stem, subject in (("product-sales", "product"), ("buyers", "buyer"))
+        for stem, subject, description in (
+            ("product-sales", "product", ""),
+            ("buyers", "buyer", "It also needs the right `customers`."),
+        )
     ),
     FileRoute(
         "get",
@@ -291,6 +335,8 @@ FILE_ROUTES: Final = (
         "Export a period's invoices and credit notes as a CSV file, oldest first",
         query=PERIOD_CSV_QUERY,
         tag="documents",
+        right="payments",
+        description="Documents of test payments are left out.",
     ),
     FileRoute(
         "get",
@@ -302,6 +348,7 @@ FILE_ROUTES: Final = (
             "by_place": {**_FLAG, "description": "split the rows by `tax_place`"},
         },
         tag="tax-report",
+        right="payments",
     ),
     FileRoute(
         "post",
@@ -313,6 +360,10 @@ FILE_ROUTES: Final = (
         content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
         size=f"at most {uploads.TAX_FILE_BYTES_MAX} bytes",
         tag="tax-table",
+        right="settings",
+        description="A file with bad rows fails with `bad_request`, and changes"
+        " nothing. The error's details list the first 100 `errors`, each with its"
+        " `row` and `reason`.",
     ),
     FileRoute(
         "post",
@@ -322,21 +373,38 @@ FILE_ROUTES: Final = (
         DiscountReport,
         query={
             "check": {**_FLAG, "description": "check the file, without importing"},
-            "trust_minimums": {**_FLAG, "description": "accept unclear minimums"},
+            "trust_minimums": {
+                **_FLAG,
+                "description": "confirm that the file's minimums are amounts, and"
+                " include tax if the shop's prices do",
+            },
         },
         content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
         size=f"at most {uploads.DISCOUNT_FILE_BYTES_MAX} bytes",
         tag="discounts",
+        right="settings",
+        description="The audit log records one `put_discount` for each new code.",
     ),
     *(
         FileRoute(method, SAMPLE, f"{verb}_sample", summary, SampleStatus, query=query)
         for method, verb, summary, query in (
-            ("get", "count", "Count the sample items that the shop has", {}),
+            (
+                "get",
+                "count",
+                "Count the sample items, whose ids start with `sample-`",
+                {},
+            ),
             (
                 "post",
                 "load",
                 "Add the sample items that the shop does not have yet",
-                {"shop": {**_FLAG, "description": "add sample settings and a sale"}},
+                {
+                    "shop": {
+                        **_FLAG,
+                        "description": "add sample settings and a sale. This also needs"
+                        " the rights `settings` and `orders`",
+                    }
+                },
             ),
             (
                 "delete",

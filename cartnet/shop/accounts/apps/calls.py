@@ -23,6 +23,12 @@ _Refusals = Annotated[
 
 
 class CreateAppKeyArgs(Arguments, frozen=True):
+    """The arguments of ``create_app_key``.
+
+    :ivar payments: Lets the app record payments.
+    :ivar holds: Lets the app put orders on hold.
+    """
+
     name: Logged[TokenName]
     scope: Logged[_Scope]
     payments: Logged[Flag] = False

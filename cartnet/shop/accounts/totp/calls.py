@@ -83,7 +83,8 @@ BEGIN_TOTP: Final = Call(
     "begin_totp",
     PasswordArgs,
     "user",
-    "Create the secret of a second factor, for the operator or staff",
+    "Create the secret of a second factor, for the operator or staff. It takes effect"
+    " after `confirm_totp`",
     TotpSecret,
     http="POST /account/totp",
     errors=("conflict", "rate_limited"),
