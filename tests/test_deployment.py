@@ -66,5 +66,5 @@ class DeploymentTests(SynchronousTestCase):
         container = (TOP / "deploy" / "Containerfile").read_text("utf-8")
         self.assertEqual(re.findall(r"(?m)^USER (.*)", container), ["65534:65534"])
         self.assertIn(
-            "--read-only", (TOP / "docs" / "deployment.md").read_text("utf-8")
+            "--read-only", (TOP / "docs/operator/deployment.md").read_text("utf-8")
         )

@@ -3,6 +3,11 @@
 ``cartnet restore --rehearsal`` marks every group with one random id. The id is also
 kept in a file beside the databases. That file decides if no database does, as on a host
 that runs only a web server, or whose databases are damaged.
+
+The mark survives backups, restores and copies, and older releases refuse marked data. A
+process that starts without ``--rehearsal`` while PostgreSQL is down can reach the real
+shop until the database answers, and then exits. A rehearsal hides payment links, but
+browsers still load the pictures that items link to.
 """
 
 from __future__ import annotations

@@ -77,7 +77,9 @@ def test_renewal_does_not_advise_weaker_tls(
 
 def run_manual(heading: str, folder: Path) -> None:
     """Run the first commands under a heading of the manual's page on certificates."""
-    manual = (Path(__file__).parents[2] / "docs" / "certificates.md").read_text("utf-8")
+    manual = (Path(__file__).parents[2] / "docs/operator/certificates.md").read_text(
+        "utf-8"
+    )
     run_shell(manual.partition(f"# {heading}\n")[2].split("```")[1], folder)
 
 

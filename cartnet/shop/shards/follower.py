@@ -7,6 +7,11 @@ The directory and the inventory also know which shards hold data. That evidence 
 a *missing* shard, which neither the map nor the configuration names. A shard can go
 missing if its configuration section is deleted before the map is first created, or if
 the directory is wiped.
+
+Because the copy lags behind, a guest may still be created on a shard that was just
+closed. Until a process has reached a balancer, it sends new guests to all configured
+shards, even closed or lost ones. A lost shard that runs again serves its old accounts
+until it, or the customer's server, gets the map.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Creates a backup's file, so that a killed command leaves no credentials behind."""
+"""Creates a backup's file, so that a killed command leaves no credentials behind.
+
+On macOS, NFS and FAT, SIGKILL does leave the unfinished file in a hidden folder, which
+the next backup in the same place deletes.
+"""
 
 from __future__ import annotations
 

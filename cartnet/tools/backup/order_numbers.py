@@ -2,6 +2,9 @@
 
 The usual gap is an estimate, which falls short if staff have raised the next number.
 Numbers that they skipped count as used, because an earlier shop may have issued them.
+
+A restore reads the shop's later backups if they are in the same bucket, or are named
+``*.backup`` and are in the same folder.
 """
 
 from __future__ import annotations

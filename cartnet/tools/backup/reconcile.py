@@ -3,6 +3,15 @@
 A restored or recovered group may lack data that other groups refer to. The shards are
 then authoritative, because they hold the customers' data. The inventory and the
 username-to-shard directory are adjusted to match the shards.
+
+- Stock that is allocated to an order that no shard has goes back into stock.
+- An order, or a refund's restock, that the inventory lacks is applied to the stock.
+- If a shard lacks a restocked refund, its units are taken from stock again.
+- If a shard lacks a restocked cancellation, the order is cancelled again. An order that
+  was paid through Stripe or partly refunded instead takes its units again.
+- The uses of discount codes are recounted. A lost code keeps only that count.
+
+Stock that is too short for a correction becomes 0.
 """
 
 from __future__ import annotations

@@ -1,4 +1,15 @@
-"""Adapts a copied shop to the shards of the configuration that will run it."""
+"""Adapts a copied shop to the shards of the configuration that will run it.
+
+- An open or closed shard keeps its state, and gets the configured addresses. If it is
+  not configured, it keeps its addresses, provided that the other shards' match too.
+- A configured shard that the copy lacks starts empty.
+- A joining shard that is not configured is removed from the map.
+- A lost shard stays lost. It gets empty files if it is configured, and otherwise loses
+  its addresses.
+
+PostgreSQL has no shard map. There, every shard must be configured, all shards are open,
+and a lost shard becomes an empty one.
+"""
 
 from __future__ import annotations
 

@@ -20,7 +20,7 @@ from tests.system.customers import RetryingClient
 from tests.system.line_clients import ErrorResponse, LineClient
 from tests.system.probes import request
 
-MANUAL = Path(__file__).parents[3] / "docs" / "postgresql.md"
+MANUAL = Path(__file__).parents[3] / "docs/operator/postgresql.md"
 EXTRA = f"[operator]\npassword = {OPERATOR}\n"
 
 

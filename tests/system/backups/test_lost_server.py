@@ -13,7 +13,7 @@ from tests.browser.conftest import CHROMIUM, launch
 from tests.system.conditions import eventually
 from tests.system.deployment import shop
 from tests.system.deployment.internet import DOMAIN, ORIGIN, internet_of, needs_servers
-from tests.system.deployment.servers import GUIDE, blocks
+from tests.system.deployment.servers import blocks
 from tests.system.minio import needs_minio
 from tests.system.storm.cpu_meter import CpuMeter
 
@@ -50,9 +50,9 @@ def order_in_chromium(server):
 
 
 def test_a_shop_opens_and_survives_the_loss_of_its_server(tmp_path, capsys):
-    (install,) = blocks("Installing", page=GUIDE)
-    (start,) = blocks("Opening the shop", page=GUIDE)
-    (bring_back,) = blocks("Replacing a lost server", page=GUIDE)
+    (install,) = blocks("Installing")
+    (start,) = blocks("Opening the shop")
+    (bring_back,) = blocks("Replacing a lost server")
     commands = (install + start).splitlines()
     assert len(commands) <= COMMANDS_MAX
     assert not any(sign in install + start + bring_back for sign in ";&|")

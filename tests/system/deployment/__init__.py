@@ -1,4 +1,4 @@
-"""Servers in Linux namespaces, on which the commands of docs/deployment.md are run.
+"""Servers in Linux namespaces, on which the commands of docs/operator/ are run.
 
 ::
 

@@ -16,7 +16,6 @@ import pytest
 from tests.replication.rpc.tls.authorities import root
 from tests.system.conditions import eventually
 from tests.system.deployment.servers import (
-    GUIDE,
     Server,
     blocks,
     booted,
@@ -116,7 +115,7 @@ class Internet:
     def server(self, number: int = 0, *, caddy: bool = True) -> Server:
         """Boot a bare server on a machine, and install cartnet as the manual says."""
         server = self.boot(booted, number)
-        (install,) = blocks("Installing", page=GUIDE)
+        (install,) = blocks("Installing")
         if not caddy:
             server.run("rm -r /etc/caddy")
             _apt_get, install = install.split("\n", 1)

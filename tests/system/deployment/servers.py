@@ -20,10 +20,9 @@ TOP = HERE.parents[2]
 CHECKOUT = "/root/cartnet"
 """The checkout's path on a simulated server, inside its own mount namespace."""
 RELEASED = (
-    *("cartnet", "deploy", "twisted", "web_console"),
+    *("cartnet", "deploy", "docs", "twisted", "web_console", "CHANGELOG.md"),
     *("cartnet.ini", "LICENSE", "pyproject.toml", "README.md", "setup.py"),
 )
-GUIDE = "guide-operator.md"
 ENVIRONMENT = {
     "PATH": "/commands:/usr/sbin:/usr/bin:/sbin:/bin",
     "HOME": "/root",
@@ -34,12 +33,13 @@ ENVIRONMENT = {
 }
 
 
-def blocks(heading: str, language: str = "", page: str = "deployment.md") -> list[str]:
-    """Return the fenced blocks directly under a heading of the manual."""
-    text = (TOP / "docs" / page).read_text("utf-8")
-    section = re.search(rf"(?ms)^#+ {heading}\n(.*?)(?=^#+ |\Z)", text)
-    assert section is not None, heading
-    fenced = re.findall(r"(?ms)^```(\w*)\n(.*?)^```$", section[1])
+def blocks(heading: str, language: str = "") -> list[str]:
+    """Return the fenced blocks directly under a heading of the operator's manual."""
+    pages = (TOP / "docs" / "operator").glob("*.md")
+    text = "".join(page.read_text("utf-8") for page in pages)
+    sections = re.findall(rf"(?ms)^#+ {heading}\n(.*?)(?=^#+ |\Z)", text)
+    assert len(sections) == 1, heading
+    fenced = re.findall(r"(?ms)^```(\w*)\n(.*?)^```$", sections[0])
     return [block for kind, block in fenced if kind == language]
 
 

@@ -284,10 +284,10 @@ class RepairTests(SynchronousTestCase):
         )
 
     def _repair(self, cluster: ProcessCluster, *names: str) -> None:
-        """Run the repair script from docs/repair.md on these replicas' files."""
+        """Run the repair script from the manual on these replicas' files."""
         cluster.stop()
         db = cluster.folder / "db"
-        manual = (TOP / "docs" / "repair.md").read_text("utf-8")
+        manual = (TOP / "docs/operator/repair.md").read_text("utf-8")
         (script,) = re.findall(r"(?ms)^ +```python\n(.*?)^ +```$", manual)
         repair = [sys.executable, "-c", textwrap.dedent(script)]
         subprocess.run([*repair, *(db / f"{name}.db" for name in names)], check=True)

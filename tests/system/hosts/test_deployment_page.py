@@ -1,4 +1,4 @@
-"""The commands of the operator's guide, deployment.md and certificates.md work.
+"""The commands of the operator's manual work.
 
 Each test unpacks all blocks of its sections, so a block that is added to a page has to
 be added here. ``test_lost_server.py`` follows the main path, with Caddy and a bucket.
@@ -17,7 +17,7 @@ from tests.replication.rpc.tls.authorities import root
 from tests.system.conditions import eventually
 from tests.system.customers import PASSWORD, RetryingClient
 from tests.system.deployment.internet import ORIGIN, internet_of, needs_servers
-from tests.system.deployment.servers import GUIDE, Server, blocks
+from tests.system.deployment.servers import Server, blocks
 from tests.system.deployment.shop import (
     CARTNET,
     INI,
@@ -54,8 +54,8 @@ def first_backup(*servers: Server) -> Path:
 
 def test_the_printed_commands(tmp_path: Path) -> None:
     """Without --start, they open the shop. Root can restore its local backup."""
-    (start,) = blocks("Opening the shop", page=GUIDE)
-    move_aside, _, restore = blocks("Restoring on the same server", page=GUIDE)
+    (start,) = blocks("Opening the shop")
+    move_aside, _, restore = blocks("Restoring on the same server")
     with internet_of(tmp_path, 1) as internet:
         server = internet.server()
         output = server.run(start.replace(" --start", ""))
@@ -81,7 +81,7 @@ def test_the_printed_commands(tmp_path: Path) -> None:
 
 def test_opening_after_failures(tmp_path: Path) -> None:
     """Following the advice after each failure completes the opening."""
-    (start,) = blocks("Opening the shop", page=GUIDE)
+    (start,) = blocks("Opening the shop")
     with internet_of(tmp_path, 1) as internet:
         server = internet.server()
         # The first obstacle stops the command before the shop runs, the second after.
@@ -116,10 +116,10 @@ def test_opening_after_failures(tmp_path: Path) -> None:
 @pytest.mark.skipif(NGINX is None, reason="nginx is not installed")
 def test_without_caddy(tmp_path: Path) -> None:
     """A new shop serves HTTPS through nginx, and by itself."""
-    (start,) = blocks("Opening the shop", page=GUIDE)
+    (start,) = blocks("Opening the shop")
     (proxy,) = blocks("HTTPS")
     (own_port,) = blocks("HTTPS", "ini")
-    (upgrade,) = blocks("Upgrading", page=GUIDE)
+    (upgrade,) = blocks("Upgrading one server")
     with internet_of(tmp_path, 1) as internet:
         server = internet.server(caddy=False)
         assert "nothing provides HTTPS" in server.run(start)
@@ -183,9 +183,9 @@ def for_host(commands: str, number: int) -> str:
 def test_three_hosts(tmp_path: Path) -> None:
     """Three hosts start, get new certificates and a new authority, and restore."""
     (init,) = blocks("On three hosts")
-    renew, distribute = blocks("Renewing", page="certificates.md")
-    prepare, *rounds = blocks("Replacing the authority", page="certificates.md")
-    (upgrade,) = blocks("Upgrading", page=GUIDE)
+    renew, distribute = blocks("Renewing")
+    prepare, *rounds = blocks("Replacing the authority")
+    (upgrade,) = blocks("Upgrading one server")
     (restore,) = blocks("Restoring three hosts")
     with internet_of(tmp_path, 3) as internet:
         servers = [internet.server(number) for number in range(3)]

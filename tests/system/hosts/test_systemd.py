@@ -22,7 +22,7 @@ from tests.system.deployment.internet import (
     internet_on_loopback,
     needs_servers,
 )
-from tests.system.deployment.servers import GUIDE, blocks
+from tests.system.deployment.servers import blocks
 from tests.system.minio import BUCKET, needs_minio
 from tests.system.owner import Owner
 
@@ -48,7 +48,7 @@ def owner(internet):
 
 
 def guide(heading, number=0):
-    return blocks(heading, page=GUIDE)[number].replace("s3://NAME/shop", BUCKET)
+    return blocks(heading)[number].replace("s3://NAME/shop", BUCKET)
 
 
 def new_server(internet):
@@ -164,7 +164,7 @@ def test_using_more_cores(internet):
     picture = shop.add_lamp(internet, server)
     assert "reaches this shop" in server.attempt(f"{shop.CARTNET} doctor")[1]
 
-    server.run(guide("Upgrading"))
+    server.run(guide("Upgrading one server"))
     assert pids().isdisjoint(before)
     kill_and_wait_for_restart(server, units[0])
     assert internet.get(server, picture) == shop.PICTURE
@@ -185,7 +185,7 @@ def test_upgrading_and_going_back(internet):
     orders = sell(server)
 
     _apt_get, install = install.split("\n", 1)
-    server.run(install + guide("Upgrading"))
+    server.run(install + guide("Upgrading one server"))
     server.wait_until_serving()
     assert f"before-{cartnet.__version__}" in server.journal()
     assert sell(server) | orders == shop.all_orders(server)

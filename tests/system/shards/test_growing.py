@@ -1,11 +1,11 @@
-"""The recipe in docs/members.md turns one server into three hosts."""
+"""The recipe in docs/operator/cluster.md turns one server into three hosts."""
 
 from __future__ import annotations
 
 from tests.system.conditions import eventually
 from tests.system.deployment import shop
 from tests.system.deployment.internet import ORIGIN, internet_of, needs_servers
-from tests.system.deployment.servers import GUIDE, blocks
+from tests.system.deployment.servers import blocks
 from tests.system.deployment.workstation import Workstation
 from tests.system.minio import BUCKET, needs_minio
 
@@ -18,7 +18,7 @@ def has_nine_voters(server):
 
 
 def test_a_busy_shop_grows_and_then_survives_its_first_server(tmp_path):
-    (start,) = blocks("Opening the shop", page=GUIDE)
+    (start,) = blocks("Opening the shop")
     with internet_of(tmp_path, 3) as internet:
         first, *others = servers = [internet.server(number) for number in range(3)]
         first.run(start)
@@ -27,7 +27,7 @@ def test_a_busy_shop_grows_and_then_survives_its_first_server(tmp_path):
         workstation = Workstation(tmp_path / "workstation", servers)
 
         with shop.Guests(first) as guests:
-            for commands in blocks("Growing from one server", page="members.md"):
+            for commands in blocks("Growing from one server"):
                 guests.wait_for_order()
                 workstation.run(commands)
             eventually(lambda: has_nine_voters(first), "all replicas vote", pause=0.5)
@@ -63,7 +63,7 @@ def test_a_busy_shop_grows_and_then_survives_its_first_server(tmp_path):
         output = Workstation(tmp_path / "later", [again]).run(
             f"ssh root@10.0.0.1 mkdir /etc/cartnet\n"
             f"scp {workstation.folder}/hosts/10.0.0.1/* root@10.0.0.1:/etc/cartnet/\n"
-            f"ssh root@10.0.0.1 {blocks('Replacing a lost server', page=GUIDE)[0]}"
+            f"ssh root@10.0.0.1 {blocks('Replacing a lost server')[0]}"
         )
         assert "restore" not in output
         eventually(lambda: has_nine_voters(again), "all replicas vote", pause=0.5)

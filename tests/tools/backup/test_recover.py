@@ -164,7 +164,7 @@ class ChoiceTests(FilesCase):
 
     def test_script_refuses_afterwards(self) -> None:
         self.recover()
-        manual = (TOP / "docs" / "repair.md").read_text("utf-8")
+        manual = (TOP / "docs/operator/repair.md").read_text("utf-8")
         (script,) = re.findall(r"(?ms)^ +```python\n(.*?)^ +```$", manual)
         repair = [sys.executable, "-c", textwrap.dedent(script), "s1r2.db", "s1r1.db"]
         ran = subprocess.run(repair, cwd=self.data, capture_output=True, check=False)
