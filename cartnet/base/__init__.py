@@ -9,6 +9,7 @@ Read in this order::
     stripe_api.py      the part of Stripe's API that the shop uses
     resources.py       finds the files that ship with the package
     manual.py          lets messages refer to the manual
+    docstrings.py      reads the texts of classes and fields, for the API's reference
     timeouts.py        timeouts, sleeps, backoff and concurrency for Deferreds
     child_process.py   starts child processes with limited memory
     worker_process.py  runs functions in such a child, one call at a time

@@ -39,7 +39,11 @@ class ContactField:
 
 
 class Contact(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The contact details of an order's recipient, as the customer entered them."""
+    """The contact details of an order's recipient, as the customer entered them.
+
+    :ivar address: The delivery address as text, which may span lines.
+    :ivar note: The customer's message to the shop.
+    """
 
     # Do not reorder the fields: idempotency keys are stored with a hash of the encoded
     # contact.

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import inspect
 import re
-from typing import Final
+from typing import TYPE_CHECKING, Final
+
+if TYPE_CHECKING:
+    import msgspec
 
 _IVAR: Final = re.compile(r"^:ivar (\w+):(.*(?:\n +.+)*)", re.MULTILINE)
 _ROLE: Final = re.compile(r":\w+:`(?:~[\w.]+\.)?([^`]+)`")
@@ -18,12 +21,28 @@ def describe_class(cls: type) -> str:
 def describe_fields(cls: type) -> dict[str, str]:
     """Return the ``:ivar`` texts of a class and its bases, by attribute name.
 
-    A subclass's text replaces that of its base. A field without a text has no entry.
+    A struct that repeats fields of other classes without inheriting them gets their
+    texts by listing those classes in its attribute ``described_by``. A class's own text
+    replaces any other. A field without a text has no entry.
     """
+    texts: dict[str, str] = {}
+    for each in reversed(cls.__mro__):
+        for source in vars(each).get("described_by", ()):
+            offered = describe_fields(source).items()
+            texts |= {name: text for name, text in offered if hasattr(each, name)}
+        for name, text in _IVAR.findall(inspect.cleandoc(each.__doc__ or "")):
+            texts[name] = to_markdown(text)
+    return texts
+
+
+def describe_json_fields(struct: type[msgspec.Struct]) -> dict[str, str]:
+    """Return a struct's field texts for API clients, by the fields' names in JSON."""
+    texts = describe_fields(struct)
+    names = zip(struct.__struct_fields__, struct.__struct_encode_fields__, strict=True)
     return {
-        name: to_markdown(text)
-        for each in reversed(cls.__mro__)
-        for name, text in _IVAR.findall(inspect.cleandoc(each.__doc__ or ""))
+        json_name: re.sub(r"\bNone\b(?! of)", "`null`", text[0].upper() + text[1:])
+        for name, json_name in names
+        if (text := texts.get(name))
     }
 
 

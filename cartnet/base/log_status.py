@@ -10,7 +10,7 @@ class LogStatus(msgspec.Struct, frozen=True):
 
     :ivar failure: why entries are waiting in memory, or None if none are.
     :ivar lost_audit_events: the audit records that were lost since the process started.
-    :ivar lost_messages: the same for all other entries.
+    :ivar lost_messages: the other entries that were lost since the process started.
     """
 
     folder: str

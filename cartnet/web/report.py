@@ -45,8 +45,7 @@ class GroupReport(msgspec.Struct, frozen=True):
     :ivar digests: ``equal`` if a majority reported the same state digest at
         ``digest_index`` and no live replicas disagree at any index. ``differ`` if two
         replicas disagree, or a digest mismatch has stopped the group (guarantee S4).
-    :ivar version: the format version (:mod:`cartnet.base.versions`), or None if no
-        voter is alive.
+    :ivar version: the format version, or None if no voter is alive.
     :ivar awaited: the members that block the next format version, each with the reason.
         They need to be restarted with the new release.
     :ivar silence: why the group cannot serve this web server's calls, or None if it
@@ -94,8 +93,7 @@ class ReplicaReport(Status, frozen=True):
 class Conservation(msgspec.Struct, frozen=True):
     """The result of checking that every unit of every item's stock is accounted for.
 
-    This is guarantee S7. ``conserved`` is null if the result is unknown.
-
+    :ivar conserved: whether guarantee S7 holds, or None if the result is unknown.
     :ivar items: the number of items ever created, including removed ones.
     :ivar revision: the inventory revision at which the check was made.
     """

@@ -62,17 +62,22 @@ class Report(msgspec.Struct, frozen=True):
     :ivar format: the file's format, such as ``CSV with semicolons`` or ``workbook``.
     :ivar encoding: the text encoding, or null for a workbook.
     :ivar source: the shop software that exported the file, if known.
-    :ivar columns: the columns that were used.
+    :ivar columns: the columns that were used. The fields ``visible``, ``sale_price``
+        and ``handle`` appear as ``hidden``, ``compare_at_price`` and ``group``, unless
+        the request names them.
     :ivar columns_left_out: the titles of the columns that were ignored.
-    :ivar rows_left_out: the first few skipped rows. ``rows_left_out_count`` is the
+    :ivar rows_left_out: the first 20 skipped rows. ``rows_left_out_count`` is the
         total.
-    :ivar errors: the first few errors, any of which prevents the import.
+    :ivar errors: the first 20 errors, any of which prevents the import.
         ``errors_count`` is the total.
-    :ivar notices: the decisions that the import made, with the warnings first.
+    :ivar notices: the decisions that the import made, with the warnings first. To
+        reverse one, repeat the request with its ``options`` as query parameters, and
+        your own value in place of any ``N`` or ``TITLE``. A notice with ``confirm``
+        marks tenfold price changes.
+    :ivar items: the first 20 new or changed items.
+    :ivar imported: whether the changes have been applied.
     :ivar bad_rows: the first 1,000 invalid rows, if the user chose to skip them.
         ``bad_rows_count`` is the total.
-    :ivar items: the first few new or changed items.
-    :ivar imported: whether the changes have been applied.
     :ivar preview: the file's first rows, if the request asked for them.
     """
 

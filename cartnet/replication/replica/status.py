@@ -119,29 +119,32 @@ class DeliveryFailure(msgspec.Struct, frozen=True):
 
 
 class Status(msgspec.Struct, frozen=True):
-    """The status of one replica.
+    """The status of one replica. Unless ``state`` is ``alive``, the later fields other
+    than ``waits`` are unknown.
 
-    Unless ``state`` is ``alive``, the later fields other than ``waits`` are unknown.
-
+    :ivar term: the current Raft term.
     :ivar commit: the commit index.
     :ivar applied: the last applied index.
-    :ivar first: the first index in the log.
+    :ivar first: the first index in the log, which compaction raises.
     :ivar last: the last index in the log.
-    :ivar digest: the digest of the tables at ``digest_index``, the newest index for
-        which one was recorded; None if there is none yet.
+    :ivar digest: the hash of the replica's data at ``digest_index``, the newest index
+        for which one was recorded; None if there is none yet. Replicas must agree on
+        it.
     :ivar leader: the name of the known leader.
     :ivar peers: on a leader, the progress of its followers.
     :ivar uptime_seconds: the time since the database was opened.
-    :ivar writes: the number of proposals completed since then.
+    :ivar writes: the number of writes that it has proposed and answered since the
+        database was opened.
     :ivar write_p50_ms: the median latency of recent proposals, or None if there were
         none. ``write_p99_ms`` is the 99th percentile.
     :ivar queue_depth: the number of pending reads and proposals.
     :ivar stopped: why the group cannot serve until an operator repairs it, or None.
-    :ivar version: the group's format version (:mod:`cartnet.base.versions`).
-    :ivar waits: for a dead replica that will restart by itself, what it is waiting for.
+    :ivar version: the group's format version. Release 0.1.0 (format 2) omits it, as
+        well as ``speaks`` and ``awaited``.
     :ivar awaited: on a leader, the members that block an upgrade, each with the reason.
     :ivar speaks: the newest format version that this replica's release supports. A
         release that omits the field supports only the first format version.
+    :ivar waits: for a dead replica that will restart by itself, what it is waiting for.
     :ivar ahead_seconds: on a leader, how far the log's time is ahead of the members'
         clocks. This happens after most of those clocks were wrong.
     :ivar removed: whether the replica is no longer a member, and may be stopped.
@@ -160,8 +163,8 @@ class Status(msgspec.Struct, frozen=True):
     :ivar mail_waiting_since: the Unix time since which the oldest mail has waited, or 0
         if none waits; None unless this replica's process sends the mail.
     :ivar logs: what its process could not write to the logs; absent if all is well.
-    :ivar setup_problems: its process's ``Environment.setup_problems``; absent if there
-        are none.
+    :ivar setup_problems: the problems that its process has noticed in its setup, by
+        kind; absent if there are none.
     """
 
     name: str

@@ -80,6 +80,7 @@ class AccountDeleted(msgspec.Struct, frozen=True):
 class Token(msgspec.Struct, frozen=True, omit_defaults=True):
     """An API token's name, rights and lifetime, without the secret.
 
+    :ivar ends_at: The time at which it expires.
     :ivar used_at: Its last use, to within an hour, if one was recorded.
     :ivar expiring: Whether the owner has been warned that it expires soon.
     """

@@ -105,6 +105,7 @@ class _Computed(msgspec.Struct, frozen=True):
         orders are placed without waiting for a payment.
     :ivar settings_version: The ``version`` of the settings in this response.
     :ivar country: The shop's own country, or else that of its first tax rate.
+    :ivar region: The shop's own region, or else that of its first tax rate.
     :ivar ships_to: The countries that any shipping method delivers to. ``*`` stands for
         every country that is not listed.
     :ivar stripe: Whether Stripe's keys are configured, which card payments need.
@@ -144,7 +145,10 @@ ShopInfo: Final = msgspec.defstruct(
     "ShopInfo",
     _response_fields(),
     module=__name__,
-    namespace={"__doc__": "The shop's public settings."},
+    namespace={
+        "__doc__": "The shop's public settings.",
+        "described_by": (Settings, _Computed),
+    },
     frozen=True,
     kw_only=True,
 )

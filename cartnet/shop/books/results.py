@@ -12,17 +12,16 @@ from cartnet.shop.documents.results import DocumentKind, Issuer, RateTotal
 
 
 class LedgerEntry(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
-    """The amounts of an invoice or credit note, without any personal data.
-
-    A credit note's amounts are negative.
+    """The amounts of an invoice or credit note, without any personal data. A credit
+    note's amounts are negative.
 
     :ivar country: Together with ``region``, the place where the order was taxed.
-    :ivar tax_place: The tax table's name for that place, if the table applied.
     :ivar series: The document's number series: normally the prefix of ``number``. It is
         ``legacy`` for a document from before the shop stored any, and ``test`` for a
         test payment.
     :ivar test: Whether it was paid in Stripe's test mode. The tax report omits it.
     :ivar lost: Whether the document and its sale were lost when a backup was restored.
+    :ivar tax_place: The tax table's name for that place, if the table applied.
     """
 
     id: str

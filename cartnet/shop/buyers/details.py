@@ -21,7 +21,9 @@ class BuyerDetails(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     """A customer's details.
 
     :ivar address_label: The address as text. Some orders have it only in this form.
-    :ivar other_addresses: Her earlier addresses and those of her gifts, latest first.
+    :ivar other_addresses: The customer's earlier addresses and those of their gifts,
+        latest first. They are listed only if the search's ``text`` is the whole email
+        address.
     """
 
     name: str | None

@@ -105,6 +105,8 @@ class BuyerOrders(msgspec.Struct, frozen=True):
 
 
 class FoundAccount(msgspec.Struct, frozen=True):
+    """An account that matches a search for buyers."""
+
     user: str
     email: str | None
 

@@ -41,9 +41,12 @@ class CartFrozen(msgspec.Struct, frozen=True):
 
 
 class PricedLine(msgspec.Struct, omit_defaults=True):
-    """A cart line. Name and price are null if the item has left the catalogue.
+    """A cart line. Name and price are null if the item has left the catalogue. In a
+    ``stale`` cart, they are also null if the item could not be looked up.
 
-    In a ``stale`` cart, they are also null if the item could not be looked up.
+    :ivar price: The current price of one unit.
+    :ivar texts: The personal texts. Equal texts are merged. Lowering the quantity drops
+        the units without a text first, and then the newest texts.
     """
 
     item: str
@@ -57,6 +60,14 @@ class PricedLine(msgspec.Struct, omit_defaults=True):
 class PricedCart(msgspec.Struct, omit_defaults=True):
     """A cart with current prices. Lines without a price are not part of the total.
 
+    :ivar version: The number of changes to the cart's items so far.
+    :ivar items: The lines, oldest first.
+    :ivar total: The amount to pay, without any shipping and tax that depend on the
+        address. ``quote`` includes those.
+    :ivar pending: The order id of a checkout in progress, or null.
+    :ivar checkout_takes: The newer arguments of ``checkout``, such as ``version`` and
+        ``contact``, that are safe to send although the shop may be in the middle of an
+        upgrade.
     :ivar shipping: The shipping cost included in ``total``, if the shop configures one.
     """
 

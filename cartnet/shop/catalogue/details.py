@@ -103,6 +103,52 @@ class ItemDetails(Arguments, frozen=True, kw_only=True):
     """The optional fields that are stored in an item's row.
 
     Add new fields at the end. Stored idempotency keys depend on the fields' order.
+
+    :ivar category: The main category, with its levels written as in ``Garden >
+        Chairs``.
+    :ivar picture: The first of ``pictures``. Setting it replaces only the first
+        picture, but an empty string removes all pictures.
+    :ivar hidden: Whether the item is not for sale, and visible only to staff.
+    :ivar tax: The item's own tax rate as a percentage, which overrides ``tax_class``.
+    :ivar group: The key that the variants of one product share, such as its sizes.
+    :ivar option: The variant's label. By default it is made from the values of
+        ``options``, as in ``M / Blue``. Changing only ``option`` clears ``options``.
+    :ivar tax_class: The class that selects the tax rate. Without one, ``standard``
+        applies.
+    :ivar weight_grams: The weight of one unit, for the weight limits of shipping
+        methods.
+    :ivar requires_shipping: False for goods that are neither shipped nor collected,
+        such as services.
+    :ivar compare_at_price: The usual price, which is shown struck through beside a
+        lower ``price``. During a sale, it reads as the greater of the item's two stored
+        prices.
+    :ivar track_stock: False for goods that never run out. Their ``stock`` always reads
+        1,000,000,000 and cannot be set. When you turn tracking on again, the stock
+        becomes 0 unless you also give a ``stock``.
+    :ivar options: The variant's named options, such as ``{"Size": "M"}``. If the item's
+        name does not contain the values, carts and orders show them after the name.
+    :ivar pictures: The names of uploaded pictures, or ``https://`` URLs that customers'
+        browsers load directly. Responses omit the list if only ``picture`` has ever
+        been set.
+    :ivar title: The product's heading, which need not be unique. Without it, the
+        heading is the ``group``, or else the ``name``.
+    :ivar gtin: The barcode's 8, 12, 13 or 14 digits (EAN or UPC). One with a wrong
+        check digit is stored, but not shown in the shop.
+    :ivar net_content: The amount from which the unit price is calculated, such as
+        ``0.75 l``: a number, a space and one of ``g kg ml l m m2 m3 pcs``.
+    :ivar handle: The product's slug in the URLs of the shop's old platform, for
+        redirects.
+    :ivar extra_categories: Further categories. Lists, sales and discount codes use them
+        too, but the breadcrumb shows ``category``.
+    :ivar position: The product's place in lists that are sorted by ``featured``, from
+        1. Only ``change_item`` and ``change_items`` set it; ``put_item`` and imports
+        ignore it.
+    :ivar preorder_date: The day on which the item is expected to ship, such as
+        ``2027-03-31``. The item is a pre-order until staff clear the date, even if that
+        day has passed.
+    :ivar text_field: The box in which a customer enters a personal text.
+    :ivar variant_position: The variant's place within its product, from 1. Variants
+        without one come last, sorted by their options.
     """
 
     category: Category | None = None
@@ -139,18 +185,21 @@ class ItemDetails(Arguments, frozen=True, kw_only=True):
 
 
 class ItemChange(ItemDetails, frozen=True):
-    """A change to one item: the fields below, and those of :class:`ItemDetails`.
+    """A change to one item. A field that is absent or null keeps its value. An empty
+    string, list or object clears an optional field, and so does 0.
 
-    A field that is null keeps its value. An empty string, list or object clears an
-    optional field, and so does 0.
-
-    Setting ``description`` alone clears ``description_markdown``. Setting the Markdown
-    alone also sets ``description``, to its plain text.
-
-    A ``price`` that equals the item's price in a running sale is ignored.
-    ``regular_price`` sets the stored price if ``price`` is absent or ignored.
-
-    With ``expected_price``, the change is refused unless that is the stored price.
+    :ivar item: The item's id (SKU).
+    :ivar price: The price of one unit. It is ignored if it equals the item's price in a
+        running sale.
+    :ivar stock: The number of units that can be ordered. It replaces the present
+        number.
+    :ivar description: Plain text. Setting only this field clears
+        ``description_markdown``.
+    :ivar description_markdown: The description in Markdown. Setting only this field
+        also sets ``description``, to the same text without formatting.
+    :ivar regular_price: Sets the stored price if ``price`` is absent or ignored.
+    :ivar expected_price: The change is refused with ``conflict`` unless this is the
+        stored price, before any sale.
     """
 
     item: Logged[ItemId]

@@ -39,37 +39,21 @@ else:
 
 
 class Item(_DetailedItem, frozen=True, omit_defaults=True):
-    """A catalogue item, without its description.
+    """A catalogue item, without its description. Each variant of a product is an item.
+    When you change an item, an empty string, list or object clears an optional field,
+    and so does 0.
 
-    :ivar picture: The name of an uploaded picture, or a URL.
-    :ivar hidden: Whether the item is not for sale and only visible to staff.
-    :ivar tax: The tax percentage included in its price, if it overrides the shop's.
-    :ivar group: The name shared by the variants (such as sizes) on one product page.
-    :ivar option: The label of this variant within its group.
-    :ivar tax_class: The class that selects its tax rate; null for ``standard``.
-    :ivar requires_shipping: False for goods that are not shipped, such as services.
-    :ivar compare_at_price: The usual price of an item that is on sale.
-    :ivar track_stock: False for goods that never run out. Their ``stock`` is always
-        1,000,000,000.
-    :ivar options: The variant's value for each named option, such as its size.
-    :ivar pictures: All its pictures, starting with ``picture``. It is absent if only
-        ``picture`` has been set.
-    :ivar title: The title of its product. Unlike the group, it need not be unique.
-    :ivar gtin: The number under its barcode (EAN or UPC).
-    :ivar net_content: The amount that it contains, such as ``0.75 l``. The unit price
-        is calculated from this.
-    :ivar handle: Its product's slug in the URLs of the shop's old platform.
-    :ivar extra_categories: The categories that list it besides ``category``.
-    :ivar position: Its place in lists that are sorted by ``featured``, lowest first.
-    :ivar preorder_date: The day on which it is expected to ship. The item is a
-        pre-order until staff clear the date, even if that day has passed.
-    :ivar text_field: The box in which a customer enters a personal text.
-    :ivar variant_position: Its place among the variants of its group, lowest first.
-        Variants without one come last, sorted by their options.
-    :ivar regular_price: Its stored price, while a dated sale reduces ``price``.
-    :ivar prior_price: Its lowest price in the 30 days before its reduction. Only
+    :ivar id: The SKU, such as ``CH 1042/b``. Calls name this argument ``item``.
+    :ivar name: The name in carts and orders.
+    :ivar price: The price of one unit. During a sale it is the sale price, except in
+        ``list_items``.
+    :ivar stock: The number of units that can be ordered.
+    :ivar regular_price: The stored price, while a sale reduces ``price``.
+    :ivar prior_price: The lowest price in the 30 days before the item's reduction. Only
         reduced items have it, and only with the setting ``prior_prices``.
     """
+
+    described_by = (ItemDetails,)
 
     regular_price: int | None = None
     prior_price: int | None = None
@@ -117,8 +101,9 @@ class DescribedItems(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar next: The value of ``after`` for the next page, or null on the last page.
     :ivar has_extra_categories: Set on the first page if an item on any page has
         ``extra_categories``, so that an export can choose its columns.
-    :ivar has_selling_fields: The same for ``preorder_date``, ``text_field`` and
-        ``variant_position``. It may also be set while an import is being merged.
+    :ivar has_selling_fields: Set on the first page if any item has ``preorder_date``,
+        ``text_field`` or ``variant_position``. It may also be set while an import is
+        being merged.
     :ivar refuses_variant_positions: Set on the first page if an import cannot store
         the order of variants until the upgrade is finished.
     """
@@ -146,7 +131,12 @@ class Imported(msgspec.Struct, frozen=True):
 class ImportStatus(msgspec.Struct, frozen=True, omit_defaults=True):
     """The progress of an import job, and the changes that it makes.
 
-    :ivar state: ``merging`` and ``done`` both mean that the import has taken effect.
+    :ivar batch: The job's name.
+    :ivar state: ``staging`` while the catalogue is unchanged. The job is cancelled if a
+        minute passes in which neither a part arrives nor ``begin_import`` is repeated.
+        ``merging`` once the imported prices and stock are in effect, while the stored
+        items and the search index are still being updated. ``done`` when the next job
+        can begin. ``cancelled`` if the job has ended without changing anything.
     :ivar total: The number of items that the client has announced.
     :ivar staged: The number of items that have arrived.
     :ivar merged: The number of staged items that have been merged into the stored

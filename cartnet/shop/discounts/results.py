@@ -11,6 +11,8 @@ from cartnet.shop.discounts.selection import Selection
 class Discount(msgspec.Struct, frozen=True):
     """A discount code. It has one of ``percent``, ``amount`` and ``free_shipping``.
 
+    :ivar percent: The percentage off, such as ``12.5``.
+    :ivar amount: The fixed amount off.
     :ivar minimum: The least that the items must cost before the discount.
     :ivar starts_at: The time from which the code is valid, in Unix seconds.
     :ivar ends_at: The time from which it is no longer valid.

@@ -100,10 +100,9 @@ class DocumentSummary(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
-    """An invoice or a credit note, with all that is needed to print it.
-
-    Once it has a ``date``, it never changes, except that ``buyer`` can be erased. The
-    amounts of a credit note are positive too.
+    """An invoice or a credit note, with all that is needed to print it. Once it has a
+    ``date``, it never changes, except that ``buyer`` can be erased. The amounts of a
+    credit note are positive too.
 
     :ivar written_at: The time of the payment, shipment or refund that caused it.
     :ivar taxes: The parts of ``total`` by rate, including any untaxed part.
@@ -111,9 +110,9 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     :ivar shipping_price: An invoice's shipping cost as quoted. It excludes tax if the
         shop's prices exclude tax. It is null if the order has no shipping cost.
     :ivar country: Together with ``region``, the place where the order was taxed.
-    :ivar tax_place: The tax table's name for that place, if the table applied.
     :ivar paid_at: The time of payment, if that came before the document was written.
-        The same holds for ``supplied_at``, the time of shipment.
+    :ivar supplied_at: The time of shipment, if that came before the document was
+        written.
     :ivar test: Whether the order was paid in Stripe's test mode.
     :ivar invoice: The invoice that a credit note corrects.
     :ivar cancellation: The reason why a credit note cancels its invoice instead of
@@ -122,11 +121,14 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     :ivar replaces: The cancelled invoice whose place an invoice takes.
     :ivar buyer: Null if the order had no contact details, or they have been erased.
     :ivar series: The prefix of ``number``, or else ``legacy`` or ``test``.
+    :ivar number: Null until the document is numbered, which takes about a second.
+    :ivar date: The day of numbering in the shop's time zone, such as ``2026-12-31``.
     :ivar timezone: The zone in which its times are printed as dates.
     :ivar note: The shop's note for all documents.
     :ivar untaxed_note: The reason why part of ``total`` is not taxed, if any is
         untaxed.
     :ivar fee: The return fee that a credit note deducts, with tax.
+    :ivar tax_place: The tax table's name for that place, if the table applied.
     :ivar expected_on: On an invoice for an advance payment, the latest date that the
         customer was given for the goods that the order still awaits.
     """

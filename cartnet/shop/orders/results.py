@@ -38,7 +38,10 @@ DELETED_META: Final = " null"
 class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
     """A line of an order. Name and price are null until stock has been allocated.
 
+    :ivar item: The item's id (SKU).
+    :ivar price: The price of one unit, before the order's discount.
     :ivar discount: The line's share of the order's discount.
+    :ivar tax_rate: The line's tax rate, as a percentage.
     :ivar total: The amount paid for the line, after the discount and with tax. It is
         null if that is simply the price times the quantity.
     :ivar tax_class: The item's tax class at the checkout. It is null for ``standard``,
@@ -62,24 +65,28 @@ class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Change(msgspec.Struct, frozen=True, omit_defaults=True):
-    """An entry in an order's history.
+    """An entry in an order's history. The kinds of change that concern refunds are
+    ``refund_due``, ``refund_pending`` and ``refund_done`` for a refund's new status,
+    ``refunded``, ``refund_not_owed``, and ``refund_moved`` for ``move_payment``. Stripe
+    causes ``clearing``, ``payment_failed``, ``dispute_open``, ``dispute_won``,
+    ``dispute_lost``, ``refunding`` and ``refunding_ended``.
 
-    :ivar what: The kind of change. It is the order's new status or delivery status, or
-        one of ``paid``, ``refunded`` and ``settled``. ``settled`` records the payment
-        of an order that was already placed. Since format version 7 it can also be
-        ``extended`` for a later payment deadline, or a refund's new status:
-        ``refund_due``, ``refund_pending`` or ``refund_done``. Version 8 adds
-        ``corrected`` for a correction of the contact details, and ``noted`` for a staff
-        note. Changes that Stripe reports are ``clearing``, ``payment_failed``,
-        ``dispute_open``, ``dispute_won`` and ``dispute_lost``. Version 9 adds
-        ``refunding``, ``refunding_ended``, ``refund_not_owed``, and ``tracked`` for a
-        new tracking number alone. Version 10 adds ``held`` and ``released``, which
-        customers never see, and ``refund_moved`` for ``move_payment``. Version 12 adds
-        ``text_corrected`` for a correction of personal texts alone, and ``delayed`` for
-        ``announce_preorder_delay``.
+    Format version 7 added ``extended`` and a refund's statuses, and version 8
+    ``corrected`` and ``noted``. Version 9 added ``refunding``, ``refunding_ended``,
+    ``refund_not_owed`` and ``tracked``. Version 10 added ``held``, ``released`` and
+    ``refund_moved``, and version 12 ``text_corrected`` and ``delayed``.
+
     :ivar by: The user who made the change; null if the order expired. Customers see
         ``staff`` for all staff and API tokens.
-    :ivar note: Text that the customer sees.
+    :ivar what: The kind of change. Besides those about refunds and Stripe, it is the
+        order's new ``status`` or ``delivery``, ``paid``, ``settled`` (an order that was
+        already placed has been paid), ``extended`` (a later payment deadline),
+        ``corrected`` (new contact details), ``text_corrected`` (only new personal
+        texts), ``tracked`` (only a new tracking number) or ``delayed`` (a pre-order's
+        new date). Only staff see ``noted`` (an internal note), ``held`` and
+        ``released``.
+    :ivar note: Text that the customer sees. For ``refund_moved``, it is the number of
+        the order that got the payment.
     :ivar internal_note: Text that only staff see.
     :ivar refund: The id of the refund that the change created or completed.
     :ivar another_parcel: Whether this entry is for an additional parcel.
@@ -100,16 +107,20 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
 class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
     """The payment received for an order.
 
+    :ivar reference: The provider's id of the payment, or the reference that staff
+        entered.
     :ivar refund: For a cancelled order, ``due`` while staff owe the whole amount, and
-        ``done`` once all of it is refunded. See the order's ``refunds`` for all other
-        cases.
+        ``done`` once all of it is refunded. It is never ``due`` for a partial refund,
+        because older clients would refund the whole payment. The order's ``refunds``
+        cover all cases.
     :ivar provider: ``stripe`` if refunds go through Stripe.
     :ivar test: Whether it was made in Stripe's test mode, so that no money has moved.
-    :ivar matched_order: The number of a successor that had already been paid the same
-        amount when this payment arrived for the cancelled order.
-    :ivar matched_by: ``reference`` if that is the same payment, which is therefore
-        moved and must not be refunded. ``amount`` if staff have to decide that. Only
-        staff see these two fields.
+    :ivar matched_order: If this payment arrived after the order was cancelled and
+        replaced, the number of the new order that had already been paid the same
+        amount. Only staff see it.
+    :ivar matched_by: ``reference`` if ``matched_order`` has this very payment, which is
+        therefore moved and must not be refunded. ``amount`` if only the amounts match,
+        so that staff have to decide. Only staff see it.
     """
 
     reference: str
@@ -122,9 +133,8 @@ class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The record of an order that staff entered.
-
-    Customers see only ``paid_by`` and ``handed_over``.
+    """The record of an order that staff entered. Customers see only ``paid_by`` and
+    ``handed_over``.
 
     :ivar by: The staff member or API token. Customers see ``staff``.
     :ivar paid_by: ``cash``, ``card``, ``transfer`` or ``other``, if paid at once.
@@ -178,59 +188,95 @@ class ListedCopy(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Order(msgspec.Struct, frozen=True, omit_defaults=True):
-    """An order. While it is ``pending``, ``total`` and ``placed_at`` are null.
+    """An order, with its lines, amounts, payment and history.
 
+    :ivar id: The identifier that calls take as ``order``. People use ``number``
+        instead.
+    :ivar status: ``pending`` while the checkout waits for stock, normally for a moment.
+        ``unpaid`` while the order awaits a payment; its stock is reserved until
+        ``pay_by``. ``placed`` once it is confirmed and can be packed, which does not
+        always mean that it is paid. ``cancelled`` if staff cancelled it, the customer
+        cancelled it before paying, or it was not paid in time. Shipping changes
+        ``delivery``, not the status.
+    :ivar lines: The ordered items, with their names and prices at the checkout. Refunds
+        do not change them.
+    :ivar total: The amount to pay, after the discount and with shipping and tax.
+        Refunds do not reduce it. It is null while the order is ``pending``.
+    :ivar placed_at: The time of the checkout, not of the payment. It is null while the
+        order is ``pending``.
     :ivar cart_version: The version of the ordered cart, if the checkout specified it.
     :ivar number: The order number shown to customers and staff. Orders from before
         release 0.3.0 have none.
-    :ivar delivery: ``open``, ``packed``, ``shipped`` or ``returned``.
+    :ivar user: The customer's username. A guest's starts with ``~``.
+    :ivar contact: The name, email address and other details that the customer gave. A
+        caller with the right ``payments`` but not ``orders`` gets no personal details.
+    :ivar delivery: The progress of shipping: ``open``, ``packed``, ``shipped`` or
+        ``returned``.
+    :ivar changes: The order's history, oldest first: each change, who made it and when.
+    :ivar tracking: The tracking number of the newest parcel.
+    :ivar shipping: The shipping cost, which is included in ``total``. It is without tax
+        if ``prices_include_tax`` is false.
+    :ivar tax: The amount of tax included in ``total``.
     :ivar pay_by: For an ``unpaid`` order, the time at which its stock is released. The
         review of a restore may postpone that.
-    :ivar clearing: Whether the customer has started a payment that takes days, such as
-        a direct debit, and its result is not known yet.
-    :ivar payment_action: The step that a clearing payment waits for, such as paying a
-        voucher.
-    :ivar refunding: Whether it must not be shipped, because a full refund from Stripe's
-        dashboard is pending.
-    :ivar disputes: The disputes of its payment, oldest first. Only staff see them.
-    :ivar shipping: The shipping cost, which is included in ``total``.
-    :ivar tax: The amount of tax included in ``total``.
+    :ivar payment: The payment that the shop has received. It is absent until one is
+        recorded.
     :ivar currency: The ISO 4217 code of its amounts, if the shop had one.
     :ivar decimals: The number of decimals of its amounts. It is null while the shop is
         being upgraded to release 0.6.0; the shop's currency and decimals apply then.
     :ivar access_key: The secret in its private link, for ``view_order``. Only the
         customer receives it.
-    :ivar address: The structured address, if the checkout had one. ``contact`` has it
-        as text too.
-    :ivar country: The country of an ``address`` that was erased with the customer's
-        account. Only this field and ``region`` remain of that address.
-    :ivar tax_place: The name of the place whose rates the tax table supplied, if any.
+    :ivar address: The delivery address in fields, if the checkout had one.
+        ``contact.address`` has it as text.
     :ivar discount: The amount taken off the lines.
+    :ivar discount_code: The discount code that the order used.
+    :ivar shipping_method: The shipping method that the customer chose, if the shop has
+        any.
+    :ivar payment_method: The payment method that the customer chose, if the shop has
+        any.
     :ivar prices_include_tax: False if ``tax`` was added to the prices and the shipping.
     :ivar taxes: The net amount and the tax for each rate. Orders from before release
         0.6.0 have only ``tax``.
     :ivar seller: The shop's details at the time of the order, if it had any.
+    :ivar refunds: The order's refunds, including those that have not been paid out yet.
+    :ivar clearing: Whether the customer has started a payment that takes days, such as
+        a direct debit, and its result is not known yet. The order stays ``unpaid``
+        meanwhile.
+    :ivar disputes: The disputes of its payment, oldest first. Only staff see them.
+    :ivar country: The country of an ``address`` that was erased with the customer's
+        account. Only this field and ``region`` remain of that address.
+    :ivar region: The region of an ``address`` that was erased with the customer's
+        account.
     :ivar documents: Its invoices and credit notes, oldest first. It is null if the
         order predates an upgrade of the shop, and has not been entered in the books
         yet.
-    :ivar billing_address: The address for its invoice, if that is not ``address``.
-        ``billing_label`` has it as text, without the name.
+    :ivar billing_address: The address for the invoice, if that is not ``address``.
+    :ivar billing_label: The billing address as text, without the name.
     :ivar vat_id: The customer's VAT ID.
     :ivar tracking_numbers: The tracking numbers of all parcels, oldest first, if there
         are several. The field ``tracking`` holds the newest.
-    :ivar meta: Other programs' metadata, each value as JSON text. Only staff see it.
+    :ivar payment_action: The step that a clearing payment waits for, such as paying a
+        voucher.
+    :ivar refunding: True while a full refund from Stripe's dashboard is pending: from
+        the event ``refunding`` until ``refunding_ended`` or ``cancelled``. Packing or
+        shipping the order meanwhile fails with ``conflict``.
+    :ivar tax_place: The name of the place whose rates the tax table supplied, if any.
+    :ivar meta: The metadata that programs have stored with ``annotate_order``, each
+        value as JSON text. Only staff see it.
     :ivar meta_keys: If an app has deleted any metadata, all keys in the order of their
         creation. WooCommerce's ids follow from that order.
-    :ivar held_by: The apps, API tokens and staff that have put it on hold. It cannot be
-        packed or shipped until all are released. Only staff see them. A pre-ordered
-        item holds it as ``preorder:ITEM``.
-    :ivar staff_entry: How staff entered it; null if a customer ordered it.
+    :ivar held_by: The apps, API tokens and staff that have put the order on hold. It
+        cannot be packed or shipped until all holds are released. A pre-ordered item
+        holds it as ``preorder:ITEM``. A token and a staff member with the same name are
+        listed once. Only staff see this field.
+    :ivar staff_entry: Present if staff entered the order. A payment or handover at that
+        moment is recorded here, and not in ``changes``.
     :ivar copies: The orders that were copied from it, oldest first. Only ``get_order``
         lists them, and only for staff.
-    :ivar exchange_problem: Set on the free order of an exchange that staff must settle.
-        Only ``get_order`` and ``find_orders`` have it, and only for staff.
     :ivar replaced_by: The number of the order that succeeds this cancelled one. Only
         its customer gets it, from ``get_order`` and ``view_order``.
+    :ivar exchange_problem: Set on the free order of an exchange that staff must settle.
+        Only ``get_order`` and ``find_orders`` have it, and only for staff.
     """
 
     id: str

@@ -56,9 +56,12 @@ class NoThumbnail(Exception):
 
 
 class Uploaded(msgspec.Struct, omit_defaults=True):
-    """The name of an uploaded picture, for use in an item's ``pictures``.
+    """An uploaded picture.
 
-    ``warning`` is present if the file was stored although it cannot be decoded.
+    :ivar picture: The name to use in an item's ``pictures``, or in the settings
+        ``logo`` and ``home_picture``. It is a hash of the stored bytes, so each picture
+        is stored once.
+    :ivar warning: Present if the file was stored although it cannot be decoded.
     """
 
     picture: str

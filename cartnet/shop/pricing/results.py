@@ -176,10 +176,8 @@ class QuotedLine(msgspec.Struct, frozen=True, omit_defaults=True):
 class Quote(msgspec.Struct, frozen=True, omit_defaults=True):
     """The price of the caller's cart. Items that are not for sale are left out.
 
-    ``total`` is ``subtotal - discount + shipping``, plus the taxes if prices do not
-    include them.
-
     :ivar version: The version of the cart.
+    :ivar subtotal: The sum of the lines' prices, before the discount.
     :ivar has_discount_codes: Whether the shop has any discount codes. If not, a page
         need not ask for one.
     :ivar requires_shipping: Whether any line has to be shipped or collected.
@@ -188,6 +186,8 @@ class Quote(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar shipping_method: The id of the shipping option that ``total`` includes. By
         default it is the cheapest delivery.
     :ivar shipping: The cost of shipping; null if there is none, or it is not known yet.
+    :ivar total: ``subtotal - discount + shipping``, plus the taxes if prices do not
+        include them. Send it to ``checkout`` as ``expected_total``.
     :ivar payment_methods: The ways to pay this total.
     :ivar needs: The argument that is still missing: ``address``, ``address.region``,
         ``address.postcode`` or null. Until it is given, the total is only an estimate.

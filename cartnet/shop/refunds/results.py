@@ -25,6 +25,7 @@ class Credit(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar amount: The money that goes back to the customer. It is normally the sum of
         the refunded lines and shipping. It is more if staff added an extra amount, and
         less if earlier refunds left too little of the payment.
+    :ivar shipping: The shipping cost that is refunded.
     :ivar tax: The tax included in ``amount``; null if the order has none.
     :ivar taxes: The tax for each rate. It is empty if the order has no rates recorded.
     :ivar fee: The return fee, which has been deducted from ``amount``.
@@ -49,7 +50,9 @@ class Refund(Credit, frozen=True, omit_defaults=True, kw_only=True):
     :ivar restock: Whether its lines go back into stock. It is null if the refund's id
         is ``cancellation``.
     :ivar reference: Stripe's id of the refund.
-    :ivar failure: The reason why Stripe could not pay it, or has not paid it yet.
+    :ivar failure: The reason why Stripe could not pay it, or has not paid it yet, such
+        as ``charge_disputed``. After a server error at Stripe, it is ``api_error:`` and
+        the request's id.
     :ivar disputed: Whether a dispute (chargeback) delays the refund, or has settled it.
         If so, do not refund the customer by other means: the customer's bank may return
         the money too.
@@ -73,7 +76,8 @@ class Dispute(msgspec.Struct, frozen=True, omit_defaults=True):
     """A customer's claim, through their bank, to get a payment back (a chargeback).
 
     :ivar id: Stripe's id of the dispute.
-    :ivar status: ``open``, ``won`` if the shop keeps the money, or ``lost``.
+    :ivar status: ``open``, ``won`` if the shop keeps the money, or ``lost``. A closed
+        inquiry counts as ``won``.
     :ivar at: The time at which the shop noticed it, in Unix seconds.
     :ivar reason: Stripe's code for the customer's reason, such as ``fraudulent``.
     :ivar due_by: The deadline for responding in Stripe's dashboard, while Stripe awaits

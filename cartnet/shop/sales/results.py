@@ -10,6 +10,7 @@ from cartnet.shop.catalogue.sale_prices import SaleState
 class ListedSale(msgspec.Struct, frozen=True, omit_defaults=True):
     """A percentage off some categories, groups and items; off all if it names none.
 
+    :ivar sale: The sale's name, which customers do not see.
     :ivar ends_at: The first second after the sale. Without it, the sale runs until it
         is removed.
     :ivar exclude_reduced: Whether it skips items whose stored price is already reduced.

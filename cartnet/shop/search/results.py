@@ -8,16 +8,15 @@ from cartnet.shop.catalogue.results import Item
 
 
 class Product(Item, frozen=True, omit_defaults=True):
-    """An item in a list of results, which may stand for all variants of its group.
-
-    A group is represented by its cheapest variant in stock, or by its cheapest variant
-    if all are sold out. If it has no picture, ``picture`` is that of another variant.
-    Its ``position`` is the lowest of all variants.
+    """An item in a list of results, which may stand for all variants of its group. A
+    group is represented by its cheapest variant in stock, or by its cheapest variant if
+    all are sold out. If that variant has no picture, ``picture`` is that of another.
+    ``position`` is the lowest of all variants.
 
     :ivar variants: The number of variants, if there are several.
-    :ivar price_max: The highest price among them.
-    :ivar group_stock: The sum of their stock.
-    :ivar variant_ids: Their ids, sorted, unless there are more than 100.
+    :ivar price_max: The highest price among the variants.
+    :ivar group_stock: The sum of the variants' stock.
+    :ivar variant_ids: The variants' ids, sorted, unless there are more than 100.
     """
 
     variants: int | None = None
@@ -27,7 +26,9 @@ class Product(Item, frozen=True, omit_defaults=True):
 
 
 class FoundItems(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A page of search results.
+    """A page of search results. It may be shorter than ``limit``; only a ``next`` of
+    null marks the end. While the search index lags, ``total``, ``next`` and a product's
+    ``variants``, ``price_max`` and ``group_stock`` can be out of date.
 
     :ivar next: The value of ``after`` for the next page, or null on the last page.
     :ivar total: The number of results on all pages. Counting stops at 1,000.
@@ -56,7 +57,9 @@ class Category(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar name: The last level of its path.
     :ivar products: The number of products in it and in its descendants.
     :ivar children: The number of categories directly below it.
-    :ivar picture: The picture of one of its first products, if it was asked for.
+    :ivar picture: The first picture among its first eight products in the order
+        ``featured``. Only the first twelve categories have it, and only with the
+        argument ``pictures``.
     """
 
     path: str
@@ -80,7 +83,7 @@ class StockSummary(msgspec.Struct, frozen=True):
     """Totals of the catalogue.
 
     :ivar items: The number of items, including hidden ones.
-    :ivar products: The same number, with the variants of a group counted as one.
+    :ivar products: The number of items, with the variants of a group counted as one.
     :ivar hidden: The number of hidden items.
     :ivar units: The sum of all stock that is tracked.
     :ivar sold_out: The number of items for sale that have no stock.

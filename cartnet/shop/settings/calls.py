@@ -44,6 +44,7 @@ else:
             for name, mark in marked_fields(Settings, Accepts).items()
         ],
         bases=(_ExpectedVersion,),
+        namespace={"described_by": (Settings,)},
         frozen=True,
     )
 

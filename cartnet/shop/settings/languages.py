@@ -20,6 +20,8 @@ class Language(msgspec.Struct, frozen=True):
 
 
 class Languages(msgspec.Struct, frozen=True):
+    """The languages that the shop has translations for."""
+
     languages: list[Language]
 
 

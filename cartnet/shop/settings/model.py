@@ -11,6 +11,9 @@ and marks::
 - ``Since`` gives the format version that added the setting. Every setting that release
   0.6.0 lacks must have it. Older processes ignore the setting, so its default must
   describe what they do; see :mod:`cartnet.shop.settings.upgrade`.
+
+Explain the setting with an ``:ivar`` in the class's docstring. That text appears in the
+manual and in the OpenAPI document.
 """
 
 from __future__ import annotations
@@ -129,6 +132,7 @@ class MenuLink(msgspec.Struct, frozen=True):
 class TaxRate(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The tax rate of one class of goods in a country, or in one of its regions.
 
+    :ivar tax_class: The ``tax_class`` of the items that have this rate.
     :ivar rate: A percentage with up to four decimals, such as ``8.875``.
     """
 
@@ -145,10 +149,12 @@ class ShippingMethod(msgspec.Struct, frozen=True, omit_defaults=True):
         no other method names.
     :ivar free_from: Shipping is free if the items cost at least this much after a
         discount.
+    :ivar max_weight_grams: The method is not offered for a heavier order.
     :ivar pickup: Whether the customer collects the order, and so needs no address.
     :ivar instructions: Text for the customer, such as where to collect the order.
     :ivar regions: The only regions that it serves, such as ``US-HI``. Like
         ``excluded_regions``, this restricts only the countries that it names.
+    :ivar excluded_regions: The regions that it does not serve.
     :ivar tracking_url: The carrier's page for a parcel, with ``{tracking}`` in place of
         the tracking number.
     """
@@ -171,8 +177,10 @@ class PaymentMethod(msgspec.Struct, frozen=True, omit_defaults=True):
 
     :ivar name: The label that customers see; null for the method's default label.
     :ivar instructions: Text for the customer, such as the shop's bank account.
-    :ivar days: For ``bank_transfer``, the time that the customer has to pay.
-    :ivar minimum: The smallest total that can be paid this way.
+    :ivar days: For ``bank_transfer``, the time that the customer has to pay, by default
+        14 days.
+    :ivar minimum: The smallest total that can be paid this way. For ``stripe``, it
+        defaults to Stripe's own minimum charge, and cannot be lower.
     :ivar dashboard: Whether Stripe's payment page offers all the methods that are
         turned on in the owner's Stripe dashboard, and not only cards. It is set only
         for ``stripe``, in quotes and orders.
@@ -198,21 +206,32 @@ class Seller(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class PageArgs(Arguments, frozen=True):
+    """A link in the setting ``pages``."""
+
     name: SingleLine
     url: PageUrl
 
 
 class SocialLinkArgs(Arguments, frozen=True):
+    """A link in the setting ``social_links``."""
+
     name: SingleLine
     url: Url
 
 
 class MenuLinkArgs(Arguments, frozen=True):
+    """A link in the setting ``menu``."""
+
     label: SingleLine
     path: ShopPath
 
 
 class TaxRateArgs(Arguments, frozen=True):
+    """An entry of the setting ``tax_rates``.
+
+    :ivar tax_class: The ``tax_class`` of the items that have this rate.
+    """
+
     country: Country
     rate: Rate
     region: AddressText | None = None
@@ -220,6 +239,13 @@ class TaxRateArgs(Arguments, frozen=True):
 
 
 class ShippingMethodArgs(Arguments, frozen=True):
+    """An entry of the setting ``shipping_methods``. It needs either ``countries`` or
+    ``pickup``. If you omit ``regions``, ``excluded_regions`` or ``tracking_url``, the
+    method with this ``id`` keeps its value. A null ``tracking_url`` removes the link.
+    """
+
+    described_by = (ShippingMethod,)
+
     id: ShippingMethodId
     name: SingleLine
     price: Price
@@ -234,6 +260,12 @@ class ShippingMethodArgs(Arguments, frozen=True):
 
 
 class PaymentMethodArgs(Arguments, frozen=True):
+    """An entry of the setting ``payment_methods``. If you omit ``shipping_methods``,
+    the method with this ``id`` keeps its list.
+    """
+
+    described_by = (PaymentMethod,)
+
     id: PaymentId
     name: SingleLine | None = None
     instructions: Text | None = None
@@ -258,55 +290,97 @@ class Settings(msgspec.Struct, frozen=True):
     """The shop's settings.
 
     :ivar version: The number of times that the settings have been saved. While it is 0,
-        they come from the configuration file.
-    :ivar address: The seller's postal address, which may span lines.
+        they come from the configuration file. Send it as ``expected_version`` when you
+        change them.
+    :ivar name: The shop's name on its pages, emails and invoices.
+    :ivar address: The seller's postal address as invoices print it. It may span lines.
+    :ivar tax_number: The seller's tax number, for invoices. A VAT ID goes in
+        ``vat_id``.
     :ivar country: The shop's country. Together with ``region``, it decides the tax on
         pickups. If it is null, the country and region of the first tax rate are used.
-    :ivar pages: Links to the imprint, the terms and similar pages.
-    :ivar accept: The name of the page that a customer must accept, or null.
+    :ivar region: The shop's state or province, such as ``NY``. It needs ``country``.
+    :ivar timezone: The IANA time zone of the dates in emails, spreadsheets and revenue
+        figures.
+    :ivar currency: The currency of all prices. Changing it converts no amounts: CHF
+        12.50 becomes JPY 1250. Each order keeps the currency that it was placed with.
+    :ivar decimals: The currency's number of decimal places. If you change ``currency``
+        without it, or send null, it becomes the number that ISO 4217 gives. Changing it
+        converts no amounts.
+    :ivar pages: The footer's links to the imprint, the terms and similar pages.
+    :ivar accept: The name of the entry in ``pages`` that customers must accept with
+        each order, such as ``Terms``.
     :ivar guests: Whether customers may buy without an account.
-    :ivar ask: The ``contact`` fields that the checkout form asks for.
+    :ivar ask: The ``contact`` details that customers must give: any of ``name``,
+        ``email``, ``address`` and ``phone``. Add ``note`` to offer an optional note. If
+        the shop has shipping methods, the chosen method decides whether an address is
+        needed.
     :ivar unpaid_pieces: The most units of an item that one customer may have in unpaid
-        orders.
+        orders. An order with payment on delivery counts until it is paid or shipped.
+        Without a limit, one unpaid order can reserve all the stock.
     :ivar low_stock: The overview lists the items that have this much stock or less.
-    :ivar tax: The tax rate of all orders, while ``tax_rates`` is empty.
+    :ivar prices_include_tax: If false, tax is added to the prices and to shipping at
+        the checkout.
+    :ivar tax: The tax rate of all orders, while ``tax_rates`` is empty. An item can
+        have a ``tax`` of its own.
+    :ivar tax_rates: The tax rates by country, region and tax class. Each place that is
+        listed needs a rate for the class ``standard``.
     :ivar shipping_tax: How ``tax_rates`` apply to shipping: ``goods`` splits the
         shipping cost proportionally among the shipped items' rates, ``none`` leaves it
         untaxed, and the name of a tax class applies that class's rate.
     :ivar shipping: The shipping cost of all orders, while ``shipping_methods`` is
-        empty. Shipping is then free if the subtotal reaches ``shipping_free_from``.
-    :ivar payment: ``outside`` if orders wait for a payment through an outside provider,
-        or else ``none``. It applies only while ``payment_methods`` is empty.
+        empty.
+    :ivar shipping_free_from: The value of the items at which shipping becomes free,
+        while ``shipping_methods`` is empty.
+    :ivar shipping_methods: The ways of delivery and pickup from which customers choose.
+    :ivar payment: With ``none``, orders are placed at once. With ``outside``, they stay
+        unpaid until staff or a provider confirm the payment. This applies only while
+        ``payment_methods`` is empty.
     :ivar payment_minutes: The time to pay through Stripe or an outside provider.
-    :ivar payment_url: The outside provider's page. The order's id is appended to it.
-    :ivar payment_text: The instructions for paying the outside provider.
-    :ivar language: A tag such as ``de`` or ``de-CH``. Its first part chooses the texts
-        that customers see, and the whole tag the formats of numbers and dates.
+    :ivar payment_url: The outside provider's payment page. The order's id is appended,
+        so end the URL with ``=`` or ``/``.
+    :ivar payment_text: The instructions that customers see if they pay through an
+        outside provider.
+    :ivar payment_methods: The ways to pay from which customers choose. Anyone can read
+        their instructions.
+    :ivar language: The language of the storefront, emails and invoices. The tag's first
+        part chooses the texts, and the whole tag the formats of numbers and dates.
+        ``list_languages`` returns the tags that have translations. Any other tag that
+        the library Babel knows gets English texts.
     :ivar logo: The name of the uploaded picture that is the shop's logo.
-        ``home_picture`` names the home page's picture in the same way.
     :ivar accent: The colour of buttons and links, as ``#rrggbb``.
     :ivar headline: The heading of the home page.
+    :ivar home_picture: The name of the uploaded picture that the home page shows.
     :ivar footer: Plain text at the bottom of every page, which may span lines.
+    :ivar vat_id: The seller's VAT ID, for invoices.
     :ivar invoice_at: ``payment`` or ``shipment``: the step that writes an invoice.
         A shipment or a refund always writes the invoice if there is none yet.
     :ivar invoice_note: Text on every invoice and credit note.
-    :ivar untaxed_note: The reason that documents give if the shop charges no tax in the
-        place of the sale. Elsewhere, ``exempt_note`` explains any untaxed part.
+    :ivar untaxed_note: The reason that invoices give if the shop charges no tax in the
+        place of the sale, as for an export.
     :ivar invoice_years: How many years invoices and credit notes keep a deleted
         customer's name, counted from the end of the year of issue.
-    :ivar mail_invoices: Whether customers get each invoice and credit note by mail.
-    :ivar withdrawal: Whether the shop has a form for withdrawing from a contract.
+    :ivar mail_invoices: Whether customers get each invoice and credit note by email. It
+        needs a ``[mail]`` section in cartnet.ini.
+    :ivar withdrawal: Whether the shop has a form for withdrawing from a contract. It
+        needs a ``[mail]`` section in cartnet.ini.
     :ivar withdrawal_notice: The text about the right of withdrawal that is included in
         every order confirmation.
-    :ivar stripe_methods: ``cards``, or ``dashboard`` for all the payment methods that
-        are turned on in Stripe's dashboard.
+    :ivar stripe_methods: With ``cards``, Stripe's payment page offers only cards. With
+        ``dashboard``, it offers every method that is turned on in Stripe's dashboard.
     :ivar public_stock: Whether the shop's pages show how many units are left. API
         responses have the stock either way.
     :ivar home_category: The category that the home page shows. While it is null or has
         no products, the home page shows all products.
-    :ivar street: A part of ``address`` for e-invoices, like ``postcode`` and ``city``.
-        With a tax table, ``postcode`` also decides the tax on pickups.
-    :ivar iban: The account for bank transfers, for e-invoices and QR codes.
+    :ivar exempt_note: The reason that invoices give for an untaxed part of a sale, in a
+        place where the shop does charge tax.
+    :ivar street: The seller's street, for e-invoices. ``address`` must contain it, so
+        change both together.
+    :ivar postcode: The seller's postcode, for e-invoices. ``address`` must contain it.
+        With a tax table, it also decides the tax on pickups.
+    :ivar city: The seller's city, for e-invoices. ``address`` must contain it.
+    :ivar iban: The account for bank transfers, for e-invoices and QR codes. The
+        ``instructions`` of the method ``bank_transfer`` must contain it, so change both
+        together.
     :ivar prior_prices: Whether a reduced item shows its lowest price in the 30 days
         before the reduction.
     :ivar menu: The links in the header.
@@ -319,7 +393,9 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar home_text: A few sentences about the shop for the home page, in Markdown.
     :ivar footer_contact: Plain text in the footer that says how to reach the shop.
     :ivar social_links: The footer's links to the shop's pages on social networks.
-    :ivar account_holder: The name that the bank has for ``iban``, for QR codes.
+    :ivar account_holder: The payee in a transfer's QR code: the name that the bank has
+        for ``iban``. The ``instructions`` of the method ``bank_transfer`` must contain
+        it.
     """
 
     version: int = 0

@@ -11,6 +11,7 @@ from typing import Any, Final
 import msgspec
 
 import cartnet
+from cartnet.base.docstrings import describe_json_fields, to_markdown
 from cartnet.base.errors import Code
 from cartnet.base.limits import (
     HTTP_BODY_BYTES_MAX,
@@ -109,7 +110,23 @@ _COMMON_ERRORS: Final[tuple[Code, ...]] = (
 
 
 class Details(msgspec.Struct, omit_defaults=True):
-    """Machine-readable details of an error. The fields present depend on its code."""
+    """Machine-readable details of an error. The fields present depend on its code.
+
+    :ivar shortages: With ``out_of_stock``, the lines that have too little stock.
+    :ivar total: With ``price_changed``, the current total.
+    :ivar lines: With ``price_changed``, the lines at their current prices.
+    :ivar cart: With ``cart_changed``, the current cart.
+    :ivar report: The report on a catalogue file that has errors.
+    :ivar retry_after: The seconds to wait before you try again.
+    :ivar leader: With ``not_leader``, the leader's address if it is known.
+    :ivar groups: From ``/readyz``, the groups of replicas that are unavailable.
+    :ivar request_id: With ``internal``, the id to search for in the web server's log.
+    :ivar upgrading: Whether the call needs a newer format version than the shop has
+        yet.
+    :ivar field: The path of the argument at fault, such as ``tax_rates.0.rate``.
+    :ivar reason: A word that tells apart the causes of one code, such as
+        ``code_expired``.
+    """
 
     shortages: list[Shortage] = []
     total: int = 0
@@ -153,19 +170,21 @@ def document(*, secure: bool) -> dict[str, Any]:
     )
     paths: dict[str, dict[str, Any]] = {}
     for route in ROUTES:
-        operation = _operation(route, schemas)
+        operation = _operation(route)
         paths.setdefault(f"{PREFIX}{route.path}", {})[route.method.lower()] = operation
     paths[f"{PREFIX}/orders.csv"] = {"get": _order_export_operation()}
     for each in FILE_ROUTES:
         paths.setdefault(each.path, {})[each.method] = _file_operation(each)
-    paths[DOCUMENT_PDF] = {"get": _pdf_operation(schemas)}
-    paths[DOCUMENTS_ZIP] = {"get": _zip_operation(schemas)}
+    paths[DOCUMENT_PDF] = {"get": _pdf_operation()}
+    paths[DOCUMENTS_ZIP] = {"get": _zip_operation()}
     paths[f"{PREFIX}/openapi.json"] = {"get": _openapi_operation()}
+    response_structs = find_structs([*response_types, Error])
+    _explain_fields(response_structs | find_structs(bodies), schemas)
     for body in bodies:
         schemas.pop(body.__name__, None)
     for schema in schemas.values():
         _normalise(schema)
-    for struct in _find_structs([*response_types, Error]):
+    for struct in response_structs:
         if struct.__struct_config__.omit_defaults:
             _move_defaults_to_descriptions(schemas[struct.__name__])
     schemas[Details.__name__]["additionalProperties"] = True
@@ -194,7 +213,7 @@ def document(*, secure: bool) -> dict[str, Any]:
     return _with_published_names(described)
 
 
-def _find_structs(types: list[Any]) -> set[type[msgspec.Struct]]:
+def find_structs(types: list[Any]) -> set[type[msgspec.Struct]]:
     """Return the structs among ``types``, and all that they contain."""
     found = set()
     pending: list[object] = [msgspec.inspect.multi_type_info(types)]
@@ -211,6 +230,17 @@ def _find_structs(types: list[Any]) -> set[type[msgspec.Struct]]:
     return found
 
 
+def _explain_fields(
+    structs: set[type[msgspec.Struct]], schemas: dict[str, Any]
+) -> None:
+    """Add the structs' ``:ivar`` texts to their schemas, in place."""
+    for struct in structs:
+        for name, text in describe_json_fields(struct).items():
+            field = schemas[struct.__name__]["properties"][name]
+            rule = field.get("description")
+            field["description"] = f"{text} The value is {rule}." if rule else text
+
+
 def _move_defaults_to_descriptions(schema: dict[str, Any]) -> None:
     """Remove the keyword ``default`` from an object's properties, in place.
 
@@ -220,8 +250,8 @@ def _move_defaults_to_descriptions(schema: dict[str, Any]) -> None:
     for field in schema["properties"].values():
         if "default" in field:
             default = msgspec.json.encode(field.pop("default")).decode()
-            parts = field.get("description"), f"omitted if `{default}`"
-            field["description"] = "; ".join(filter(None, parts))
+            parts = field.get("description", "").rstrip("."), f"Omitted if `{default}`."
+            field["description"] = ". ".join(filter(None, parts))
 
 
 def _with_published_names(described: dict[str, Any]) -> dict[str, Any]:
@@ -234,11 +264,23 @@ def _with_published_names(described: dict[str, Any]) -> dict[str, Any]:
     return msgspec.json.decode(text, type=dict[str, Any])
 
 
-def _operation(route: HttpRoute, schemas: dict[str, Any]) -> dict[str, Any]:
-    components = msgspec.json.schema_components(
-        [route.call.arguments], ref_template="{name}"
-    )[1]
-    fields = _inline_refs(components[route.call.arguments.__name__], components)
+def _arguments_schema(route: HttpRoute) -> dict[str, Any]:
+    """Return the schema of a route's arguments, without references."""
+    arguments = route.call.arguments
+    _, components = msgspec.json.schema_components([arguments], ref_template="{name}")
+    properties = components[arguments.__name__]["properties"]
+    for name in properties.keys() & _SCHEMA_OVERRIDES.keys():
+        properties[name] = dict(_SCHEMA_OVERRIDES[name])
+    # Finding the nested structs is slow, and most calls have none.
+    structs = find_structs([arguments]) if len(components) > 1 else {arguments}
+    _explain_fields(structs, components)
+    schema: dict[str, Any] = _inline_refs(components[arguments.__name__], components)
+    _normalise(schema)
+    return schema
+
+
+def _operation(route: HttpRoute) -> dict[str, Any]:
+    fields = _arguments_schema(route)
     operation: dict[str, Any] = {
         "operationId": route.call.name,
         "summary": route.call.description.partition(". ")[0],
@@ -268,7 +310,7 @@ def _operation(route: HttpRoute, schemas: dict[str, Any]) -> dict[str, Any]:
 def _order_export_operation() -> dict[str, Any]:
     """Describe the order export, which takes the filters of ``find_orders``."""
     search = next(route for route in ROUTES if route.call.name == "find_orders")
-    fields = msgspec.json.schema_components([search.call.arguments])[1]["FindOrders"]
+    fields = _arguments_schema(search)
     responses = _responses(search)
     text = {"text/csv": {"schema": {"type": "string"}}}
     return {
@@ -301,6 +343,7 @@ def _file_operation(route: FileRoute) -> dict[str, Any]:
     operation: dict[str, Any] = {
         "operationId": route.name,
         "summary": route.summary,
+        "description": f"{route.summary}. {route.description}".strip(),
         "tags": [route.tag],
         "parameters": [
             {"name": name, "in": "query", "required": False, "schema": schema}
@@ -330,19 +373,19 @@ def _file_operation(route: FileRoute) -> dict[str, Any]:
     return operation
 
 
-def _pdf_operation(schemas: dict[str, Any]) -> dict[str, Any]:
+def _pdf_operation() -> dict[str, Any]:
     """Describe the PDF download route, which has the parameters of ``get_document``."""
-    operation = _operation(JSON_ROUTE, schemas)
+    operation = _operation(JSON_ROUTE)
     operation["operationId"] = "download_document"
     operation["summary"] = "Download an invoice or a credit note as a PDF file"
     operation["responses"]["200"]["content"] = {PDF_TYPE: _BINARY}
     return operation
 
 
-def _zip_operation(schemas: dict[str, Any]) -> dict[str, Any]:
+def _zip_operation() -> dict[str, Any]:
     """Describe the ZIP download route. It takes a period, like ``get_tax_report``."""
     report = next(route for route in ROUTES if route.call.name == "get_tax_report")
-    operation = _operation(report, schemas)
+    operation = _operation(report)
     summary = "Download the PDF files of a period's documents as a ZIP file"
     operation["responses"]["200"]["content"] = {ZIP_TYPE: _BINARY}
     operation["responses"] |= {
@@ -365,14 +408,17 @@ def _zip_operation(schemas: dict[str, Any]) -> dict[str, Any]:
 def _parameter(
     name: str, place: str, fields: dict[str, Any], argument: str
 ) -> dict[str, Any]:
-    schema = _field_schema(argument, fields)
-    schema = schema.get("anyOf", [schema])[0]  # Drop the null alternative.
-    return {
+    field = fields["properties"][argument]
+    schema = field.get("anyOf", [field])[0]  # Drop the null alternative.
+    parameter = {
         "name": name,
         "in": place,
         "required": place == "path" or argument in fields.get("required", ()),
         "schema": {"type": "string", **schema},
     }
+    if "description" in field:
+        parameter["description"] = field["description"]
+    return parameter
 
 
 def _inline_refs(schema: Any, components: dict[str, Any]) -> Any:
@@ -388,17 +434,11 @@ def _inline_refs(schema: Any, components: dict[str, Any]) -> Any:
     return {name: _inline_refs(each, components) for name, each in schema.items()}
 
 
-def _field_schema(name: str, fields: dict[str, Any]) -> dict[str, Any]:
-    schema = dict(_SCHEMA_OVERRIDES.get(name, fields["properties"][name]))
-    _normalise(schema)
-    return schema
-
-
 def _body(route: HttpRoute, fields: dict[str, Any]) -> dict[str, Any]:
     required = [name for name in fields["required"] if name in route.body_fields]
     schema: dict[str, Any] = {
         "type": "object",
-        "properties": {name: _field_schema(name, fields) for name in route.body_fields},
+        "properties": {name: fields["properties"][name] for name in route.body_fields},
         "required": required,
         "additionalProperties": False,
     }
@@ -485,6 +525,6 @@ def _normalise(schema: Any) -> None:
         if isinstance(pattern, str):
             schema["pattern"] = re.sub(r"^\\A(.*)\\Z$", r"^\1$", pattern)
         if isinstance(description, str):
-            schema["description"] = re.sub(r"\s+", " ", description.split("\n\n")[0])
+            schema["description"] = to_markdown(description.split("\n\n")[0])
         for each in schema.values():
             _normalise(each)

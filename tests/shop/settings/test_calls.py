@@ -377,7 +377,7 @@ def test_released_fields_of_get_shop_describe_a_checkout_without_choices(open_ma
     ],
 )
 def test_examples_in_the_manual(market, example, tax_class, choices, total, tax):
-    page = (Path(__file__).parents[3] / "docs" / "settings.md").read_text("utf-8")
+    page = (Path(__file__).parents[3] / "docs/reference/settings.md").read_text("utf-8")
     examples = re.findall(r"```json\n(.*?)```", page, re.DOTALL)
     market.change_settings(**json.loads(examples[example]))
     item = {"name": "Book", "price": 2000, "stock": 1, "tax_class": tax_class}

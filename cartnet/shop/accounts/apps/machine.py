@@ -57,6 +57,9 @@ class AppRefusal(msgspec.Struct, frozen=True):
 class App(msgspec.Struct, frozen=True, omit_defaults=True):
     """A connected app. ``refusals`` and ``ignored`` are listed oldest first.
 
+    :ivar payments: Whether it may mark orders as paid, and cancel paid ones.
+    :ivar refusals: Its latest requests that the shop refused.
+    :ivar ignored: The parts of its latest requests that had no effect.
     :ivar holds: Whether it may put orders on hold.
     """
 
@@ -71,6 +74,8 @@ class App(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Apps(msgspec.Struct, frozen=True):
+    """The connected apps."""
+
     apps: tuple[App, ...]
 
 
