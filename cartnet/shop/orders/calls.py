@@ -121,6 +121,9 @@ class FindOrders(Arguments, frozen=True):
     :ivar uninvoiced: Selects the paid pre-orders that have no invoice.
     :ivar exchange_problem: Selects the unsettled exchanges, which have the field of the
         same name.
+    :ivar delivery: To list the orders to pack, combine ``open`` with the status
+        ``placed``. That search leaves out the orders on hold, unless you set
+        ``on_hold``.
     """
 
     status: OrderStatus | None = None
@@ -429,7 +432,8 @@ GET_ORDER: Final = Call(
     "get_order",
     GetOrderArgs,
     "user",
-    "Get an order",
+    "Get an order by its `id`. To look up an order by its number, use `numbers` in"
+    " `find_orders`",
     PlacedOrder,
     http="GET /orders/{id=order}",
     errors=("not_found",),
