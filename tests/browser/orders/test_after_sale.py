@@ -451,6 +451,7 @@ def test_cancelling_an_exchange_offers_to_refund_its_original(visit, shop):
     confirm(offer, "Cancel")
 
     page.goto("/operator#orders")
+    page.locator("summary", has_text="unsettled exchange").click()
     link = page.get_by_role("link", name=f"Order {free['number']}", exact=True)
     expect(link).to_be_visible()
     link.click()

@@ -47,6 +47,7 @@ def test_buttons_follow_the_order(browsers, shop):
     expect(buttons).to_have_text(["Refund …", "Exchange …", "More"])
     buttons.last.click()
     check_accessibility(page)
+    page.keyboard.press("Escape")
 
     line = {"item": order["lines"][0]["item"], "quantity": 1}
     shop.operator.call("refund_order", {"order": order["id"], "lines": [line]})
