@@ -2,6 +2,24 @@
 
 This is the only module that imports the reactor. No module-level import here may
 install a reactor, or ``twistd --reactor=...`` would have no effect.
+
+For the manual:
+
+``twistd -n cartnet`` runs in the foreground. Without ``-n``, it runs in the background,
+and the full error of a failed start is in ``logs/cartnet.log``. If cartnet cannot
+start, the exit status is 1.
+
+- Without ``--host``, the process runs the replicas at any of this machine's addresses.
+- ``--admin``, ``--console``, ``--data`` and ``--logs`` override the configuration.
+  ``--console`` needs the role ``all`` or ``console``, which is the web server.
+- ``--port`` and ``--peers`` need ``--role``, and for a shard also ``--shard``, where
+  ``shard1`` means the same as ``s1``.
+- If the configuration lacks the shard of a ``--replica``, the process asks the
+  balancers for that shard's addresses, unless ``--added-shard`` gives them.
+- With ``--processes``, this process supervises the others, and the admin command
+  ``kill`` sends SIGKILL.
+- Each process in a folder needs its own PID file, as in
+  ``twistd -n --pidfile=s1r0.pid cartnet --replica s1r0``.
 """
 
 from __future__ import annotations

@@ -53,7 +53,13 @@ def _encryption_key(section: Section, key: str) -> bytes:
 
 @dataclass(frozen=True)
 class Backups:
-    """The folder and interval of scheduled backups, and how many of them to keep."""
+    """The folder and interval of scheduled backups, and how many of them to keep.
+
+    :ivar folder: the folder for scheduled backups, which get names such as
+        ``cartnet-20261231-180000.backup``. Without it, none are made.
+    :ivar hours: the hours between scheduled backups.
+    :ivar keep: the number of good backups that are kept in ``folder``.
+    """
 
     folder: Annotated[Path, PATH]
     hours: Annotated[int, _HOURS] = 24
@@ -67,9 +73,21 @@ class Offsite:
     A secret is None if neither the file nor the environment has it, so that commands
     that do not use the bucket work without the server's environment.
 
-    :ivar hours: the interval between full backups, which are called bases.
-    :ivar seconds: the interval between uploads of new changes, which are called rounds.
-    :ivar days: the age at which a chain (a base and its rounds) is deleted.
+    :ivar hours: the hours between uploads of the whole shop (bases), and also between
+        scheduled backups.
+    :ivar seconds: the seconds between uploads of new changes (rounds).
+    :ivar days: the days for which the bucket keeps old backups, each of which is a
+        chain of a base and its rounds.
+    :ivar bucket: the address of the off-site backup: ``s3://NAME`` or
+        ``s3://NAME/PREFIX``. ``file:///PATH`` writes to an existing folder instead,
+        such as a mounted share, and needs only ``encryption_key``.
+    :ivar endpoint: the provider's URL for S3, without the bucket's name.
+    :ivar region: the bucket's region, if the provider names one.
+    :ivar access_key: the id of the provider's key for the bucket.
+    :ivar secret_key: the secret that belongs to ``access_key``.
+    :ivar encryption_key: 64 hexadecimal digits, from ``cartnet init`` or
+        ``openssl rand -hex 32``. Keep a copy off the server, because nothing in the
+        bucket can be restored without it.
     """
 
     bucket: Annotated[str, Setting(_bucket)]

@@ -215,11 +215,14 @@ _PASSWORD: Final = Setting(_operator_password, mask_secret)
 class Timing:
     """The ``[timing]`` section. Durations are in seconds.
 
-    :ivar heartbeat: the interval between a leader's heartbeats.
-    :ivar election_timeout: how long a follower must hear nothing from its leader before
-        it may start an election.
-    :ivar request_timeout: the longest that a call waits for its result.
-    :ivar log_kept: the number of applied entries that compaction leaves in the log.
+    :ivar heartbeat: the seconds between a leader's heartbeats.
+    :ivar election_timeout: the seconds that a follower waits without a message from its
+        leader before it starts an election. It must be more than twice ``heartbeat``.
+    :ivar request_timeout: the seconds for which a call is retried. It must be at least
+        ``election_timeout``.
+    :ivar log_kept: the number of applied entries that a replica keeps in its log for
+        lagging followers. A follower that needs older entries gets a snapshot. The log
+        may hold up to 2,000 entries more.
     """
 
     heartbeat: Annotated[float, seconds(TICK_SECONDS, TIMING_SECONDS_MAX)] = 0.1
@@ -232,43 +235,78 @@ class Timing:
 class Configuration:
     """The parsed configuration file, with defaults filled in.
 
-    :ivar data: the folder of the replicas' databases.
-    :ivar expect_data: whether the shop has been opened, and so must not start empty.
-    :ivar logs: the folder of the log files.
-    :ivar prefer: whether the replica with the lexically smallest address should lead.
-    :ivar secret: the shared secret that authenticates cluster processes; empty if
-        unset.
-    :ivar other_secret: a second accepted secret, for use during rotation.
-    :ivar admin_listen: a server endpoint string, or None for no admin port.
-    :ivar chaos: whether faults other than kill, start and restart may be injected.
-    :ivar console_listen: a server endpoint string, or None for no console.
-    :ivar metrics_token: the bearer token with which other machines may read
-        ``/metrics``.
-    :ivar proxies: the addresses and networks of trusted reverse proxies.
-    :ivar origins: the other sites whose pages may call the API with bearer tokens.
+    :ivar data: the folder of the replicas' databases. If it is missing, it is created
+        with mode 0700.
+    :ivar expect_data: whether to stay closed, instead of opening a new shop, when the
+        data folders or the PostgreSQL database are empty. Set it once the shop is open.
+        ``cartnet init --start`` sets it, unless the file was written before 0.8.0.
+    :ivar logs: the folder of the log files, which is created like ``data``.
+    :ivar prefer: the replica that should lead each group. With ``lexical``, it is the
+        one whose ``host:port`` sorts first as text (``h:10000`` before ``h:9000``).
+        With ``none``, any replica may lead.
+    :ivar secret: the shared secret with which the cluster's processes authenticate each
+        other. It is required if any address is not on loopback. Generate one with
+        ``openssl rand -hex 32``.
+    :ivar other_secret: a second secret that is also accepted, so that ``secret`` can be
+        changed without downtime.
+    :ivar admin_listen: the port for admin commands, as a Twisted server endpoint such
+        as ``tcp:8023:interface=127.0.0.1``, or ``none``. The demo uses port 8023.
+    :ivar chaos: whether the admin commands ``pause`` and ``isolate``, which inject
+        faults, are allowed. The demo allows them.
+    :ivar console_listen: the web server's port for HTTP and WebSockets, as a Twisted
+        server endpoint such as the demo's ``tcp:8080:interface=127.0.0.1``, or
+        ``none``. An address that is not on loopback needs ``[cluster] secret``, or a
+        TLS endpoint such as ``ssl:8443:privateKey=key.pem:certKey=cert.pem``.
+    :ivar metrics_token: a token that lets other machines read ``/metrics``, by sending
+        ``Authorization: Bearer TOKEN``. It must be ASCII, without spaces.
+    :ivar proxies: the addresses and networks of trusted reverse proxies, such as
+        ``10.0.0.0/8``. Only they may set ``X-Forwarded-For`` and ``X-Forwarded-Proto``.
+    :ivar origins: the other sites whose pages may call the API with bearer tokens
+        (CORS), such as ``https://www.example.com``.
     :ivar private_webhooks: whether the webhooks and callbacks that are registered
         through the API may have private addresses.
     :ivar theme: the folder of the storefront's theme.
-    :ivar pictures: the folder in which earlier releases kept item pictures.
-    :ivar picture_cache_mib: the size of the console's picture cache on disk.
-    :ivar tls: the TLS settings, or None if TLS is off. The three ``tls_`` fields keep
-        the file names as written, even if TLS is off.
-    :ivar engine: a PostgreSQL connection URI, or None to store data in replicas.
-    :ivar lossless_failover: whether a crash or failover of PostgreSQL keeps every
-        commit, so that the series of invoice numbers can continue.
+    :ivar pictures: the folder in which release 0.5.0 kept product pictures, by default
+        ``pictures`` in the data folder. Pictures found there are replicated
+        automatically. A new shop does not need this key.
+    :ivar picture_cache_mib: the size in MiB of the web server's cache of pictures and
+        thumbnails, which is ``picture-cache`` in the data folder.
+    :ivar tls: whether the cluster's processes use TLS with each other: ``off``,
+        ``offered`` or ``required``. While it is off, the three ``tls_`` files are
+        ignored.
+    :ivar engine: a URL such as ``postgresql://USER@HOST/DATABASE``. If it is set, the
+        shop stores its data in PostgreSQL instead of in replicas.
+    :ivar lossless_failover: whether the series of invoice numbers continues after
+        PostgreSQL crashes or fails over. Otherwise a new series starts. Set it only
+        with synchronous standbys, which keep every commit.
     :ivar shop: the ``[shop]`` section.
     :ivar webhooks: the webhooks that receive order events.
     :ivar mail: the outgoing mail settings, or None.
     :ivar alerts: the ``[alerts]`` section.
     :ivar stripe: the Stripe account that takes card payments, or None.
-    :ivar fonts: further font files for the PDF files of invoices.
+    :ivar fonts: further TrueType or OpenType files for PDF invoices, one on each line.
     :ivar backups: the settings for scheduled backups, or None.
     :ivar offsite: the settings for off-site backups, or None.
-    :ivar listen: the replicas' bind addresses, or None to bind the advertised ones.
+    :ivar listen: the IP address that replicas listen on, if it differs from their
+        addresses in ``replicas``, as behind NAT. If a port differs too, add the pair
+        ``ADVERTISED:LOCAL`` after a space.
     :ivar rehearsal: the id of the rehearsal in the shop's data. It is no setting; see
         :mod:`cartnet.ops.rehearsal`.
     :ivar source: the file's name, for messages.
     :ivar warnings: one line for each setting that is valid but probably a mistake.
+    :ivar topology: the cluster's name, which all of its groups share. Processes of
+        other clusters are rejected.
+    :ivar tls_certificate: the PEM file of the certificate. In all three ``tls_`` paths,
+        ``{replica}`` is replaced by each replica's name, or by ``console``.
+    :ivar tls_key: the PEM file of the certificate's private key.
+    :ivar tls_authority: the PEM file of the certificate authority.
+    :ivar admin_password: the password for the admin port. It is required if ``listen``
+        is not on loopback. Without it, every user of the machine has full control of
+        the cluster.
+    :ivar operator_password: the password of the ``operator`` account, of 8 to 128
+        characters. Without this key, a password is generated and written to
+        ``operator-password`` in the data folder. A later change takes effect only with
+        ``cartnet ctl reset-operator-password``.
     """
 
     topology: Annotated[Topology, _NAME.at("cluster", "name")]

@@ -1,4 +1,18 @@
-"""The ``[balancer]``, ``[shard:NAME]`` and ``[inventory]`` sections."""
+"""The ``[balancer]``, ``[shard:NAME]`` and ``[inventory]`` sections.
+
+For the manual:
+
+``[balancer]``, ``[inventory]`` and one or more shards (``[shard:s1]``, ``[shard:s2]``
+and so on) each list the replicas of one group. A file that lists one group must list
+them all. A file with no group and no ``engine`` uses the demo's groups and ports, so it
+needs only the sections that you want to add, such as ``[mail]``. To give a running shop
+another shard, use the admin command ``add-shard``.
+
+:key replicas: The replicas' ``host:port`` addresses, separated by spaces. Put IPv6
+    addresses in brackets, and write ``-`` in place of a removed replica. A replica's
+    name comes from its position: the first ones are ``lb0``, ``s1r0`` and ``it0``. An
+    odd number is best, because four replicas survive no more failures than three.
+"""
 
 from __future__ import annotations
 

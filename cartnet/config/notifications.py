@@ -80,7 +80,12 @@ def _email_address(section: Section, key: str) -> str:
 
 @dataclass(frozen=True)
 class Webhook:
-    """A URL that receives every order event in a signed POST request."""
+    """A URL that receives every order event in a signed POST request.
+
+    :ivar url: the URL that receives every order event in a signed POST request.
+    :ivar secret: the signing secret: at least 24 random bytes in Base64, as from
+        ``openssl rand -base64 32``. It may have the prefix ``whsec_``.
+    """
 
     name: str
     url: Annotated[str, Setting(Section.url, _mask_credentials, is_required=True)] = (
@@ -95,13 +100,20 @@ class Webhook:
 class Mail:
     """The ``[mail]`` section: the SMTP server and the shop's addresses.
 
-    :ivar port: the server's port. If the configuration file omits it, the default
-        depends on ``tls``.
+    :ivar port: the SMTP server's port. The default is 465 with ``tls = tls``, and 25
+        with ``tls = none``.
     :ivar sender: the address that mail is sent from.
-    :ivar owner: the address that is notified of each new order, or None.
-    :ivar unpaid_per_client: the most mails in an hour about one client address's
-        orders that were never paid or shipped, or 0 for no limit.
+    :ivar owner: the shop owner's address, which is notified of each new order.
+    :ivar unpaid_per_client: the most emails that unpaid orders from one client address
+        (IPv4, or an IPv6 /64) can cause in an hour, or 0 for no limit. Loopback is
+        exempt. ``cartnet init`` writes 30.
     :ivar is_limit_chosen: whether the file sets ``unpaid_per_client``, even to 0.
+    :ivar server: the SMTP server's host name or address, without a port.
+    :ivar tls: the encryption. ``starttls`` requires STARTTLS, and ``tls`` uses TLS from
+        the start. Both verify the server's certificate. ``none`` sends the password
+        unencrypted, so use it only for a server on the same host.
+    :ivar user: the username for logging in to the SMTP server.
+    :ivar password: the password for logging in to the SMTP server.
     """
 
     server: Annotated[str, Setting(_host)]
@@ -119,8 +131,9 @@ class Mail:
 class Alerts:
     """The ``[alerts]`` section.
 
-    :ivar mail: the address that is told of problems, or None for the shop's owner.
-    :ivar ping: the URL that is requested each minute while all is well, or None.
+    :ivar mail: the address that is told of problems. The default is ``[mail] owner``.
+    :ivar ping: the secret URL of an outside monitor, which cartnet requests each minute
+        while there are no problems.
     """
 
     mail: Annotated[str | None, Setting(_email_address)] = None

@@ -1,4 +1,17 @@
-"""Splits an ini file into sections and validates their values."""
+"""Splits an ini file into sections and validates their values.
+
+For the manual:
+
+An unknown section, an unknown key or a bad value aborts the start. The file is in
+UTF-8, or in UTF-16 with a byte order mark. A comment is a whole line that starts with
+``#`` or ``;``. Everything after ``=`` is the value, including quotation marks and
+``#``, and an indented line continues the value::
+
+    [shop]
+    name = Muster AG
+    address = Hauptstrasse 1
+        3000 Bern
+"""
 
 from __future__ import annotations
 

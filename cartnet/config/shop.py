@@ -1,4 +1,18 @@
-"""The ``[shop]`` section: the shop's identity, terms of sale and rate limits."""
+"""The ``[shop]`` section: the shop's identity, terms of sale and rate limits.
+
+For the manual:
+
+``url``, ``translations``, ``idle_minutes`` and the two rate limits are always read from
+the file. **The other keys apply only until the shop's settings are first saved** on the
+operator's page or through the API. That save copies the file's values into the
+database, and so into backups. From then on, cartnet ignores the file's values, and
+warns you if they differ from the saved ones.
+
+If the hosts' ``[shop]`` sections differ before the first save, each host applies its
+own values, and the log and the operator's page warn you. Make the files equal and
+restart, or save the settings. If you save through the API, give every setting that
+differs: an omitted one is copied from the file of the host that receives the call.
+"""
 
 from __future__ import annotations
 
@@ -158,9 +172,18 @@ class Terms:
 
     :ivar payment_seconds: how long stock is held for an unpaid order; 0 if the shop
         does not track payment.
-    :ivar shipping: the shipping fee, or None if it is not configured.
-    :ivar shipping_free_from: the subtotal from which shipping is free, or None.
+    :ivar shipping: the shipping fee, in the currency's smallest unit.
+    :ivar shipping_free_from: the subtotal from which shipping is free, in the
+        currency's smallest unit.
     :ivar tax: the tax rate in hundredths of a per cent of net prices, or None.
+
+    For the manual:
+
+    :key payment: With ``outside``, a new order is unpaid until its payment is recorded.
+        With ``none``, the shop does not track payments.
+    :key payment_minutes: The minutes for which an unpaid order keeps its stock, if
+        ``payment`` is ``outside``. The default is 30.
+    :key tax: The tax rate as a percentage of net prices, with at most two decimals.
     """
 
     payment_seconds: Annotated[int, _PAYMENT, _PAYMENT_MINUTES] = 0
@@ -173,23 +196,37 @@ class Terms:
 class ShopConfig:
     """The ``[shop]`` section.
 
-    :ivar url: the shop's public URL, for links in mails.
-    :ivar currency: the ISO 4217 code of all prices, or None.
-    :ivar decimals: the number of decimals in amounts; None if that depends on the
-        release that created the shop (:mod:`cartnet.shop.settings.shop_currency`).
+    ``decimals`` is None if it depends on the release that created the shop
+    (:mod:`cartnet.shop.settings.shop_currency`).
+
+    :ivar name: the shop's name.
+    :ivar timezone: the shop's time zone, such as ``Europe/Zurich``.
+    :ivar url: the shop's public address, such as ``https://shop.example``, for links in
+        emails, for search engines and for Stripe. Without it, Stripe is given the web
+        server's local address.
+    :ivar currency: the ISO 4217 code of all prices, such as ``CHF``.
+    :ivar decimals: the number of decimals in amounts. If ``currency`` is set, a new
+        shop's default is that currency's usual number.
     :ivar address: the seller's postal address, which may span lines.
-    :ivar pages: the name and URL of each legal page, such as the terms of sale.
+    :ivar pages: the legal pages, each on a line with its name and URL, such as
+        ``Terms https://shop.example/terms``.
     :ivar accept: the name of the page that a customer must accept at checkout.
     :ivar guests: whether customers may buy without an account.
-    :ivar ask: the contact fields that the checkout form requests.
-    :ivar unpaid_pieces: the most units of an item held for one customer's unpaid
-        orders, or None for no limit.
-    :ivar payment_url: the payment page. The order's id is appended to it.
-    :ivar payment_text: payment instructions for customers, such as bank details.
-    :ivar idle_minutes: the idle timeout of sessions, or None.
-    :ivar address_limit: the rate limits per client address.
-    :ivar account_limit: the rate limits per account.
-    :ivar translations: the folder of the owner's ``.po`` files, or None.
+    :ivar ask: the contact fields that the checkout form requests, such as
+        ``name email address``.
+    :ivar unpaid_pieces: the most units of an item that one customer's unpaid orders can
+        hold. By default there is no limit.
+    :ivar payment_url: the payment page, to which the order's id is appended. It needs
+        ``payment = outside``.
+    :ivar payment_text: payment instructions for customers, such as bank details. It
+        needs ``payment = outside``.
+    :ivar idle_minutes: the minutes without a request after which a session ends. This
+        idle timeout does not apply to guests and API tokens.
+    :ivar address_limit: the rate limits for each client address, in calls per minute,
+        such as ``all=3000 checkout=60``. Loopback is exempt.
+    :ivar account_limit: the rate limits for each account, in calls per minute, such as
+        ``all=600 checkout=10``. ``operator`` and API tokens are exempt.
+    :ivar translations: the folder of the shop's own translations (``.po`` files).
     """
 
     name: Annotated[str, TEXT] = "cartnet"

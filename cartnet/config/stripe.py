@@ -38,11 +38,15 @@ def _webhook_secret(section: Section, key: str) -> str:
 class StripeConfig:
     """The ``[stripe]`` section.
 
-    :ivar secret_key: Stripe's API key, or None if neither the file nor the environment
-        has it. Only a server needs it, so the tools work without the server's
-        environment.
-    :ivar webhook_secret: the secret that signs Stripe's webhook requests, or None.
-    :ivar api_base: the address of Stripe's API, or of an imitation of it.
+    Only a server needs the secrets, so the tools work without the server's environment.
+
+    :ivar secret_key: Stripe's secret API key. A restricted key must be able to write
+        Checkout Sessions and refunds, and to read events, disputes and PaymentIntents.
+        If it cannot read the last two, the shop misses disputes.
+    :ivar webhook_secret: the signing secret of the webhook endpoint at Stripe. Without
+        it, cartnet refuses Stripe's webhook requests.
+    :ivar api_base: the address of Stripe's API. Change it only to test against an
+        imitation of Stripe.
     """
 
     secret_key: Annotated[str | None, Setting(_secret_key, mask_secret)] = field(

@@ -131,7 +131,57 @@ KINDS: Final = {
         f"Renew it: see {cite_manual('operator/certificates', 'Renewing')}.",
     ),
 }
-"""The kinds of problem, most urgent first. Their names are labels in ``/metrics``."""
+"""The kinds of problem, most urgent first. Their names are labels in ``/metrics``.
+
+For the manual:
+
+:kind group: A Raft group has no leader or has stopped, or no balancer reaches
+    PostgreSQL.
+:kind address: Before each ping to the outside monitor, cartnet requests ``[shop] url``.
+    That request has worked before, but now fails.
+:kind replica: A replica is dead, paused, unreachable or not ready. Replicas of shards
+    that were declared lost or have not opened yet do not count.
+:kind older_release: A process of an older release, which the shop has shut out, keeps
+    trying to connect. The subject is its host.
+:kind recovery_warning: The data folder has a file with committed writes that
+    ``cartnet recover`` has discarded.
+:kind disk: The disk of a host's data, log or backup folder has less than 10% and less
+    than 20 GiB free. Or less than 10% and fewer than 100,000 of its inodes are free.
+    PostgreSQL's own disk is not measured.
+:kind log: A log cannot be written. Its entries wait in memory.
+:kind log_warning: A process has lost audit events or other log entries since it
+    started.
+:kind encoding_warning: PostgreSQL's database has an encoding that cannot store every
+    name.
+:kind stripe: Stripe refuses the secret key, or the key may not use Checkout Sessions.
+    An idle shop notices within ten minutes. Each process remembers a refusal until the
+    same request succeeds, or until it restarts.
+:kind stripe_warning: Stripe's key lacks a permission, such as reading disputes.
+    Customers can still pay.
+:kind mail: The mail server accepts nothing, or has been deferring mail for an hour.
+    Deferrals count if they affect one mail to the owner, or customers' mails for three
+    orders. A wrong address is reported only with its order.
+:kind mail_backlog: A mail has waited for five minutes. This problem is not mailed, and
+    never stops the ping.
+:kind template_warning: A process has sent a mail without its HTML since it started,
+    because an edited template has failed.
+:kind webhook: A webhook does not accept its next event.
+:kind suspended: Deliveries to a webhook or by mail have stopped until you resume them.
+:kind backup: A scheduled backup has failed, or the newest good backup is older than
+    ``[backup] hours`` plus one hour. A shop with no backup yet has ten minutes from its
+    first start to make one.
+:kind backup_warning: The last backup is incomplete, or the backup folder has files that
+    are not good backups of this shop.
+:kind offsite: An upload of the off-site backup fails, the inventory leader's host lacks
+    ``[backup] bucket``, or an upload is more than five minutes overdue (an hour on
+    PostgreSQL).
+:kind offsite_warning: The off-site backup is incomplete, old backups cannot be deleted,
+    the encryption key has changed, the shop started empty, or another server writes to
+    the bucket.
+:kind certificate: A replica's certificate expires within 30 days, the certificate
+    authority's within 90 days, or an ``ssl:`` web or admin port's within 14 days. A
+    proxy's certificate gets no advance warning.
+"""
 
 Key = tuple[str, str]
 """The kind and subject that identify a problem for as long as it lasts."""
@@ -147,6 +197,7 @@ class ShopProblem(msgspec.Struct, frozen=True):
         includes the advice.
     :ivar reporter: the replica that reported the problem. It is set if only that
         replica's host can tell when the problem has ended.
+    :ivar kind: the kind of problem, such as ``disk`` or ``backup``.
     """
 
     kind: str

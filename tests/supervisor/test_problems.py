@@ -123,15 +123,13 @@ EXAMPLES = {
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_each_kind_is_found_and_documented(kind):
+def test_each_kind_is_found(kind):
     fields, text = EXAMPLES[kind]
-    manual = (Path(__file__).parents[2] / "docs" / "monitoring.md").read_text("utf-8")
 
     [problem] = find(it1=fields).problems
 
     assert (problem.kind, problem.text) == (kind, text)
     assert find().rules_out((kind, problem.subject), problem.reporter)
-    assert f"| `{kind}` |" in manual
 
 
 @pytest.mark.parametrize(

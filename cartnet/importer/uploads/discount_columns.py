@@ -1,4 +1,42 @@
-"""Recognises the column titles in a file of discount codes."""
+"""Recognises the column titles in a file of discount codes.
+
+For the manual:
+
+You can upload Shopify's discount export, the coupons in WordPress's export, or a list
+of your own. A list is a CSV file or a workbook with some of these columns:
+
+:column Code: The code that customers enter. This column is required.
+:column Discount: ``10%`` or ``10 EUR``, as text or as a number with that format.
+:column Percent, Amount: The discount as a bare number. A number up to 1 always needs
+    its unit, because 0.1 may mean 10%.
+:column Minimum: The minimum order amount, such as ``1250`` or ``12.50``.
+:column Start, Last day, End: A date such as ``2030-12-31``, ``1.5.30`` or
+    ``1 May 2030``, in the shop's time zone. A date in digits may have a time.
+    ``03/04/2030`` is skipped, because it has two readings. A year of two digits must be
+    below 60, in a date with dots. A code still works on its ``Last day``, but not on
+    the day of its ``End`` (or ``Expires``).
+:column Usage limit, Usage limit per user: A whole number, or nothing for no limit. The
+    limit per user can only be 1. A 0 means no limit only in WooCommerce's files, and in
+    lists with its titles ``discount_type`` and ``coupon_amount``.
+:column Used: The number of past uses, or yes or no. If this column seems to tick off
+    vouchers, codes without a limit work only once. It seems so if it has words, dates
+    or money such as ``50.00``. Without a column ``Usage limit``, it also seems so if it
+    has empty cells, or both 0 and 1.
+:column Times used: The number of past uses. It never makes a code work only once.
+:column Redeemed, Spent: A code is skipped unless this cell is empty, 0 or no, because a
+    number may be money. If the column has any value, codes without a limit work only
+    once.
+:column Free shipping, Once per customer, Exclude sale items: Yes or no.
+:column Type, Value type: The kind of discount in a platform's export, such as a
+    percentage or a fixed amount.
+:column Status: A code is skipped unless this cell is empty, ``active``, ``scheduled``
+    or ``publish``.
+:column Discount class, Customers, Context: A platform's restrictions to certain
+    products, customers or markets. A restricted code is skipped.
+
+Sheet names, headings, comments and the columns ``Name``, ``Note``, ``Description``,
+``Remark`` and ``Comment`` have no effect, so the preview quotes them for you to check.
+"""
 
 from __future__ import annotations
 

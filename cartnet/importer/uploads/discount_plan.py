@@ -30,7 +30,14 @@ _UNCLEAR_MINIMUMS: Final = {
 
 
 class DiscountReport(msgspec.Struct):
-    """The codes that a file creates, and the others by their reason for skipping."""
+    """The codes that a file creates, and the others by their reason for skipping.
+
+    :ivar skipped: The codes that are left out, listed under each reason.
+    :ivar notices: Things to check before the codes are created.
+    :ivar imported: False for a preview.
+    :ivar has_unclear_minimums: Whether the file has minimums whose meaning the owner
+        must confirm.
+    """
 
     discounts: list[Discount]
     skipped: dict[str, list[str]]

@@ -1,6 +1,24 @@
 """Translates Shopify's discounts, WooCommerce's coupons and plain lists to ``Cells``.
 
 Any value that is not understood may be a restriction, so its code is skipped.
+
+For the manual:
+
+A code is skipped, with a reason, if it is expired, inactive, used up or listed twice,
+or if it could become more generous than it was. These codes are skipped too:
+
+- From Shopify: codes for certain products, customers or markets, a minimum number of
+  items, Buy X Get Y, and names with spaces. The file does not mark automatic discounts,
+  so one with a one-word name does become a code.
+- From WooCommerce: coupons for certain products, categories or customers, amounts per
+  item, a maximum spend, a limit per customer above 1, amounts that exclude sale items,
+  and coupons with a plugin's fields.
+- From both: free shipping, because the files do not say where it applies. Codes with a
+  minimum are skipped until you confirm in the preview that the minimums are amounts,
+  and include tax if this shop's prices do.
+- From a list: rows with a value in an unknown column or an error such as ``#N/A``,
+  hidden or struck-out rows, totals, and used codes if there is no column
+  ``Usage limit``.
 """
 
 from __future__ import annotations

@@ -1,4 +1,17 @@
-"""Finds the tables of discount codes in a sheet, and the remarks around them."""
+"""Finds the tables of discount codes in a sheet, and the remarks around them.
+
+A row without a discount may hold unknown titles if it follows an empty row or a
+heading, has a word such as ``Card`` or ``Value``, or has two words that are capitalised
+alike, such as ``Ticket`` and ``Size``. ``EUR`` under ``Amount`` in that row applies to
+the numbers below it.
+
+For the manual:
+
+A merged cell applies to all its rows. A further row with the titles of the code and
+another column begins a new table. If a row seems to hold titles that cartnet does not
+know, the codes below it are skipped if their meaning could depend on those titles. The
+preview quotes every row without a discount.
+"""
 
 from __future__ import annotations
 

@@ -50,8 +50,8 @@ class RedirectProblem(msgspec.Struct, frozen=True):
 class RedirectReport(msgspec.Struct, frozen=True):
     """The result of uploading a file of redirects.
 
-    :ivar skipped: The rows that were left out, up to ``REDIRECT_ROWS_SHOWN_MAX``.
-    :ivar warnings: The rows that were stored but lead to no page, up to the same limit.
+    :ivar skipped: The first 100 rows that were left out.
+    :ivar warnings: The first 100 rows that were stored, but lead to no page.
     """
 
     added: int

@@ -1,4 +1,35 @@
-"""Reads redirects from a CSV file or a workbook, as shops and plugins export them."""
+"""Reads redirects from a CSV file or a workbook, as shops and plugins export them.
+
+For the manual:
+
+Upload a CSV file or a workbook with two columns, whose titles are optional. The exports
+of Shopify, Matrixify and WordPress's Redirection plugin need no editing. Each row adds
+a redirect, or replaces the one for the same old address. If an upload fails halfway,
+upload the file again. For example::
+
+    Redirect from,Redirect to
+    /about-us,/pages/about
+    /cart,/#/cart
+    /my-account,/#/account
+    https://old.example/index.php?product_id=7,/items/HAT-1
+
+:column Redirect from: The old address, as a path or a URL. Its host, letter case,
+    percent-encoding and final slash are ignored. Without a query (the part after
+    ``?``), it matches a request with any query. With a query, the request must have the
+    same parameters in any order, apart from tracking parameters such as ``utm_source``.
+:column Redirect to: A path in this shop, or another old address. A full URL counts as a
+    path if its host is this shop's, or that of an old address in the file. The
+    visitor's query is not passed on.
+
+A redirect to any other URL is left out, unless you first tick **Allow the file to
+redirect to other sites**. The URL is then used as it is, and can form a loop. So write
+paths for a domain that will become this shop's.
+
+The upload leaves out patterns such as ``/blog/*`` or ``/blog/{post}``, loops,
+struck-out rows, errors such as ``#N/A``, and addresses that the shop always serves,
+such as ``/?p=12``. A redirect to a hidden product, or to a missing product, page or
+category, is stored with a warning, so import the products first.
+"""
 
 from __future__ import annotations
 

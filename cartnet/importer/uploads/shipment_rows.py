@@ -1,4 +1,38 @@
-"""Reads the orders and tracking numbers in a label tool's export."""
+"""Reads the orders and tracking numbers in a label tool's export.
+
+For the manual:
+
+Upload a CSV file or a workbook, whose first matching sheet is read. If cartnet does not
+recognise the titles, you can choose the columns yourself. This file ships order 1042 in
+two parcels, and the customer gets one email with both numbers::
+
+    Order ID,Tracking Number
+    1042,00340434161094015902
+    1042,00340434161094015919
+
+:column Order ID: The order's number. This is Pirate Ship's title. Sendcloud's
+    ``order_number``, DHL's ``Sendungsreferenz`` and Click & Drop's
+    ``Channel reference`` work too.
+:column Tracking Number: One parcel's tracking number. ``tracking_number``,
+    ``Tracking number`` and ``Sendungsnummer`` work too.
+:column Recipient, Postcode: If the file has these columns, they are compared with the
+    order. If one matches and the other differs, the order is shipped with a warning.
+
+A merged cell applies to all its rows, and a further row of titles begins another table.
+It is safe to upload a file again. A row is skipped in these cases:
+
+- Its order must not be shipped.
+- Its status, or a column such as ``Void Flag`` or ``is_return``, marks it as a voided,
+  refunded or return label.
+- Neither its recipient nor its postcode matches the order. The label may be for a
+  marketplace's order with the same number.
+- Another recipient has the same tracking number, in the file or on a recently shipped
+  order.
+- Its cell is not one whole tracking number, as when a spreadsheet has rounded it to
+  ``9.4001E+21``.
+- It is struck out, or its status is an error such as ``#N/A``. A hidden row only gets a
+  warning.
+"""
 
 from __future__ import annotations
 

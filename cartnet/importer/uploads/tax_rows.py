@@ -1,4 +1,46 @@
-"""Reads the rows of a tax rate file from WooCommerce, Avalara or Magento."""
+"""Reads the rows of a tax rate file from WooCommerce, Avalara or Magento.
+
+For the manual:
+
+The file can be a CSV file or a workbook, from WooCommerce, Avalara or Magento. A file
+with all ten of WooCommerce's columns, in the order below, may have any titles.
+Avalara's files look like this::
+
+    State,ZipCode,TaxRegionName,EstimatedCombinedRate
+    NY,12207,ALBANY COUNTY,0.080000
+
+:column Country code: A code such as ``US``. Avalara's files need none, because they are
+    for the US. Other rows without a country are left out.
+:column State code: The state's name, or its code in WooCommerce or ISO 3166-2.
+:column Postcode / ZIP: A list of postcodes, ranges and prefixes, such as
+    ``14201;14206...14216;1422*``. A first part such as ``V6B`` or ``BT1`` is a prefix
+    too. An empty cell covers the whole state or country. A British district counts as
+    up to 210 rates towards the table's limit. Lost leading zeros are restored, and
+    ZIP+4 codes are shortened to five digits.
+:column City: The place's name. Addresses are not matched by city, so the row also needs
+    postcodes.
+:column Rate %: The state and local rates combined, such as ``8.75``. A rate below 0.3
+    needs a ``%`` sign or format, because it could be mistaken for a fraction.
+:column Tax name: The place's name, unless ``City`` names a single city.
+:column Priority, Compound: cartnet never adds rates up. It therefore refuses
+    overlapping rows of one class with different priorities, and Magento's US rows that
+    are too low to include the state's tax.
+:column Shipping: **A 0 leaves shipping untaxed**, whatever your settings say. Otherwise
+    **Tax on shipping** decides.
+:column Tax class: The class of the products that the rate is for. WooCommerce's
+    ``reduced-rate`` also covers the class ``reduced``, unless your settings have a rate
+    for ``reduced-rate``.
+:column EstimatedCombinedRate: Avalara's rate, as a fraction: 0.08 is 8%.
+:column Zip/Post is Range, Range From, Range To: Magento's range of postcodes.
+
+Duplicate rows must agree. If several rows match an address, cartnet prefers the exact
+postcode, then the longest prefix, and then the whole state or country.
+
+In a workbook, a merged cell applies to all its rows. A row with an error such as
+``#N/A`` is refused, unless the error is in its name, or in a city beside a postcode.
+The rates of all visible sheets apply, even in hidden or struck-out rows, and the
+preview warns of those.
+"""
 
 from __future__ import annotations
 

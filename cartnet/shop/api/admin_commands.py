@@ -1,4 +1,25 @@
-"""The admin commands, as listed on the admin port, in the web UI and in the docs."""
+"""The admin commands, as listed on the admin port, in the web UI and in the docs.
+
+For the manual:
+
+Admin commands control a running cluster. Run one with ``cartnet ctl COMMAND``, or
+connect to the admin port (``[admin] listen``) with ``telnet`` or ``nc``.
+
+If several processes of a cluster share a host, the first one opens the admin port, and
+forwards commands to the others. If that process stops, the port stays closed until a
+process starts again. In the meantime, ``cartnet ctl --url URL`` works through a web
+server. A process counts as ``dead`` if its port refuses connections, and as
+``unreachable`` if it does not answer. Commands wait up to 10 s for an answer.
+
+``pause`` and ``isolate`` need ``[admin] chaos = yes``, and end by themselves after 10
+minutes. Admin commands still reach a paused or isolated replica.
+
+In the output of ``list``, a replica is ``alive``, ``dead``, ``paused`` or
+``unreachable``, which includes isolated replicas. A dead replica that will restart by
+itself shows what it is waiting for. A ``learner`` does not vote yet. ``stopped`` means
+that the group serves no clients until it is repaired. ``removed`` and ``not added``
+mark replicas that are in the configuration but not in the group.
+"""
 
 from __future__ import annotations
 
@@ -35,15 +56,9 @@ _ALL: Final = (
     AdminCommand(
         "list",
         "shows every replica: address, state, role, log",
-        "The state is `alive`, `dead`, `paused` or `unreachable` (which "
-        "includes isolated replicas). A dead replica that will restart by "
-        "itself shows what it is waiting for. A `learner` does not vote yet. "
-        "The next columns are term, commit index and applied index. `stopped` "
-        "means that the group serves no clients until it is repaired. The "
-        "line ends with the group's format version and, on a leader, the "
-        "members that delay an upgrade (see [Upgrading](#upgrading)). "
-        "`removed` and `not added` mark replicas that are in the "
-        "configuration but not in the group",
+        "The log's columns are term, commit index and applied index. The line ends with"
+        " the group's format version and, on a leader, the members that delay an"
+        " upgrade",
         is_write=False,
     ),
     AdminCommand(
@@ -106,7 +121,8 @@ _ALL: Final = (
     AdminCommand(
         "add-replica GROUP HOST:PORT",
         "adds a member to a group, and prints its name",
-        "It votes once it has caught up; see [Changing members](members.md)",
+        "It votes once it has caught up; see "
+        "[Adding a replica](../operator/cluster.md#adding-a-replica)",
     ),
     AdminCommand(
         "remove-replica NAME",
@@ -116,7 +132,7 @@ _ALL: Final = (
     AdminCommand(
         "shards",
         "shows every shard: state, users, addresses",
-        "See [Shards](shards.md)",
+        "See [Shards](../operator/cluster.md#shards)",
         is_write=False,
     ),
     AdminCommand(
@@ -139,7 +155,7 @@ _ALL: Final = (
     AdminCommand(
         "finish-upgrade",
         "shuts out the processes of every older release",
-        "See [Finishing the upgrade](upgrading.md#finishing-the-upgrade)",
+        "See [Finishing the upgrade](../operator/upgrading.md#finishing-the-upgrade)",
     ),
     AdminCommand("stock [ITEM [QUANTITY]]", "shows what is in stock, or sets it"),
     AdminCommand(

@@ -1,4 +1,41 @@
-"""Writes calls to the audit log, and masks the arguments that could be secret."""
+"""Writes calls to the audit log, and masks the arguments that could be secret.
+
+For the manual:
+
+Each line of ``logs/audit.log`` is a JSON object with these fields:
+
+:field at: The time in UTC, such as ``2026-12-01T09:30:00.120Z``.
+:field address: The caller's IP address, or null.
+:field via: The replica that received the action. Instead of a replica's name, it is
+    ``cartnet`` for the web server, the admin port and a shop on PostgreSQL, and
+    ``tool`` for ``cartnet backup``, ``restore`` and ``recover``.
+:field who: The username, the token's name, ``(admin)``, the system user who ran a tool
+    (in parentheses), or null.
+:field what: The call or command.
+:field outcome: ``ok``, an error code, or ``failed`` for a tool. After ``timeout``, the
+    action may have taken effect.
+:field reason: An error's reason, such as ``code_required`` (the password was right), or
+    ``recovery_code`` for a login with one.
+:field args: The arguments that are numbers, percentages, ids or names. Other text is
+    replaced by ``(not shown)``. So is the username in a customer's failed login,
+    because the customer may have typed a password there.
+:field session: A short identifier of the session.
+:field left_out: The number of preceding actions that the rate limit kept out of the
+    log.
+
+These values of ``what`` help after a theft:
+
+:event payment_details: The ``old`` and ``new`` values in full, on the host that saved
+    them. The matching ``change_settings`` has the caller's address.
+:event download: The ``file`` that staff downloaded: orders, books or invoices.
+:event export_guest: A search for, or download of, a guest's data.
+:event export_order: A download of one order's personal data.
+:event find_buyers: A page of the list of buyers, or a search in it, without the search
+    text.
+:event list_preorders: A page of the customers who wait for an ``item``.
+:event lost_events: The ``count`` of entries that were lost from this time on, because
+    the log could not be written.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,27 @@
-"""``cartnet check``: checks a shop against the guarantees."""
+"""``cartnet check``: checks a shop against the guarantees.
+
+For the manual:
+
+To check files that you have collected from several hosts, name their folder with
+``--data``.
+
+**A live check creates four products that real customers can see** while it runs. It
+leaves behind up to about thirty accounts with their orders, which you must not ship. If
+the shop requires an email address and sends mail, the check places no order. Do not run
+``reset-inventory`` during the check.
+
+- Responses are linearizable if a single sequence of all the operations explains every
+  response. A seed does not reproduce a run.
+- The output line ``L1`` reports the longest time that clients waited for each group. A
+  very low rate limit can fail the check, as if the cluster had not recovered.
+- ``--chaos`` acts only on groups of three or more replicas, and never damages files.
+- The ``--history`` file has no secrets. In each line, ``invoked`` and ``returned`` are
+  the positions of the request and the response among all events, and ``called`` and
+  ``ended`` are their times in seconds.
+- On Ctrl-C, SIGTERM or SIGHUP, the check cleans up and verifies what it has recorded.
+  It exits with 130 if it finds no violation. After SIGKILL, restart any replica that it
+  killed, and remove its products yourself.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""``cartnet config``: prints the configuration."""
+"""``cartnet config``: prints the configuration.
+
+For the manual:
+
+Secrets are not printed.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""``cartnet ctl``: runs one admin command."""
+"""``cartnet ctl``: runs one admin command.
+
+For the manual:
+
+The exit status is 1 if the reply is an error.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""``cartnet databases``: shows the tables in the replicas' files."""
+"""``cartnet databases``: shows the tables in the replicas' files.
+
+For the manual:
+
+It also works while the cluster runs.
+"""
 
 from __future__ import annotations
 

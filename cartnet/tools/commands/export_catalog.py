@@ -1,4 +1,12 @@
-"""``cartnet export-catalog``: exports the catalogue as a CSV file."""
+"""``cartnet export-catalog``: exports the catalogue as a CSV file.
+
+For the manual:
+
+For spreadsheet programs in most of Europe, add ``--separator ';' --decimal ,``. If the
+export fails, the command leaves ``FILE`` as it was, and exits with status 1.
+
+A large catalogue is exported page by page, so the file is not a snapshot.
+"""
 
 from __future__ import annotations
 

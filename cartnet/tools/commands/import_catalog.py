@@ -1,4 +1,31 @@
-"""``cartnet import-catalog``: imports items from a file."""
+"""``cartnet import-catalog``: imports items from a file.
+
+For the manual:
+
+The command gives up after 30 s without progress. If it was interrupted, run it again.
+
+- An old file can put sold units back in stock. ``--columns stock=`` prevents that.
+- ``--columns compare_at_price=`` ignores all of the file's sales.
+- In ``--columns``, write a column's letter in upper case. If another column has the
+  title ``C``, write ``column C`` for the third column. ``hidden=`` ignores all columns
+  about visibility. A known title keeps its meaning: yes under ``Published`` means
+  visible, even with ``hidden=Published``.
+- Without ``--sheet``, if some sheets have prices or stock, only those are read. A sheet
+  with other values for an earlier sheet's SKUs is skipped. If ``--replace`` would then
+  remove one of that sheet's items, the import fails.
+- Without ``--header-row``, the header is the row near the top with the most known
+  titles. Without ``--encoding``, the encoding is detected, with a warning if in doubt.
+- In ``--omit-rows``, ``500-`` means from row 500 to the end.
+- ``--correct`` applies to every sheet, unless you name one. ``F[few]=3`` matches only
+  whole cells, and ignores case.
+- ``--prices thousands`` and ``--prices decimals`` both read 50 as 50.00.
+- ``--weights`` also makes the import read a list's ``Weight`` column.
+- A price of 0 is normally imported with a warning. With ``--omit-zero-prices``, the
+  item keeps its current price, or is removed if you use ``--replace``.
+- With ``--heading-names``, ``8`` under the heading ``Steel channel`` becomes
+  ``Steel channel 8``. If there are several sheets, this option and
+  ``--heading-categories`` use the sheet's name in place of a missing heading.
+"""
 
 from __future__ import annotations
 

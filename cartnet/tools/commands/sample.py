@@ -1,4 +1,9 @@
-"""``cartnet sample``: loads or removes the sample catalogue."""
+"""``cartnet sample``: loads or removes the sample catalogue.
+
+For the manual:
+
+``--remove`` also removes the sale that ``--shop`` has added.
+"""
 
 from __future__ import annotations
 

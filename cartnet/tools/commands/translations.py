@@ -1,4 +1,9 @@
-"""``cartnet translations``: updates and checks .po files."""
+"""``cartnet translations``: updates and checks .po files.
+
+For the manual:
+
+The exit status is 1 if a translation is unusable.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,38 @@
 """Formats items for Google Merchant Center, as RSS 2.0.
 
 The specification is at https://support.google.com/merchants/answer/7052112.
+
+For the manual:
+
+The feed for Google Merchant Center is RSS 2.0, with these attributes for each item. If
+the feed cannot be built, its download fails, so Google never receives a partial list.
+
+:attribute id: The SKU, shortened if it has over 50 characters. The pages' JSON-LD has
+    the same ids, but its ``sku`` replaces spaces with ``_``. Google can then match a
+    variant only by its barcode, so the feed's report lists those that have none.
+:attribute title, description, link: The item's full name, description and page. An item
+    without a description is described by its name.
+:attribute image_link, additional_image_link: The first picture, and up to ten more.
+    AVIF, HEIC and SVG pictures are left out.
+:attribute availability, availability_date: ``in_stock``, ``out_of_stock``, or
+    ``preorder`` with its date for a pre-order with stock. Google asks for a date up to
+    a year ahead, so the feed's report lists past and later ones.
+:attribute price: The price, or the struck-through price of a reduced item.
+:attribute sale_price, sale_price_effective_date: The reduced price and its period, for
+    the present reduction or else the next sale.
+:attribute expiration_date: The end of a sale, if Google would advertise too low a price
+    after it.
+:attribute unit_pricing_measure, unit_pricing_base_measure: The net content, and the
+    unit to which the unit price refers.
+:attribute product_type, brand, shipping_weight: The main category, the brand and the
+    weight.
+:attribute gtin, identifier_exists: The barcode, unless it is invalid. An item without a
+    barcode has ``identifier_exists=no``.
+:attribute item_group_id, item_group_title: The product to which a variant belongs.
+:attribute variant_option, name, value: Each of a variant's options, with its name and
+    value.
+:attribute color, size, material, pattern: The options for which Google has attributes
+    of its own.
 """
 
 from __future__ import annotations

@@ -32,9 +32,28 @@ TAX_REPORT_COLUMNS: Final = (
     *("Currency", "Country", "Region", "Rate", "Net", "Tax", "Gross"),
     *("Lost net", "Lost tax"),
 )
+PLACE_COLUMN: Final = "Place"
 JOURNAL_COLUMNS: Final = ("Date", "Number", "Kind", "Order", *TAX_REPORT_COLUMNS)
 """The journal's header row. Add new columns at the end, because other programs read
 these files.
+
+For the manual:
+
+The journal (``documents.csv``) has one row for each tax rate of each invoice or credit
+note. The tax report (``tax-report.csv``) has their sums. Both leave out the documents
+of test payments.
+
+:column Date, Number: The document's date and number. A number that a spreadsheet would
+    turn into a date, such as ``2024-2``, starts with an apostrophe.
+:column Kind: ``invoice`` or ``credit_note``.
+:column Order: The order's number.
+:column Currency, Country, Region, Rate: The currency, the place and the tax rate, as a
+    percentage, to which the row's amounts belong.
+:column Net, Tax, Gross: The amount without tax, the tax, and their sum.
+:column Lost net, Lost tax: The amounts of documents that were lost when a backup was
+    restored. They are not included in ``Net`` and ``Tax``.
+:column Place: The place's name in the table of tax by postcode. Only a tax report that
+    is split by place (``by_place=true``) has this column.
 """
 
 _PLAIN_INTEGER: Final = re.compile(r"[1-9][0-9]{0,10}")
@@ -68,7 +87,7 @@ async def generate_tax_report(
     rows += [_cells(row, csv_format, is_lost=True) for row in report.lost]
     titles = list(TAX_REPORT_COLUMNS)
     if by_place:
-        titles.append("Place")
+        titles.append(PLACE_COLUMN)
         for cells, row in zip(rows, report.rows + report.lost, strict=True):
             cells.append(escape_cell(row.tax_place))
     yield csv_format.encode(rows, titles)

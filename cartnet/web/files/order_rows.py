@@ -41,6 +41,44 @@ COLUMNS: Final = (
 )
 """The titles of the fixed columns. Any further contact fields get columns after these.
 Add new columns at the end, because other programs read the file.
+
+For the manual:
+
+The export has one row for each order. For a tax return, use the journal or the tax
+report instead.
+
+:column Number, Date, Time: The order's number, and when it was placed, in the shop's
+    time zone.
+:column Status, Delivery: The order's status, such as ``placed`` or ``cancelled``, and
+    that of its delivery, such as ``open`` or ``shipped``.
+:column Username, Name, E-mail, Address, Phone, Note: The customer's details and note. A
+    guest has no username.
+:column Items: Each line's quantity, name, SKU and personal texts.
+:column Subtotal, Discount, Shipping, Prices include tax: The amounts as on the invoice.
+    They add up to ``Total`` if ``Prices include tax`` is ``yes``, and otherwise to
+    ``Total`` minus ``Tax``.
+:column Total, Tax, Net, Currency: The order's total, the tax in it, and the total
+    without tax, even for a cancelled order.
+:column Tracking: The tracking numbers.
+:column Paid, Reference: The recorded payment and its reference.
+:column Refund: For a cancelled order, whether the refund of its whole payment is
+    ``due`` or ``done``.
+:column Turnover: The same as ``Total``, whether or not the order has been paid, or 0
+    for a cancelled or returned order. Partial refunds are not subtracted.
+:column Country, Region, Shipping method, Payment method, Discount code: The customer's
+    choices at checkout. If staff entered the order as paid, its payment method is
+    ``cash``, ``card``, ``transfer`` or ``other``.
+:column Refunded, Refunded tax: The sums of the order's refunds, whatever their status.
+:column Refunds due: The part of ``Refunded`` that you still have to send.
+:column Rate 1, Net 1, Tax 1, Refunded net 1, Refunded tax 1: The order's highest tax
+    rate, and the amounts invoiced and refunded at that rate. The columns repeat up to
+    ``Rate 4``, whose amounts also include any further rates. The amounts are 0 for an
+    order that was cancelled without a credit note, such as one that was never paid.
+:column Test payment: ``yes`` if the order was paid in Stripe's test mode, so that no
+    money arrived.
+:column Payment moved to: The number of the order that got this order's payment. No
+    money went back, although ``Refund`` is ``done``. Only files with a moved payment
+    have this column.
 """
 
 

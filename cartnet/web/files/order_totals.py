@@ -1,4 +1,21 @@
-"""Adds up a period's paid orders by product or by buyer, as CSV files."""
+"""Adds up a period's paid orders by product or by buyer, as CSV files.
+
+For the manual:
+
+Both files add up a period's paid orders and their refunds, with the highest sales
+first. Cancelled orders, free exchanges and test payments do not count.
+
+:column SKU, Name: The product's SKU, and the product's or buyer's name.
+:column Email, Username, Phone, Address, Country: The buyer's latest details. Orders are
+    combined by email address, and erased buyers are left out.
+:column Orders, Units, Refunded units: The numbers of orders, of units sold and of units
+    refunded.
+:column Sales, Refunded, Sales less refunds: The amounts, with tax. The products' file
+    leaves out shipping, return fees and refunds of an extra amount, because these
+    belong to no product.
+:column Currency: Each currency gets a row of its own.
+:column First order, Last order: The dates of the first and last order in the period.
+"""
 
 from __future__ import annotations
 

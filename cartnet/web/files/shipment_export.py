@@ -40,6 +40,29 @@ COLUMNS: Final = (
 """The columns of the file. New ones go last, because label tools map them by position.
 
 ``Collect on delivery`` is included only with ``collect=true``.
+
+For the manual:
+
+The file lists the ticked orders, or else all orders to pack. It leaves out pickups,
+refunded units, and orders that must not be shipped or have no address. Unless you tick
+them, it also leaves out orders for which an app has already made a label.
+
+:column Order: The order's number.
+:column Name, Company, Address 1, Address 2: The first lines of the shipping address.
+:column Street, House number: The two parts of ``Address 1``. The house number stays in
+    ``Street`` if cartnet cannot tell the two apart.
+:column City, Region, Postcode, Country: The destination. The country is a code such as
+    ``DE``.
+:column Email, Phone: The customer's contact details.
+:column Weight (kg), Weight (oz): The weight according to today's catalogue, without
+    packaging. It is empty if any product lacks a weight, because you would otherwise
+    buy too little postage.
+:column Shipping method: The name of the chosen method.
+:column Value, Currency: The price that the customer paid for the contents.
+:column Contents: The quantities and names of the products to send.
+:column Collect on delivery: The amount that the carrier must collect. Only a download
+    with ``collect=true`` has this column.
+:column Country (3 letters): A code such as ``DEU``.
 """
 
 FILTERS: Final = ("orders", "shipping_method", "collect")

@@ -1,4 +1,12 @@
-"""Prometheus metrics: request counters, and gauges taken from a cluster report."""
+"""Prometheus metrics: request counters, and gauges taken from a cluster report.
+
+For the manual:
+
+The backup metrics exist only for the kinds of backup (scheduled or off-site) that a
+running process makes. ``cartnet_backup_overdue`` and ``cartnet_backup_failing`` each
+cause the problem ``backup``, and ``cartnet_backup_warnings`` causes ``backup_warning``.
+``cartnet_mail_backlog_seconds`` is absent while the inventory has no leader.
+"""
 
 from __future__ import annotations
 
@@ -271,7 +279,8 @@ class _ReportCollector:
         if (offsite := self._report.offsite) is not None:
             yield GaugeMetricFamily(
                 "cartnet_backup_lag_seconds",
-                "The time since the bucket was last known to have every write.",
+                "The time since the bucket was last known to have every write; +Inf"
+                " until the current leader's first upload is complete.",
                 float("inf") if offsite.lag_seconds is None else offsite.lag_seconds,
             )
         backups = self._report.backups
@@ -300,7 +309,8 @@ class _ReportCollector:
     def _certificate_gauges(self) -> Iterable[Metric]:
         expiry = GaugeMetricFamily(
             "cartnet_certificate_expiry_timestamp_seconds",
-            "When the certificate expires, in Unix seconds.",
+            "When the certificate expires, in Unix seconds; kind is replica,"
+            " authority, console or admin.",
             labels=["kind", "name"],
         )
         expiring = GaugeMetricFamily(

@@ -53,11 +53,82 @@ prices, its field ``hidden`` and its name.
 """
 
 FIELDS: Final[tuple[Field, ...]] = get_args(Field)
+"""The columns of a catalogue file.
+
+For the manual:
+
+A file of products can be CSV (with commas, semicolons or tabs; in UTF-8, UTF-16 or a
+Windows code page), a workbook (``.xlsx``, ``.xls``, ``.ods``) or a product feed in XML.
+Its columns can be in any order. A missing column or an empty cell changes nothing, so a
+file with ``id,price`` changes only prices. A new product needs a name and a price. An
+overlong name, description, category or option is shortened.
+
+:column id: The SKU, which must be unique in the whole file. If it is empty, an id is
+    made from the name.
+:column name: The name in carts and orders.
+:column name_suffix: Text to add to the name. You must choose this column yourself.
+:column title: The product's heading. Except in cartnet's export, a column headed
+    ``title`` is read as the name, unless you assign it to this field.
+:column price: The price that customers pay.
+:column compare_at_price: The usual price, which is shown struck through.
+:column sale_price: A reduced price; ``price`` then becomes the compare-at price. An
+    empty cell or 0 ends the reduction. Without a ``price`` column, the regular price is
+    kept, and only 0 ends the reduction.
+:column stock: A number, which is rounded down. ``10+`` counts as 10. ``yes``,
+    ``in stock`` and ``Unlimited`` mean untracked stock, and ``no`` and ``out of stock``
+    mean 0.
+:column visible, hidden, track_stock, requires_shipping: Yes or no. The titles
+    ``Published``, ``Active`` and ``Status`` mean ``visible``, and ``Archived`` means
+    ``hidden``.
+:column description, description_markdown: HTML in ``description`` becomes plain text,
+    and its formatting is kept in ``description_markdown``. Struck-out text is dropped.
+    If the plain description is unchanged, the item keeps its Markdown.
+:column category: The main category, such as ``Garden > Chairs``.
+:column extra_categories: Further categories, one on each line of the cell.
+:column picture, more_pictures: ``https://`` URLs, or names of uploaded pictures. In
+    ``more_pictures``, separate them with spaces.
+:column group: Rows with the same group are variants of one product.
+:column handle: The product's name in the old shop's addresses. Rows with the same
+    handle are variants of one product if they have an ``option``. A row without a name
+    gets the name of the first row with its handle.
+:column option: A variant's label, such as ``M / Blue``.
+:column options: A variant's named options, such as ``Size: M | Colour: Blue``. A
+    backslash escapes a colon, a bar or a backslash.
+:column variant_position: A variant's place in its product. Without it, a new product's
+    variants keep the order of their rows, unless that order is alphabetical or the file
+    is cartnet's export.
+:column tax_class: The class that selects the tax rate, such as ``standard``.
+:column tax: The item's own tax rate as a percentage, which overrides ``tax_class``.
+:column weight_grams: The weight of one unit.
+:column brand: The brand's name.
+:column gtin: The barcode, such as ``4006381333931``. Leading zeros that a spreadsheet
+    has dropped are restored. An invalid barcode is left out.
+:column net_content: The content for the unit price, such as ``6 x 330 ml``. An unclear
+    one is left out.
+:column preorder_date: A date such as 2030-12-31. A past date gets a warning. A
+    pre-order's ``stock`` must exclude the units that wait in orders. Clearing the date
+    releases no order.
+:column text_field: The field for a personal text, such as
+    ``label: Name | max_length: 20 | required: yes``.
+:column export_digest: A checksum in an export for editing, by which the import finds
+    the cells that you have edited.
+"""
 
 _LAST_FIELDS: Final = FIELDS[FIELDS.index("extra_categories") :]
 
 EXPORTED_FIELDS: Final = (*FIELDS[: FIELDS.index("sale_price")], *_LAST_FIELDS)
-"""All columns of cartnet's own export."""
+"""All columns of cartnet's own export.
+
+For the manual:
+
+A small catalogue's export omits the columns from ``tax_class`` to ``more_pictures`` if
+no item uses any of them, and likewise those from ``title`` to ``description_markdown``.
+Any export ends before ``extra_categories``, or before ``preorder_date``, if no item
+uses that column or a later one.
+
+If you import an export again, an empty cell clears its field, except for the name, the
+price, the stock and the cells that say yes or no.
+"""
 
 DIGEST_TITLE: Final = "export_digest"
 """The title of the column that an export for editing adds. See ``products/edits``."""

@@ -664,4 +664,71 @@ PLATFORMS: Final = (
 """The recognised platforms. The first one that matches a file's titles is used.
 
 WooCommerce translates its titles, so ``woocommerce.py`` recognises its exports.
+
+For the manual:
+
+:platform Shopify: Product and inventory exports. If the product export has no
+    quantities, import it first, and then the inventory export, which sets only the
+    stock. Prices for other markets are ignored. cartnet issues no codes for gift cards.
+    A product is hidden if ``Published`` is false, or ``Status`` is not active.
+:platform WooCommerce: The product export. One with all columns is recognised in any
+    language, and a partial one only in common languages. A product is hidden if
+    ``Published`` is not 1. Products with the visibility "hidden" stay visible, because
+    WooCommerce also sells them to anyone who has the link. External products get no
+    stock. With a column ``Slug`` or ``Permalink``, you do not need WordPress's export
+    for the old addresses.
+:platform Magento: Exports of versions 1 and 2. Rows for store views other than the
+    default are left out, as are dynamically priced bundles. A product marked "Not
+    Visible Individually" is hidden unless its parent product is visible.
+:platform BigCommerce: Current and older exports. The file's rules for the prices of
+    variants are applied. ``Retail Price`` is ignored. A variant with its own price does
+    not get its product's sale price. A product is hidden if ``Is Visible``,
+    ``Product Visible?`` or ``Allow Purchases?`` is no.
+:platform Wix: ``catalog_products.csv``. The imported prices include the file's
+    surcharges and discounts. The first custom text becomes the personal text. The file
+    has no old addresses, so upload redirects.
+:platform Squarespace: The product export. ``Sale Price`` applies only if ``On Sale`` is
+    Yes.
+:platform Square: The item library. Prices for single locations are ignored. A product
+    is hidden if Square marks it as hidden, unavailable, archived or not sellable.
+:platform Etsy: ``EtsyListingsDownload.csv``. A listing becomes one item, because its
+    variations have no prices or stock.
+:platform eBay: Active listings and upload templates. Auctions and ended listings are
+    left out.
+:platform Lightspeed, Lightspeed (Ecwid): Exports of the X-Series (Vend), R-Series,
+    C-Series and E-Series. Products that are not published online are hidden.
+:platform Medusa: Exports of versions 1 and 2. A product is hidden unless its
+    ``Product Status`` is published. Version 2 exports no quantities.
+:platform Vendure: The product import file. Facets named ``category`` form the category.
+:platform PrestaShop: The product list and the import template. The file's prices may
+    exclude tax. The file of combinations (variants) cannot be imported, because it has
+    no names or prices. A product is hidden if it is inactive or cannot be ordered.
+:platform Odoo: Exports of products or variants. Services and consumables get untracked
+    stock. A product is hidden if it is inactive or unpublished, or cannot be ordered.
+:platform a product feed: Feeds for Google or Meta, in RSS, Atom, CSV or TSV. Products
+    on preorder or backorder are imported as sold out.
+
+.. rubric:: Ids
+
+An item's id is its SKU. Without a SKU, the id is the platform's product number. Without
+either, the id is made from the product's handle (its name in URLs) or its name,
+followed by its options. The same file always gives the same ids, so importing it again
+changes nothing.
+
+A SKU is not used as the id if it is too long, is a list of SKUs, was turned into a
+number such as ``1.2E+12``, or is shared by several rows. An item's id therefore changes
+when another product starts or stops using the same SKU; ``--replace`` then removes the
+old item. Rows that would still get the same id are numbered, so their ids change if you
+reorder the rows.
+
+.. rubric:: Untracked stock
+
+- An item is untracked if the file gives its stock as ``InStock``, ``Unlimited`` or, in
+  a product feed, ``in stock``. An untracked item never sells out.
+- A new item is also untracked if a column such as Shopify's
+  ``Variant Inventory Tracker`` says so, or if its quantity is empty in an export of
+  WooCommerce or Square. An item that you already track stays tracked.
+- Except in Shopify's exports, a positive quantity becomes tracked stock, even if the
+  old shop does not track it.
+- With ``--stock N``, new items get a stock of N instead of being untracked.
 """

@@ -2,6 +2,26 @@
 
 Other programs use the same titles for other things. Such a column is therefore
 *optional*: it never displaces another column, and an invalid cell is only a warning.
+
+For the manual:
+
+Every label of the product form also works as a title, such as ``Pre-order date``,
+``In stock``, ``Compare-at price`` or ``Tax class``. Other programs use the same titles
+for other things, so the import is careful with these columns:
+
+- The column is ignored if another one sets the same field.
+- An invalid cell, or a tax class without a rate, is left out with a warning. The rest
+  of its row is imported.
+- ``In stock`` is read only as a quantity. Words are left out, and so is a column that
+  has nothing but 0 and 1, unless you choose it as the stock.
+- ``Personal text`` holds the text field's label. ``Maximum length`` (by default 500)
+  and ``Customers must fill it in`` count only beside that column.
+- To another platform's export, you can add only the pre-order date, the personal text
+  and ``Variant position`` in this way.
+
+A column such as ``URL``, ``Product URL``, ``Link`` or ``Slug`` gives the product's
+address in your old shop, for a redirect. It never replaces an item's handle, because a
+supplier's list may have links too.
 """
 
 from __future__ import annotations

@@ -1,4 +1,11 @@
-"""Compares the catalogue, as clients read it, with the inventory's reference model."""
+"""Compares the catalogue, as clients read it, with the inventory's reference model.
+
+For the manual:
+
+:invariant F3: Applying a subscription's events up to a given revision (version number)
+    reproduces the data as it was at that revision.
+:invariant C8: A product is counted once in each of its categories.
+"""
 
 from __future__ import annotations
 

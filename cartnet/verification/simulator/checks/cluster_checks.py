@@ -1,4 +1,11 @@
-"""Runs all checks on a simulated cluster, after each step and at the end."""
+"""Runs all checks on a simulated cluster, after each step and at the end.
+
+For the manual:
+
+:invariant O4: Stock is allocated for all lines of a placed order, and no order stays in
+    the status ``pending`` for ever.
+:invariant W4: A rush sells all the stock, and no more.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""The checkers' own record of everything that one group has committed."""
+"""The checkers' own record of everything that one group has committed.
+
+For the manual:
+
+:invariant R5: Replicas that have applied the same index have the same tables.
+"""
 
 from __future__ import annotations
 

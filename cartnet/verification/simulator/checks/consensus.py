@@ -1,4 +1,14 @@
-"""Checks Raft's invariants after every step of every replica."""
+"""Checks Raft's invariants after every step of every replica.
+
+For the manual:
+
+:invariant R1: There is at most one leader per term.
+:invariant R2: A leader never overwrites entries in its own log.
+:invariant R4: A committed entry is in the log of every later leader; a leader advances
+    the commit index only to an entry of its own term.
+:invariant R8: Applied index <= commit index <= last log index; the commit index and the
+    applied index never decrease while a process runs.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,13 @@
 """Queries for work that is still outstanding after all faults are healed.
 
 Most functions return a description of the outstanding work, or None if there is none.
+
+For the manual:
+
+:invariant R11: The replica with the lowest address eventually leads; this preference
+    never affects which replicas are able to win an election.
+:invariant F2: A subscriber never silently stops getting updates; a subscriber that is
+    too far behind is told to start over.
 """
 
 from __future__ import annotations

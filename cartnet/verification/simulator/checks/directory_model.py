@@ -1,4 +1,19 @@
-"""A reference model of the directory, which maps usernames to shards."""
+"""A reference model of the directory, which maps usernames to shards.
+
+For the manual:
+
+:invariant D1, D3: Each username has one account across all shards, on the shard that
+    the username-to-shard directory gives for it.
+:invariant D4: A new username is assigned to a shard that is open at that log index.
+:invariant D5: A shard's state changes only by the operator's commands, or from
+    ``joining`` to ``open``; the last open shard stays open.
+:invariant D6: A username from a lost shard loses its staff permissions when it is
+    registered again.
+:invariant D7: Once a username from a lost shard is registered again, its old session
+    and password never work, even if the lost shard returns.
+:invariant D8: After a lost shard returns, every balancer finds the new account of a
+    re-registered username.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,13 @@
-"""Checks each replica's database file after every write transaction."""
+"""Checks each replica's database file after every write transaction.
+
+For the manual:
+
+:invariant R3: If two logs have an entry with the same index and term, the logs are
+    identical up to that index; a follower keeps the entries that it has acknowledged.
+:invariant R7: A replica's term never decreases, and the replica votes at most once per
+    term; both rules apply across restarts, as long as the replica keeps its database
+    file.
+"""
 
 from __future__ import annotations
 

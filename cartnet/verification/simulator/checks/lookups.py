@@ -1,4 +1,10 @@
-"""Checks the values by which a shard finds its orders (invariant O6)."""
+"""Checks the values by which a shard finds its orders (invariant O6).
+
+For the manual:
+
+:invariant O6: An order that counts as indexed can be found by all its values; an erased
+    order keeps no email address.
+"""
 
 from __future__ import annotations
 

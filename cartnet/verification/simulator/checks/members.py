@@ -1,4 +1,14 @@
-"""Checks each replica's voters against the configurations in its log (invariant R9)."""
+"""Checks each replica's voters against the configurations in its log (invariant R9).
+
+For the manual:
+
+:invariant R9: A committed entry is synced to a majority of the group's registered
+    database files; a lost or replaced file does not count. The log's last membership
+    configuration determines the majorities for commits and elections. Successive
+    configurations differ by at most one voter, and never reuse a replica's name. A
+    leader appends a configuration only after the previous one and an entry of its own
+    term are committed.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,11 @@
 
 ``offers.py`` repeats the price calculation. The end-state checks of ``cartnet check``
 cover the totals, refunds and restocks in the tables.
+
+For the manual:
+
+:invariant O3: An order's total is the one that the customer confirmed, whether or not
+    the customer received the reply to the checkout.
 """
 
 from __future__ import annotations

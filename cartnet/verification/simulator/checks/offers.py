@@ -1,4 +1,20 @@
-"""Checks orders and items against the price model (invariants C1 to C9)."""
+"""Checks orders and items against the price model (invariants C1 to C9).
+
+For the manual:
+
+:invariant C1: An order's amounts are those of an independent price model, at the time
+    of its allocation.
+:invariant C2: A read shows a sale's prices on all of its items or on none.
+:invariant C3: The catalogue's export is changed neither by a sale, nor by a client that
+    reads a sale price and writes it back.
+:invariant C4: The prior price shown beside a reduced one never exceeds the lowest price
+    recorded in its 30-day period; merging an import or renaming a category never
+    changes it.
+:invariant C5: An order uses the complete tax table that is in effect; a tax report that
+    is split by place has the same totals as one that is not.
+:invariant C6: A discount code reduces only the lines that it applies to.
+:invariant C7: The inventory's log contains no customer's email address or postcode.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,20 @@
-"""Checks the responses that customers received against the committed logs."""
+"""Checks the responses that customers received against the committed logs.
+
+For the manual:
+
+:invariant R6: A command that was acknowledged to a client takes effect exactly once on
+    every replica.
+:invariant K3: An acknowledged call with an idempotency key took effect exactly once; a
+    retry of that call gets a response and has no further effect.
+:invariant K4: A customer's device never sees an older version of a cart than it has
+    already seen.
+:invariant O1: There is at most one order per idempotency key, and an acknowledged order
+    exists.
+:invariant O5: Orders are listed in the sequence in which their checkouts began.
+:invariant A1: An API token allows exactly the calls that its permissions cover.
+:invariant W7: If the creation of an account was acknowledged, the account exists and
+    records the idempotency key of that request.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,20 @@
-"""Checks that shards, inventory, order feed and customers agree about each order."""
+"""Checks that shards, inventory, order feed and customers agree about each order.
+
+For the manual:
+
+:invariant I3: Stock is reserved only for unpaid orders, and only cancelled or refunded
+    items can be waiting to go back into stock.
+:invariant I4, I5: The units that a checkout allocates either end up in a placed order
+    or go back into stock. Only a cancellation or a refund restocks them, once and for
+    good.
+:invariant I7: An unpaid order is cancelled once its payment deadline has passed, as
+    measured by the latest timestamp in the Raft log. The cancellation never comes
+    before the deadline, and comes at most 2 s after it if the group has a leader. An
+    open Stripe session is closed first. Once cancelled, the order is never placed.
+:invariant F1: A subscription delivers its events in order, without gaps or repeats, and
+    resumes where it stopped after a reconnection. The order event stream contains each
+    event of each shard exactly once.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,11 @@
-"""Replays a group's whole log through the production state machine."""
+"""Replays a group's whole log through the production state machine.
+
+For the manual:
+
+:invariant R10: A snapshot plus the entries after it gives the same tables as replaying
+    the whole log.
+:invariant R13: A replica stops if it fails to apply an entry.
+"""
 
 from __future__ import annotations
 

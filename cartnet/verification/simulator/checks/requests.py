@@ -1,4 +1,10 @@
-"""Checks the reads and proposals that request handlers make on a replica."""
+"""Checks the reads and proposals that request handlers make on a replica.
+
+For the manual:
+
+:invariant R12: A linearizable read sees every write that was acknowledged before the
+    read began.
+"""
 
 from __future__ import annotations
 

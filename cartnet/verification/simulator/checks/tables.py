@@ -1,4 +1,21 @@
-"""Compares the production state machines' tables with the reference models."""
+"""Compares the production state machines' tables with the reference models.
+
+For the manual:
+
+:invariant K1: The history of a cart is linearizable.
+:invariant K2: A cart has at most one line per item, and stays within the limits on
+    quantities and on the number of lines.
+:invariant K5: An item that is added to a cart during its checkout is not lost: the item
+    ends up either in the order or in the cart.
+:invariant I1: Stock is never negative.
+:invariant I2, I6: At every log index, initial stock plus the operator's stock
+    adjustments equals remaining stock plus units sold.
+:invariant O2: An order's lines and amounts never change. An order is paid at most once.
+    If a paid order is cancelled, the shop records a refund as due until the refund is
+    made.
+:invariant C9: A once-per-customer code is in use by at most one order of each email
+    address, apart from successors that inherit it.
+"""
 
 from __future__ import annotations
 

@@ -1,0 +1,145 @@
+"""Generates ``files.md`` from the code that reads or writes each file."""
+
+from __future__ import annotations
+
+import csv
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from types import ModuleType
+from typing import Final
+from zoneinfo import ZoneInfo
+
+from cartnet.importer.fields.columns import column_names, known_platforms, labels
+from cartnet.importer.uploads import (
+    discount_columns,
+    discount_rows,
+    discount_tables,
+    redirect_table,
+    shipment_rows,
+    tax_rows,
+)
+from cartnet.shop.api import audit
+from cartnet.web.feeds import google
+from cartnet.web.files import (
+    books_export,
+    catalogue,
+    order_rows,
+    order_totals,
+    redirects,
+    shipment_export,
+)
+from tests.reference import format_table
+from tests.reference.passages import format_names, format_page, read_passage
+
+TAX_REPORT: Final = (*books_export.TAX_REPORT_COLUMNS, books_export.PLACE_COLUMN)
+TOTALS: Final = {
+    name: (*file.titles, *order_totals._FIGURES)
+    for name, file in order_totals.TOTALS_FILES.items()
+}
+TRACKING_TITLES: Final = {
+    **dict(zip(("Order ID", "Tracking Number"), shipment_rows._TITLES, strict=True)),
+    "Recipient": shipment_rows._NAME_TITLES,
+    "Postcode": shipment_rows._POSTCODE_TITLES,
+}
+REDIRECT_TITLES: Final = {
+    "Redirect from": [redirect_table._SOURCE_TITLE.pattern],
+    "Redirect to": [redirect_table._TARGET_TITLE.pattern],
+}
+
+_INTRODUCTION: Final = """\
+This page explains the columns of the files that cartnet imports and exports. Most
+columns of an import can also have [other titles](#accepted-titles), in many languages.
+[Limits](limits.md) gives the largest file sizes. In an export, text that a spreadsheet
+would mistake for a formula or a number may start with an apostrophe."""
+
+_PLATFORMS: Final = """\
+The import recognises these platforms' files without editing.
+[Moving](../owner/moving.md) has the steps. For programmers,
+`cartnet/importer/fields/columns/known_platforms.py` lists each platform's columns."""
+
+
+def generate() -> str:
+    blocks = [*_describe_imports(), *_describe_exports(), *_describe_titles()]
+    return format_page("Files", _INTRODUCTION, *blocks)
+
+
+def read_order_header() -> list[str]:
+    """Return the titles in an export of orders that has every optional column."""
+    csv_format = order_rows.OrderCsvFormat(",", ".", ZoneInfo("UTC"), has_moves=True)
+    text = csv_format.rows([], with_header=True).decode("utf-8-sig")
+    return next(csv.reader(text.splitlines()))
+
+
+def _describe_imports() -> Iterator[str]:
+    yield _section("## Catalogue", column_names, "FIELDS")
+    yield read_passage(catalogue).to_markdown()
+    yield _section("### The product form's labels", labels)
+    yield "### The catalogue's export"
+    yield _format_header("The export", column_names.EXPORTED_FIELDS)
+    yield read_passage(column_names, "EXPORTED_FIELDS").to_markdown()
+    yield _section(f"## Platforms\n\n{_PLATFORMS}", known_platforms, "PLATFORMS")
+    yield _section("## Redirects", redirect_table)
+    yield _section("### Addresses that redirect by themselves", redirects)
+    yield _section("## Discount codes", discount_columns)
+    yield read_passage(discount_tables).to_markdown()
+    yield _section("### Skipped codes", discount_rows)
+    yield _section("## Tax rates", tax_rows)
+    yield _section("## Tracking numbers", shipment_rows)
+
+
+def _describe_exports() -> Iterator[str]:
+    yield _section("## Addresses for labels", shipment_export, "COLUMNS")
+    yield _format_header("The file", shipment_export.COLUMNS)
+    yield _section("## Orders", order_rows, "COLUMNS")
+    yield _format_header("The file", read_order_header())
+    yield _section("## Products sold and buyers", order_totals)
+    for name, titles in TOTALS.items():
+        yield _format_header(f"`{name}.csv`", titles)
+    yield _section("## Journal and tax report", books_export, "JOURNAL_COLUMNS")
+    yield _format_header("The journal", books_export.JOURNAL_COLUMNS)
+    yield _format_header("The tax report", TAX_REPORT)
+    yield _section("## Product feed", google)
+    yield _section("## Audit log", audit)
+
+
+def _describe_titles() -> Iterator[str]:
+    yield "## Accepted titles"
+    yield "### Titles in a catalogue"
+    yield (
+        "Case, accents and punctuation make no difference, except that these titles"
+        f" must be spelt as shown: {format_names(*column_names.EXTRA_FIELDS)}."
+    )
+    rows = []
+    for role, titles in column_names._TITLES_BY_ROLE.items():
+        field = column_names.FIELD_OF[role]
+        name = f"`{field}`" if role == field else f"`{field}` ({role})"
+        rows.append((name, titles.replace("|", ", ")))
+    yield format_table(("used for", "titles"), rows)
+    for name, module in (("discount codes", discount_columns), ("tax rates", tax_rows)):
+        explained = read_passage(module).entries("column")
+        shown = ", ".join(explained).split(", ")
+        main_title = {module.column_of(title): title for title in reversed(shown)}
+        by_column = defaultdict(list)
+        for title, column in module._COLUMNS.items():
+            by_column[main_title[column]].append(title)
+        yield f"### Titles in a file of {name}"
+        yield "Case, spaces, hyphens and underscores make no difference."
+        yield _format_titles(by_column)
+    yield "### Titles for tracking numbers and redirects"
+    yield "These are regular expressions, in which `|` separates alternatives."
+    yield _format_titles({**TRACKING_TITLES, **REDIRECT_TITLES})
+
+
+def _section(heading: str, module: ModuleType, constant: str | None = None) -> str:
+    text = read_passage(module, constant).to_markdown()
+    assert text, f"{module.__name__} has no passage for the manual."
+    return f"{heading}\n\n{text}"
+
+
+def _format_header(file: str, titles: Sequence[str]) -> str:
+    return f"{file} has its columns in this order: {format_names(*titles)}."
+
+
+def _format_titles(titles: Mapping[str, Sequence[str]]) -> str:
+    rows = [(column, format_names(*each)) for column, each in titles.items()]
+    return format_table(("column", "titles"), rows)
