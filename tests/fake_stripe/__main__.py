@@ -1,4 +1,11 @@
-"""Runs the fake Stripe until it is interrupted: ``python -m tests.fake_stripe``."""
+r"""Runs the fake Stripe until it is interrupted: ``python -m tests.fake_stripe``.
+
+To imitate a refund in Stripe's dashboard, send the payment's reference, and an optional
+``amount`` in minor units::
+
+    curl -H 'Authorization: Bearer sk_test_fake' -d payment_intent=pi_... \
+        -d amount=500 http://127.0.0.1:12111/v1/refunds
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Follows the developer's guide and ``docs/extending.md`` in a copy of the checkout."""
+"""Follows the developer's first feature and recipes in a copy of the checkout."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ from tests.system.probes import request
 pytestmark = pytest.mark.usefixtures("cold_starts")
 
 ROOT = Path(__file__).parents[2]
-GUIDE = (ROOT / "docs/guide-developer.md").read_text("utf-8")
-EXTENDING = (ROOT / "docs/extending.md").read_text("utf-8")
+FIRST_FEATURE = (ROOT / "docs/developer/first-feature.md").read_text("utf-8")
+EXTENDING = (ROOT / "docs/developer/extending.md").read_text("utf-8")
 
 RECIPES = {
     ("shop/settings/model.py", "Settings"): r"motto: .*",
@@ -35,7 +35,7 @@ RECIPES = {
     ("shop/catalogue/details.py", "ItemDetails"): r"barcode: Label[^`]*",
     ("shop/catalogue/tables.py", "ItemRow"): r"barcode: Annotated[^`]*",
 }
-"""The field that ``docs/extending.md`` appends to each class, as a pattern."""
+"""The field that ``extending.md`` appends to each class, as a pattern."""
 
 
 def find(pattern: str, page: str) -> str:
@@ -135,9 +135,9 @@ def undo(cluster: ProcessCluster, checkout: Path) -> None:
 
 @pytest.mark.standard
 def test_patch_applies_and_changes_three_other_python_files(checkout):
-    apply_patches(GUIDE, checkout)
+    apply_patches(FIRST_FEATURE, checkout)
 
-    changed = re.findall(r"(?m)^\+\+\+ b/(.*\.py)$", GUIDE)
+    changed = re.findall(r"(?m)^\+\+\+ b/(.*\.py)$", FIRST_FEATURE)
     others = [name for name in changed if not name.startswith("cartnet/shop/notices/")]
     assert len(others) <= 3
     assert (checkout / "cartnet/shop/notices/calls.py").is_file()
@@ -146,12 +146,12 @@ def test_patch_applies_and_changes_three_other_python_files(checkout):
 @pytest.mark.quick
 def test_recipes_name_no_format_version():
     """A number in a release's manual would name a format that is already frozen."""
-    assert not re.findall(r"versions\.V\d+|Since\(\d+\)", GUIDE + EXTENDING)
+    assert not re.findall(r"versions\.V\d+|Since\(\d+\)", FIRST_FEATURE + EXTENDING)
 
 
 def test_example_runs_and_can_be_undone(checkout, cluster):
     """The notices and the setting work over HTTP, and survive a restart."""
-    apply_patches(GUIDE, checkout)
+    apply_patches(FIRST_FEATURE, checkout)
     operator = start_and_log_in(cluster, versions.NEWEST + 1)
     notices = partial(send, cluster, "/notices")
 

@@ -4,6 +4,8 @@ SQLite allows one writer per file, so log writes wait during a flush. The member
 group therefore take turns to flush, in their order of preference as leader, so that a
 majority stays responsive in a group of three or five. An operation that needs current
 tables forces a flush out of turn.
+
+While one of three members is down, writes have to wait for each flush.
 """
 
 from __future__ import annotations

@@ -1,4 +1,10 @@
-"""Accepts or rejects a replica's peers, and tracks their registered databases."""
+"""Accepts or rejects a replica's peers, and tracks their registered databases.
+
+Only a peer with the same group id can fence a replica. A wrong clock could give an
+outdated peer the higher epoch, so a recovered or restored replica demands more: a
+registered database id that both know, or a connection that it opened itself to a
+configured address.
+"""
 
 from __future__ import annotations
 

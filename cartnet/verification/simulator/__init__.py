@@ -31,4 +31,59 @@ The customers and the checks on their responses are in
 :mod:`cartnet.verification.workload`. The simulator passes its own
 :class:`~cartnet.base.environment.Environment` to the production classes, which never
 import the simulator.
+
+``docs/developer/proof.md`` gives the simulator's main limits. These are the others:
+
+- A sync that fails loses no data. Only a power cut loses unsynced transactions.
+- Files are deleted only just after all members were in contact, and no member is
+  removed while a file is lost.
+- No minority stays faulty in an added shard, during an upgrade or a change of members,
+  or while a file is lost. Liveness is not checked while other groups cannot reach a
+  leader.
+- Scripted tests of recovery do not check the invariants.
+- Starved shops with Stripe always have the default ``request_timeout``. A cancellation
+  there makes seven calls in a row, so with a timeout of one second, the response to
+  every retry can come too late.
+- Messages that arrive in one read from the network are inspected together, so a wrong
+  state between two of them is missed.
+- Only invariant R4 checks that preferring the lowest address as leader never elects an
+  outdated replica. Only storms and
+  ``tests/simulator/replication/test_leader_stability.py`` always check that a healthy
+  group soon has a leader.
+
+Random simulations leave this code to unit tests and system tests:
+
+- guests' sessions, second factors, common passwords, password resets, changes and
+  deletions of accounts, changes of staff, and the removal and expiry of tokens;
+- payment limits: a method's minimum total and shipping methods, and the limit on unpaid
+  units;
+- required contact details, ``merge_cart``, ``view_order``, moving an order back to the
+  cart, and transfers' QR codes;
+- app keys, product ids, ``page_orders``, pages, redirects, webhooks, alerts, and mail
+  that is not about withdrawals;
+- the overview, takings, the stock summary, previews of sales, exports of personal data,
+  and ``erase_order``;
+- ``list_items``, ``list_item_ids``, ``get_shop``, ``get_shop_id``, and the calls that
+  read accounts, rights, tokens, sales, codes, invoice series, the tax table, countries,
+  withdrawals and Stripe's status;
+- searches for buyers by text, and for orders by exact value, buyer, date, shipping
+  method, hold or payment on delivery;
+- invoices at shipment, PDF files, languages, time zones, and the storefront's settings;
+- reading uploaded files, processing and replicating pictures, scheduled backups,
+  rehearsals and TLS;
+- copies by staff who lack the ``payments`` permission;
+- required or overlong texts, ``set_cart_texts``, arrivals that ``change_items`` refuses
+  as too small, and pre-orders amid import jobs;
+- lost shards, which only scripted runs simulate, and the review after a restore;
+- staff's decisions about unmatched payments and withdrawals;
+- PostgreSQL, the web server, the admin port, the supervisor, the real password hash,
+  slow clients, and the rule that users cannot see each other's data;
+- the calculation of refunds, tax files, and prior prices over weeks or after clocks
+  were set back;
+- hidden items, descriptive item fields, adding and removing items with
+  ``change_items``, text search and damaged search indexes;
+- repairing a ledger that has lost entries;
+- refunds from Stripe's dashboard, idempotency keys that Stripe forgets, refund webhooks
+  that never arrive, refunds that are not owed, and the deadline of a bank transfer or a
+  direct debit.
 """

@@ -1,4 +1,15 @@
-"""One simulation run: inject faults under load, heal them, check the results."""
+"""One simulation run: inject faults under load, heal them, check the results.
+
+After the healing, the goals for liveness are awaited one after another. Unless its
+constant says otherwise, a deadline counts from when the previous goal was met. A goal
+whose deadline has already passed still gets one second.
+
+Starvation and clock drift never end, and a starved cluster gets three times as long. In
+most runs, writes must succeed and pending orders must finish while the wall clocks are
+still wrong, and while a minority of each group is still down, hung, on a slow disk or
+cut off from other members. That minority is healed afterwards, and the time for
+rejoining and for equal tables counts from then.
+"""
 
 from __future__ import annotations
 
