@@ -68,6 +68,11 @@ class InstalledTests(SynchronousTestCase):
         self.assertTrue(resource("cartnet.ini").is_file())
         self.assertTrue((resource("web_console") / "templates/base.html").is_file())
 
+    def test_manual(self) -> None:
+        """The manual is installed, with its pictures and the changelog."""
+        for name in ("owner/README.md", "images/guide-order.webp", "../CHANGELOG.md"):
+            self.assertTrue((resource("docs") / name).is_file(), name)
+
     def test_missing_resource(self) -> None:
         """The error for a missing resource names the file."""
         with self.assertRaisesRegex(FileNotFoundError, "nothing.ini"):

@@ -71,9 +71,9 @@ def test_every_declared_page_exists():
     ("path", "other_readers"),
     [
         ("CHANGELOG.md", set()),
-        ("docs/performance.md", set()),
-        ("docs/proof.md", set()),
-        ("docs/storefront.md", {"storefront"}),
+        ("docs/developer/performance.md", set()),
+        ("docs/developer/proof.md", set()),
+        ("docs/integrator/themes.md", {"storefront"}),
     ],
 )
 def test_prose_voids_only_the_parts_that_read_it(path, other_readers):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import cache
 from pathlib import Path
 
 import msgspec
@@ -11,11 +12,12 @@ from twisted.trial.unittest import SynchronousTestCase
 import cartnet
 from cartnet.replication.rpc.requests import decode_request
 from cartnet.shop.assembly.definitions import CALL_TABLE, decode_arguments
+from cartnet.web.manual.markdown import render
 from tests.released import LATEST
 from tests.repository import TOP
 
 TOP_PAGES = ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md")
-MANUAL = sorted((TOP / "docs").glob("*.md"))
+MANUAL = sorted((TOP / "docs").rglob("*.md"))
 
 
 def fenced(text: str, language: str) -> list[str]:
@@ -24,10 +26,11 @@ def fenced(text: str, language: str) -> list[str]:
     return [line for block in blocks for line in block.splitlines()]
 
 
+@cache
 def anchors(page: Path) -> set[str]:
     """Return the anchors that GitHub gives a page's headings."""
-    headings = re.findall(r"(?m)^#+ (.+)$", page.read_text("utf-8"))
-    return {re.sub(r"[^\w -]", "", each).lower().replace(" ", "-") for each in headings}
+    rendered = render(page.read_text("utf-8"), page.name)
+    return {section.anchor for section in rendered.sections}
 
 
 def resolve(named: str) -> Path:
@@ -53,9 +56,9 @@ class ReadmeTests(SynchronousTestCase):
     def test_requests(self) -> None:
         """Every example request in the documentation is valid."""
         for path in self.documents():
-            if path.name == "settings.md":
-                continue  # Its examples are arguments, which the settings' tests save.
             for line in fenced(path.read_text("utf-8"), "json"):
+                if '"call"' not in line:
+                    continue  # Its page's own test checks such a body or response.
                 request = decode_request(line.encode(), CALL_TABLE)
                 decode_arguments(request.call, msgspec.Raw(request.args), trusted=False)
 
@@ -71,31 +74,17 @@ class ReadmeTests(SynchronousTestCase):
                 self.assertTrue(resolve(named).exists(), (path, named))
 
     def test_anchors(self) -> None:
-        """Every link to a section names a heading that exists."""
-        for path in self.documents():
+        """The top pages' links name headings that exist. See also test_manual.py."""
+        for path in (TOP / name for name in TOP_PAGES):
             text = path.read_text("utf-8")
             for page, anchor in re.findall(r"\]\(([\w./-]*)#([^)]+)\)", text):
                 target = path.parent / page if page else path
                 self.assertIn(anchor, anchors(target), (path, page))
 
-    def test_index(self) -> None:
-        """The manual's index links to every page that is not a list of moved topics."""
-        index = (TOP / "docs" / "README.md").read_text("utf-8")
-        pages = {path.name for path in MANUAL}
-
-        unlisted = pages - set(re.findall(r"\]\(([\w.-]+)\)", index))
-        self.assertEqual(unlisted, {"README.md", "operations.md"})
-
-    def test_links_to_index(self) -> None:
-        """Every page links to the manual's index."""
-        index = TOP / "docs" / "README.md"
-        for path in self.documents():
-            link = f"]({index.relative_to(path.parent)})"
-            self.assertTrue(path == index or link in path.read_text("utf-8"), path)
-
     def test_versions_in_operators_guide(self) -> None:
         """The guide installs this release, and goes back to the previous one."""
-        text = (TOP / "docs" / "guide-operator.md").read_text("utf-8")
+        pages = (TOP / "docs/operator" / name for name in ("README.md", "upgrading.md"))
+        text = "".join(page.read_text("utf-8") for page in pages)
         named = re.findall(r"(?:cartnet|before)-(\d+\.\d+\.\d+)", text)
         self.assertEqual(named.pop(-2), LATEST)
         self.assertEqual(set(named), {cartnet.__version__})

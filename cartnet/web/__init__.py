@@ -10,6 +10,7 @@ Read in this order::
     http/              HTTP connections, requests and responses
     websocket/         the WebSocket interface
     pages/             serves the pages
+    manual/            serves the manual
     feeds/             the product feed for Google
     files/             uploads and downloads
     woocommerce/       WooCommerce's REST API, for connected apps

@@ -52,6 +52,7 @@ from cartnet.web.http.requests import (
 )
 from cartnet.web.http.responses import respond
 from cartnet.web.http.routes import PREFIX, ROUTES
+from cartnet.web.manual.handlers import ManualHandler
 from cartnet.web.pages.assets import AssetHandlers, redirect_to_operator
 from cartnet.web.pages.catalogue import CatalogueReader
 from cartnet.web.pages.redirects import find_redirect
@@ -216,6 +217,9 @@ class HttpApp:
         self._add_route("GET", "/robots.txt", sitemap.robots)
         self._add_route("GET", "/operator", assets.operator_page)
         self._add_route("GET", "/operator/", redirect_to_operator)
+        manual = ManualHandler(environment, f"/static/{pages.version}")
+        for path in ("", "/", "/{path:name}"):
+            self._add_route("GET", f"/operator/manual{path}", manual.serve)
         self._add_route("GET", "/static/{version}/{path:name}", assets.download)
         self._add_route("GET", "/favicon.ico", assets.favicon)
         self._add_route("GET", "/healthz", monitors.healthz)

@@ -20,10 +20,11 @@ import { PackingSlips } from "./orders/packing_slips.js";
 import { watchRestoreReview } from "./orders/restore_review.js";
 import { watchStripe } from "./orders/stripe_notices.js";
 import { showCurrencyNotice } from "./settings/currency_notice.js";
-import { SettingsMenu } from "./settings/settings_menu.js";
+import { pageOf, SettingsMenu } from "./settings/settings_menu.js";
 import { showShopSectionNotice } from "./settings/shop_section_notice.js";
 import { Views } from "./views.js";
 import { icon } from "./widgets/icons.js";
+import { helpUrl } from "./widgets/manual.js";
 import { Shop } from "./widgets/shop.js";
 import { shopNotices } from "./widgets/shop_notices.js";
 
@@ -202,6 +203,7 @@ class OperatorPage {
   #showLogin(expired = false) {
     this.#close();
     this.#setHeader("Log in");
+    byId("help").href = helpUrl("login");
     const { element, focus } = loginView(() => this.#restart(), expired);
     setChildren(byId("view"), element);
     focus();
@@ -238,6 +240,8 @@ class OperatorPage {
       return;
     }
     this.navigation.show(route.name, isSubpage);
+    const { name } = route.name === "settings" ? pageOf(route) : route;
+    byId("help").href = helpUrl(name, this.navigation.current);
     if (this.navigation.current === "settings")
       byId("cluster-nav").after(this.settingsMenu.element);
     else this.settingsMenu.element.remove();

@@ -2,6 +2,7 @@
 
 import { h, setChildren } from "../../lib/dom.js";
 import { icon } from "../widgets/icons.js";
+import { withManualLink } from "../widgets/manual.js";
 
 // A host's replicas die together, and certificates that were made together expire together.
 const SHOWN_PER_KIND = 3;
@@ -44,8 +45,8 @@ function describe(problems) {
   return h(
     "div",
     { "data-problem": kind },
-    problems.slice(0, SHOWN_PER_KIND).map(({ text }) => h("p", {}, text)),
+    problems.slice(0, SHOWN_PER_KIND).map(({ text }) => h("p", {}, withManualLink(text))),
     others.length > 0 && h("p", {}, `Also affected: ${others.join(", ")}.`),
-    advice ? h("p", { class: "small muted" }, advice) : null,
+    advice ? h("p", { class: "small muted" }, withManualLink(advice)) : null,
   );
 }

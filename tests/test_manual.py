@@ -1,0 +1,169 @@
+"""The manual keeps its budgets, the console serves it, and every link to it works."""
+
+from __future__ import annotations
+
+import ast
+import re
+import tomllib
+from collections import Counter
+from functools import cache
+from html import unescape
+from urllib.parse import quote, urldefrag, urljoin
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from cartnet.base.resources import resource
+from cartnet.web.manual.contents import FOLDERS, load_pages
+from cartnet.web.manual.markdown import MANUAL_PATH, render, url_of
+from tests.repository import TOP
+from tests.web.http_harness import ConsoleHarness, asset_folder
+
+DOCS = TOP / "docs"
+READERS = ("owner", "operator", "integrator", "developer")
+FOLDER_WORDS_MAX = 15_000
+MANUAL_WORDS_MAX = 52_000
+CHANGELOG_ENTRY_WORDS_MAX = 500
+
+
+@pytest.fixture(scope="module")
+def get(tmp_path_factory):
+    console = ConsoleHarness(asset_folder(tmp_path_factory.mktemp("manual") / "assets"))
+    yield cache(lambda url: console.request("GET", url))
+    console.stop()
+
+
+def is_served(get, link):
+    url, anchor = urldefrag(link)
+    response = get(url)
+    return response.status == 200 and (
+        not anchor or f'id="{anchor}"'.encode() in response.body
+    )
+
+
+def search(get, text, folder=""):
+    response = get(f"{MANUAL_PATH}search?q={quote(text)}&folder={folder}")
+    assert response.status == 200
+    return re.findall(f'<h2><a href="{MANUAL_PATH}(.*?)"', response.body.decode())
+
+
+def test_budgets():
+    budgets = tomllib.loads((DOCS / "budgets.toml").read_text("utf-8"))
+    words = {
+        page.relative_to(DOCS).as_posix(): len(page.read_text("utf-8").split())
+        for page in DOCS.rglob("*.md")
+        if page.parent.name != "reference"
+    }
+    assert words.keys() == budgets.keys()
+    assert {page: count for page, count in words.items() if count > budgets[page]} == {}
+
+    totals = Counter()
+    for page, budget in budgets.items():
+        totals[page.partition("/")[0]] += budget
+    assert max(totals[reader] for reader in READERS) <= FOLDER_WORDS_MAX
+    assert sum(totals[reader] for reader in READERS) <= MANUAL_WORDS_MAX
+
+
+def test_changelog_entries_are_short():
+    for entry in (TOP / "CHANGELOG.md").read_text("utf-8").split("\n## "):
+        assert len(entry.split()) <= CHANGELOG_ENTRY_WORDS_MAX, entry.split()[0]
+
+
+def test_each_guide_lists_its_folder():
+    pages = load_pages(TOP)
+    assert {TOP / page.path for page in pages} >= set(DOCS.rglob("*.md"))
+    for folder in FOLDERS:
+        guide, *others = (page for page in pages if page.folder == folder)
+        assert f'"{guide.url}"' in pages[0].rendered.html
+        assert [p.path for p in others if f'"{p.url}"' not in guide.rendered.html] == []
+
+
+def test_links_and_pictures_of_the_served_pages(get):
+    broken = []
+    for page in load_pages(TOP):
+        html = get(page.url).body.decode()
+        for kind, link in re.findall(r' (href|src)="([^"]*)"', html):
+            url = urljoin(page.url, unescape(link))
+            if url.startswith("/static/") or url == "/operator":
+                continue  # The harness has other assets. A browser test loads these.
+            is_outside = not url.startswith("/")
+            if kind == "src" if is_outside else not is_served(get, url):
+                broken.append((page.path, link))
+    assert broken == []
+
+
+def test_links_from_the_operators_page(get):
+    script = resource("web_console") / "js/operator/widgets/manual.js"
+    links = re.findall(r'(?m)^  [\w"-]+: "(.+)",$', script.read_text("utf-8"))
+    assert len(links) > 30
+    assert [link for link in links if not is_served(get, MANUAL_PATH + link)] == []
+
+
+def citations(source):
+    """Yield the addresses of the pages and headings that a file's text names."""
+    yield from map(url_of, re.findall(r"docs/[\w/.-]+\.md", source))
+    for arguments in re.findall(r"(?<!def )cite_manual\(([^)]*)\)", source):
+        page, *heading = ast.literal_eval(f"[{arguments}]")
+        anchor = "".join(heading).lower().replace(" ", "-")
+        yield f"{url_of(page)}#{anchor}"
+
+
+def test_citations_in_messages_and_comments(get):
+    patterns = ("cartnet/**/*.py", "web_console/**/*.js", "web_console/css/*")
+    patterns += ("deploy/*", "examples/**/*.md", "cartnet.ini")
+    found = [
+        (file.name, link)
+        for pattern in patterns
+        for file in TOP.glob(pattern)
+        for link in citations(file.read_text("utf-8"))
+    ]
+    assert len(found) > 30
+    assert [(name, link) for name, link in found if not is_served(get, link)] == []
+
+
+def test_other_spellings_of_an_address(get):
+    for typed, url in {
+        "/operator/manual": "",
+        f"{MANUAL_PATH}owner": "owner/",
+        f"{MANUAL_PATH}docs/operator/repair.md": "operator/repair",
+    }.items():
+        assert get(typed).body == get(MANUAL_PATH + url).body
+
+
+@pytest.mark.parametrize("name", ["nothing", "budgets.toml", "images/..%2FREADME.md"])
+def test_unknown_address(get, name):
+    response = get(MANUAL_PATH + name)
+    assert response.status == 404
+    assert b"Try the search" in response.body
+
+
+def test_search_answers_a_question_from_the_readers_folder(get):
+    found = search(get, "How do I exchange products?", "owner")
+    assert found[0] == "owner/refunds#exchange-a-product"
+    assert search(get, "find_orders")[0] == "reference/calls-orders#find_orders"
+    assert search(get, "refunds", "integrator")[0].startswith("integrator/")
+    assert search(get, "xyzzy") == []
+
+
+@given(
+    st.lists(st.sampled_from([*'"*():^-._ \0é字', " NEAR", " OR ", "tax"]), max_size=9)
+)
+def test_search_takes_any_text_as_text(get, pieces):
+    text = quote("".join(pieces) + '"><zz>')
+    response = get(f"{MANUAL_PATH}search?q={text}&folder={text}")
+    assert response.status == 200
+    assert b"<zz>" not in response.body
+
+
+def test_long_search_is_refused(get):
+    response = get(f"{MANUAL_PATH}search?q={'a' * 201}")
+    assert response.status == 400
+    assert b"at most 200 characters" in response.body
+
+
+def test_markdown_is_read_as_on_github():
+    text = "# `[mail]` & more\na\nb <i>\n## Twice\n```\n# comment\n```\n## Twice"
+    page = render(text, "docs/README.md")
+    assert [each.anchor for each in page.sections] == ["mail--more", "twice", "twice-1"]
+    assert "<p>a\nb &lt;i&gt;</p>" in page.html
