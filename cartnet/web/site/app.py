@@ -136,6 +136,7 @@ class HttpApp:
         self._files = FileCache()
         self._assets = assets = AssetHandlers(pages, self._files, settings)
         self._clock = environment.clock
+        self._in_thread = environment.in_thread
         self._logger = logger
         self._literal_routes: dict[tuple[bytes, bytes], _Handler] = {}
         self._app = app = Klein()
@@ -527,7 +528,8 @@ class HttpApp:
     async def _openapi_document(
         self, request: HttpRequest, _: Mapping[str, str]
     ) -> bytes:
-        return respond(request, _encode_openapi(secure=request.isSecure()))
+        encode = partial(_encode_openapi, secure=request.isSecure())
+        return respond(request, await self._in_thread(encode))
 
 
 def _timeout_error() -> ApiError:
