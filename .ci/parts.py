@@ -69,6 +69,7 @@ def pages(names: str) -> tuple[str, ...]:
 
 
 FORMATS: Final = ("tests/released/test_frozen_formats.py",)
+MANUAL: Final = ("tests/browser/test_manual.py",)
 MUTANTS: Final = ("tests/simulator/test_mutants.py",)
 OPENAPI: Final = ("tests/system/test_openapi_conformance.py",)
 PROGRAMS: Final = ("tests/released/test_programs*",)
@@ -86,19 +87,26 @@ WHEEL_TESTS: Final = (
 
 NOT_SIMULATED: Final = (*TEST_MODULES, *BROWSER_CODE)
 
-SHIPPED: Final = ("README.md", "CHANGELOG.md", "docs/*")
-"""The packaged prose, which a part reads if it installs cartnet or opens the manual."""
+README: Final = ("README.md",)
+"""pip puts the README into the package's metadata, so a part that installs cartnet
+reads it. The manual is only copied, so its text cannot affect an installation.
+"""
+
+TESTED_IN_MEMORY: Final = pages(
+    "integrator/* operator/certificates operator/repair reference/settings"
+)
+"""The pages whose examples the unit tests run."""
 
 PARTS: Final = {
     # ruff also formats the Python examples in Markdown files.
-    "lint": Part(command=(".ci/lint",), prose=("*.md", "docs/*.py"), unread=()),
-    "manual": Part(command=(".ci/manual",), prose=PROSE, unread=()),
+    "lint": Part(command=(".ci/lint",), prose=("*.md",), unread=()),
+    "manual": Part(MANUAL, prose=PROSE),
     "repository": Part(("tests/test_*",), prose=PROSE, unread=()),
     "formats": Part(FORMATS),
     "unit": Part(
         under("tests", "base benchmark config importer ops replication server shop")
         + under("tests", "supervisor tools verification web"),
-        prose=SHIPPED,
+        prose=TESTED_IN_MEMORY,
     ),
     "coverage": Part(
         command=(".ci/coverage",), prose=pages("reference/settings"), unread=()
@@ -112,29 +120,32 @@ PARTS: Final = {
     "processes": Part(
         ("tests/system/test_*", *under("tests/system", "shards")),
         OPENAPI,
-        prose=SHIPPED,
+        prose=README + pages("operator/* developer/extending developer/first-feature"),
     ),
     "faults": Part(
         under("tests/system", "faults backups"),
-        prose=SHIPPED,
+        prose=README + pages("operator/*"),
     ),
     "selling": Part(under("tests/system", "shop clients")),
     "hosts": Part(
         under("tests/system", "hosts"),
-        prose=SHIPPED,
+        prose=README + pages("operator/*"),
     ),
     "openapi": Part(OPENAPI),
     "storefront": Part(STOREFRONT, prose=pages("integrator/themes")),
     "console": Part(CONSOLE),
-    "operator": Part(("tests/browser/*",), STOREFRONT + CONSOLE, prose=SHIPPED),
+    "operator": Part(("tests/browser/*",), STOREFRONT + CONSOLE + MANUAL),
     "wheel": Part(
         command=(".ci/wheel", "-n2", "--no-skips", *WHEEL_TESTS),
-        prose=SHIPPED,
+        prose=README,
         unread=(),
     ),
     "newest": Part(
         command=(".ci/newest",),
-        prose=SHIPPED,
+        prose=README
+        + TESTED_IN_MEMORY
+        + pages("reference/* operator/deployment")
+        + pages("developer/extending developer/first-feature"),
         unread=(),
         valid_days=7,
     ),

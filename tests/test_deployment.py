@@ -41,13 +41,6 @@ class DeploymentTests(SynchronousTestCase):
             if each.name != "cartnet":
                 self.assertIn(pinned[canonicalize_name(each.name)], each.specifier)
 
-    def test_manual_is_pinned_separately(self) -> None:
-        """The manual's generator is pinned, and ``.ci/run`` does not install it."""
-        project = tomllib.loads((TOP / "pyproject.toml").read_text("utf-8"))
-        for each in map(Requirement, project["dependency-groups"]["manual"]):
-            self.assertIn(read_pins("manual.txt")[each.name], each.specifier)
-            self.assertNotIn(each.name, read_pins("requirements.txt"))
-
     def test_upper_bounds(self) -> None:
         """A new installation gets no untested major release of Twisted or stripe."""
         project = tomllib.loads((TOP / "pyproject.toml").read_text("utf-8"))["project"]

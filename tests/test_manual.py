@@ -79,6 +79,7 @@ def test_each_guide_lists_its_folder():
         assert [p.path for p in others if f'"{p.url}"' not in guide.rendered.html] == []
 
 
+@pytest.mark.standard
 def test_links_and_pictures_of_the_served_pages(get):
     broken = []
     for page in load_pages(TOP):
@@ -138,6 +139,7 @@ def test_unknown_address(get, name):
     assert b"Try the search" in response.body
 
 
+@pytest.mark.standard
 def test_search_answers_a_question_from_the_readers_folder(get):
     found = search(get, "How do I exchange products?", "owner")
     assert found[0] == "owner/refunds#exchange-a-product"
@@ -146,6 +148,7 @@ def test_search_answers_a_question_from_the_readers_folder(get):
     assert search(get, "xyzzy") == []
 
 
+@pytest.mark.full
 @given(
     st.lists(st.sampled_from([*'"*():^-._ \0é字', " NEAR", " OR ", "tax"]), max_size=9)
 )

@@ -73,7 +73,7 @@ def test_every_declared_page_exists():
         ("CHANGELOG.md", set()),
         ("docs/developer/performance.md", set()),
         ("docs/developer/proof.md", set()),
-        ("docs/integrator/themes.md", {"storefront"}),
+        ("docs/integrator/themes.md", {"newest", "storefront", "unit"}),
     ],
 )
 def test_prose_voids_only_the_parts_that_read_it(path, other_readers):

@@ -57,7 +57,7 @@ def test_new_calls_and_arguments_are_marked():
 
     found = [e for name, c in ROUTED.items() for e in unmarked(c, released.get(name))]
 
-    assert found == [], "See Changing stored data or messages, in docs/development.md."
+    assert found == [], "See docs/developer/compatibility.md."
 
 
 def define(*line_fields, more=(), omits=True, **options):

@@ -21,11 +21,12 @@ _COMMON_WORD: Final = re.compile(
 )
 """Matches the words of a question that say nothing about its subject."""
 
+# An exact heading comes first, because stemming makes find_orders "Finding orders".
 # bm25 is negative, and lowest for the best match. Its arguments weigh the columns.
 _QUERY: Final = """
     SELECT rowid, snippet(sections, 2, :mark, :mark, '…', 32)
     FROM sections WHERE sections MATCH :words
-    ORDER BY bm25(sections, 2, 6, 1)
+    ORDER BY heading = :text DESC, bm25(sections, 2, 6, 1)
         * CASE folder WHEN :folder THEN 1.5 WHEN 'releases' THEN 0.5 ELSE 1 END
     LIMIT :limit
 """
@@ -70,6 +71,7 @@ class ManualIndex:
             return []
         parameters = {
             "words": " OR ".join(phrases),
+            "text": text.strip(),
             "folder": folder,
             "mark": _MARK,
             "limit": _HITS_MAX,

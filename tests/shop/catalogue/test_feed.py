@@ -32,7 +32,7 @@ REQUEST_TIMEOUT = 3.0
 
 
 class CatalogueSink:
-    """A sink that applies events to its own copy, as ``docs/protocol.md`` specifies."""
+    """A sink that applies events to its own copy, as the manual specifies."""
 
     def __init__(self) -> None:
         self.writable = True

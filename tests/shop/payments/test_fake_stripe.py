@@ -1,4 +1,4 @@
-"""The fake Stripe takes the requests that docs/payments.md has owners make by hand."""
+"""The fake Stripe takes the requests that the manual has its readers make by hand."""
 
 from __future__ import annotations
 

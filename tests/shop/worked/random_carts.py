@@ -27,7 +27,7 @@ def rounded(exact):
 
 @dataclass(frozen=True)
 class Cart:
-    """A cart and a shop's terms, with the figures that docs/prices.md gives them.
+    """A cart and a shop's terms, with the figures that the manual gives them.
 
     :ivar rates: The rate of each tax class at the address; empty for an export.
     """

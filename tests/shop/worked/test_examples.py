@@ -1,7 +1,7 @@
 """Orders and refunds whose figures were worked out from the manual, not by the code.
 
 The comments show the arithmetic, in minor units. If an example fails, check it against
-docs/prices.md and docs/refunds.md; never copy the new result into it.
+the manual; never copy the new result into it.
 """
 
 from __future__ import annotations

@@ -166,9 +166,8 @@ def booted(machine: Machine, root: Path) -> Iterator[Server]:
 
 def check_out(target: Path) -> None:
     """Copy the files of a release into a folder."""
-    caches = shutil.ignore_patterns("__pycache__", "dropin.cache")
-    for name in RELEASED:
-        if (TOP / name).is_dir():
-            shutil.copytree(TOP / name, target / name, ignore=caches)
-        else:
-            shutil.copy(TOP / name, target)
+    # tar copies them, because the manual's text must not count as an input of the test.
+    caches = ("--exclude=__pycache__", "--exclude=dropin.cache")
+    archive = subprocess.check_output(["tar", "-c", *caches, *RELEASED], cwd=TOP)
+    target.mkdir(parents=True, exist_ok=True)
+    subprocess.run(["tar", "-x"], input=archive, cwd=target, check=True)

@@ -95,7 +95,7 @@ class Hosts:
             self.cluster.wait_until_listed(name, r"alive +(follower|leader)")
 
     def replace_a_by_d(self) -> None:
-        """Replace host a with host d as docs/members.md describes, through host b."""
+        """Replace host a with host d as the manual describes, through host b."""
         self.add("d")
         for name in self.replicas("a"):
             self._retry_command(f"remove-replica {name}", "removed")

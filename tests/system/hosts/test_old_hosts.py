@@ -154,7 +154,7 @@ def test_same_backup_twice(hosts: Hosts, first: int) -> None:
 def test_restore_beside_a_running_shop(hosts: Hosts) -> None:
     """Restoring one host of a running shop is refused or warned about.
 
-    If the operator goes ahead anyway, the steps in docs/members.md bring the shop back.
+    If the operator goes ahead anyway, the steps in the manual bring the shop back.
     """
     orders = sell(hosts, "ada")
     hosts.tool("backup", "--with-credentials", BACKUP)

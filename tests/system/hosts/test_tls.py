@@ -48,7 +48,7 @@ class TlsTests(SynchronousTestCase):
             cluster.stop()
 
     def test_authority_replaced(self) -> None:
-        """The three rounds of docs/certificates.md need no restart and lose no order.
+        """The manual's three rounds need no restart and lose no order.
 
         The test still restarts a replica after each step, because only new connections
         show that the hosts' files match.
