@@ -13,6 +13,7 @@ from urllib.parse import quote, urldefrag, urljoin
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from twisted.internet.defer import Deferred
 
 from cartnet.base.resources import resource
 from cartnet.web.manual.contents import FOLDERS, load_pages
@@ -170,3 +171,23 @@ def test_markdown_is_read_as_on_github():
     page = render(text, "docs/README.md")
     assert [each.anchor for each in page.sections] == ["mail--more", "twice", "twice-1"]
     assert "<p>a\nb &lt;i&gt;</p>" in page.html
+
+
+def test_requests_for_the_openapi_document_take_one_thread_at_a_time(tmp_path, request):
+    console = ConsoleHarness(asset_folder(tmp_path / "assets"))
+    request.addfinalizer(console.stop)
+    threads = []
+
+    def in_thread(_):
+        threads.append(Deferred())
+        return threads[-1]
+
+    console.site._api._in_thread = in_thread
+    connections = [console.connect() for _ in range(3)]
+    for connection in connections:
+        connection.send("GET", "/api/v1/openapi.json")
+
+    for connection in connections:
+        assert len(threads) == 1
+        threads.pop().callback(b"{}")
+        assert connection.read_response().status == 200

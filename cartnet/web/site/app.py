@@ -10,7 +10,7 @@ from urllib.parse import quote, unquote, unquote_to_bytes
 
 import msgspec
 from klein import Klein
-from twisted.internet.defer import Deferred, ensureDeferred, fail, succeed
+from twisted.internet.defer import Deferred, DeferredLock, ensureDeferred, fail, succeed
 from twisted.python.failure import Failure
 from werkzeug.exceptions import HTTPException, MethodNotAllowed
 
@@ -137,6 +137,7 @@ class HttpApp:
         self._assets = assets = AssetHandlers(pages, self._files, settings)
         self._clock = environment.clock
         self._in_thread = environment.in_thread
+        self._openapi_lock = DeferredLock()
         self._logger = logger
         self._literal_routes: dict[tuple[bytes, bytes], _Handler] = {}
         self._app = app = Klein()
@@ -529,7 +530,10 @@ class HttpApp:
         self, request: HttpRequest, _: Mapping[str, str]
     ) -> bytes:
         encode = partial(_encode_openapi, secure=request.isSecure())
-        return respond(request, await self._in_thread(encode))
+        # Without the lock, each request would build the document in a thread of its
+        # own until the first one had finished.
+        async with self._openapi_lock:
+            return respond(request, await self._in_thread(encode))
 
 
 def _timeout_error() -> ApiError:
