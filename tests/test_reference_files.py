@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 import json
 import re
+from itertools import product
 from types import ModuleType
 
 import pytest
@@ -58,14 +59,22 @@ def test_the_reader_finds_all_its_columns_by_their_titles(reader: ModuleType) ->
 
 def test_redirects() -> None:
     assert explained(redirect_table) == set(redirects._TITLES)
-    for title, [pattern] in files.REDIRECT_TITLES.items():
-        assert re.fullmatch(pattern, title.lower())
+    sources, targets = ((main, *more) for main, more in files.REDIRECT_TITLES.items())
+    for source, target in product(sources, targets):
+        titles = [target.lower(), source.lower()]
+        assert redirect_table._titled_columns(titles) == (1, 0)
 
 
 def test_tracking_numbers() -> None:
     assert explained(shipment_rows) == set(files.TRACKING_TITLES)
-    for title, patterns in files.TRACKING_TITLES.items():
-        assert re.fullmatch("|".join(patterns), shipment_rows._simplify(title))
+    columns = (
+        *shipment_rows._TITLES,
+        shipment_rows._NAME_TITLES,
+        shipment_rows._POSTCODE_TITLES,
+    )
+    for main, patterns in zip(files.TRACKING_TITLES, columns, strict=True):
+        for title in (main, *files.TRACKING_TITLES[main]):
+            assert re.fullmatch("|".join(patterns), shipment_rows._simplify(title))
 
 
 def test_addresses_for_labels() -> None:

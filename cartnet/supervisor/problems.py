@@ -73,7 +73,7 @@ KINDS: Final = {
     "disk": Kind(
         "a disk is filling up",
         "Delete files or enlarge the disk. A replica stops when the disk of its data "
-        "is full.",
+        f"is full. See {cite_manual('operator/monitoring', 'A full disk')}.",
     ),
     "log": Kind(
         "the logs cannot be written",

@@ -135,7 +135,7 @@ def format_errors(codes: Iterable[Code]) -> str:
 
 def format_numbers(text: str) -> str:
     """Make the long numbers in a text easier to read."""
-    text = text.replace(str(2**53), "2^53")
+    text = text.replace(str(2**53), "2^53").replace(str(10**15), "10^15")
     return re.sub(r"\b\d{5,}\b", lambda number: f"{int(number[0]):,}", text)
 
 

@@ -10,6 +10,8 @@ from typing import Final
 from zoneinfo import ZoneInfo
 
 from cartnet.importer.fields.columns import column_names, known_platforms, labels
+from cartnet.importer.products.prices import reader as prices
+from cartnet.importer.products.values import descriptions, taxes
 from cartnet.importer.uploads import (
     discount_columns,
     discount_rows,
@@ -19,13 +21,12 @@ from cartnet.importer.uploads import (
     tax_rows,
 )
 from cartnet.shop.api import audit
+from cartnet.shop.redirects import listings, paths
 from cartnet.web.feeds import google
 from cartnet.web.files import (
     books_export,
-    catalogue,
     order_rows,
     order_totals,
-    redirects,
     shipment_export,
 )
 from tests.reference import format_table
@@ -36,14 +37,18 @@ TOTALS: Final = {
     name: (*file.titles, *order_totals._FIGURES)
     for name, file in order_totals.TOTALS_FILES.items()
 }
+
+# These files' readers match titles with regular expressions. The page shows examples
+# instead, which a test gives to those expressions.
 TRACKING_TITLES: Final = {
-    **dict(zip(("Order ID", "Tracking Number"), shipment_rows._TITLES, strict=True)),
-    "Recipient": shipment_rows._NAME_TITLES,
-    "Postcode": shipment_rows._POSTCODE_TITLES,
+    "Order ID": ("Channel reference", "Sendungsreferenz", "Order number", "Order"),
+    "Tracking Number": ("Sendungsnummer", "Tracking"),
+    "Recipient": ("Receiver", "Consignee", "Ship To Name", "Empfänger", "Buyer Name"),
+    "Postcode": ("Zip", "Postal Code", "Ship To Zip", "Delivery Postcode", "PLZ"),
 }
 REDIRECT_TITLES: Final = {
-    "Redirect from": [redirect_table._SOURCE_TITLE.pattern],
-    "Redirect to": [redirect_table._TARGET_TITLE.pattern],
+    "Redirect from": ("From", "Path", "URL", "Source", "Old URL", "Alte Adresse"),
+    "Redirect to": ("To", "Target", "Destination", "New URL", "Neue Adresse"),
 }
 
 _INTRODUCTION: Final = """\
@@ -72,14 +77,17 @@ def read_order_header() -> list[str]:
 
 def _describe_imports() -> Iterator[str]:
     yield _section("## Catalogue", column_names, "FIELDS")
-    yield read_passage(catalogue).to_markdown()
+    yield _section("### Prices", prices)
+    yield _section("### Descriptions", descriptions)
+    yield _section("### Tax classes and untaxed products", taxes)
     yield _section("### The product form's labels", labels)
     yield "### The catalogue's export"
     yield _format_header("The export", column_names.EXPORTED_FIELDS)
     yield read_passage(column_names, "EXPORTED_FIELDS").to_markdown()
     yield _section(f"## Platforms\n\n{_PLATFORMS}", known_platforms, "PLATFORMS")
     yield _section("## Redirects", redirect_table)
-    yield _section("### Addresses that redirect by themselves", redirects)
+    yield _section("### Addresses that redirect by themselves", paths)
+    yield read_passage(listings).to_markdown()
     yield _section("## Discount codes", discount_columns)
     yield read_passage(discount_tables).to_markdown()
     yield _section("### Skipped codes", discount_rows)
@@ -126,7 +134,7 @@ def _describe_titles() -> Iterator[str]:
         yield "Case, spaces, hyphens and underscores make no difference."
         yield _format_titles(by_column)
     yield "### Titles for tracking numbers and redirects"
-    yield "These are regular expressions, in which `|` separates alternatives."
+    yield "These are examples of further titles. Case makes no difference."
     yield _format_titles({**TRACKING_TITLES, **REDIRECT_TITLES})
 
 

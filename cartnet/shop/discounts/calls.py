@@ -95,6 +95,7 @@ class PutDiscountArgs(SelectionArgs, frozen=True):
     :ivar ends_at: The time at which the code is no longer valid.
     :ivar uses: The most orders that can use the code.
     :ivar shipping_methods: Limits free shipping to these methods.
+    :ivar once_per_customer: Limits the code to one use for each email address.
     :ivar if_absent: Fails with ``conflict`` if the code already exists.
     :ivar exclude_reduced: Leaves out reduced items, including those in a sale.
     """

@@ -19,7 +19,14 @@ Sort = Literal["number", "placed_at", "modified_at"]
 
 
 class PageOrdersArgs(Arguments, frozen=True):
-    """Selects a page of orders. Periods include their start, but not their end."""
+    """Selects a page of orders. Periods include their start, but not their end.
+
+    :ivar exclude: The orders to leave out.
+    :ivar text: A text to search for, as in ``find_orders``.
+    :ivar since: The start of the period in which the orders were placed.
+    :ivar until: The end of the period in which the orders were placed.
+    :ivar offset: The number of matching orders to skip.
+    """
 
     statuses: Annotated[tuple[Status, ...], at_most(6, "statuses")] = ()
     numbers: OrderNumbers = ()

@@ -2,6 +2,17 @@
 
 An address leads to the category with that whole path, or else to the only one with that
 name. Case, accents, punctuation, a language prefix and a page number are ignored.
+
+For the manual:
+
+The addresses of product lists redirect by themselves, unless you have stored a redirect
+for them:
+
+- ``/collections``, ``/collections/all`` and ``/shop/`` lead to all products.
+- ``/collections/NAME`` leads to the category, also with a tag after it.
+- ``/product-category/PARENT/NAME/`` and ``/shop/PARENT/NAME/`` lead to the category,
+  with any number of parents. WooCommerce's German, Dutch, French, Spanish, Italian and
+  Portuguese forms work too, such as ``/produkt-kategorie/`` and ``/boutique/``.
 """
 
 from __future__ import annotations

@@ -5,6 +5,22 @@ in an address, such as ``red-mug`` in ``/products/red-mug``.
 
 No state machine may use this module, because the Unicode tables differ between Python
 versions.
+
+For the manual:
+
+A product's old address needs no row if it has one of these forms, and the imported
+product file had the address or its ``handle``. A stored redirect takes precedence over
+the last four forms.
+
+- Shopify: ``/products/HANDLE``, ``/collections/ANY/products/HANDLE``.
+- WooCommerce: ``/product/SLUG/``, also with ``produkt``, ``produit``, ``producto``,
+  ``prodotto`` or ``produto``.
+- WooCommerce, Odoo: ``/shop/SLUG/``, ``/shop/ANY/SLUG/``.
+- Squarespace 7.1: ``/PAGE/p/SLUG``.
+- Wix: ``/product-page/SLUG``.
+- PrestaShop: ``/ID-SLUG.html``, also with a category, a variant's number or a barcode.
+
+Magento's ``/SLUG.html`` and BigCommerce's ``/SLUG/`` do need rows.
 """
 
 from __future__ import annotations

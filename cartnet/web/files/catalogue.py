@@ -1,49 +1,6 @@
 """``/api/v1/catalogue``: imports and exports the catalogue as a spreadsheet.
 
 The spreadsheet modules take several MiB, so they are imported on first use.
-
-For the manual:
-
-.. rubric:: Prices
-
-``859`` can mean 8.59 or 859.00. If a file could be read either way, the report shows
-two of the resulting prices for you to check. In a currency with two decimals, these
-rules apply:
-
-- If the column is titled ``price`` and has only whole numbers, they are cents: ``859``
-  is 8.59. In a workbook, this applies only to a title in lower case.
-- If any value in the column has a separator, as in ``8,59``, then ``180`` is 180.00. It
-  is also 180.00 under any other title, and in a recognised platform's export.
-- ``1.279`` is 1279.00, because exactly three digits follow a single separator. If other
-  prices use that separator as their decimal point, it is 1.28.
-- ``compare_at_price`` and ``sale_price`` are read in the same unit as ``price``, unless
-  one of their own values has a separator.
-- ``12,50 €/St.``, ``12=50`` and ``12:50`` are 12.50.
-- A price with a remark, such as ``7.90/kg`` or ``9.90 + VAT``, is imported with a
-  warning. It is not imported if the remark changes the number's meaning, as in ``5k``,
-  ``5%`` or the date ``Dez 99``. A row whose price is ``on request`` is left out.
-
-The import never converts currencies. It finds the file's currency in the price column's
-title, in its cells or in a ``Currency`` column, and prefers prices in the shop's
-currency. Rows in another currency are errors. To use their amounts unconverted, choose
-the price column yourself, as in ``--columns 'price=Price USD'``.
-
-.. rubric:: Descriptions
-
-A ``Short description`` is put before the long one, unless the long one starts with it.
-In product feeds and the exports of WooCommerce, Wix, Etsy, eBay, PrestaShop, Ecwid and
-BigCommerce, attributes that make no variants follow as lines such as
-``Allergens: Sulphites``.
-
-- Attributes that WooCommerce hid from customers are left out, like BigCommerce's custom
-  fields that begin with ``__``. So are Magento's attributes and Shopify's metafields,
-  because the file does not say whether customers saw them.
-- If a row has attributes but no description, only a new item gets them, so that your
-  own text stays.
-- If the result is too long, the text is shortened before the attributes are, and the
-  report says so.
-- If you choose the description's column yourself, no short description or attribute is
-  added.
 """
 
 from __future__ import annotations

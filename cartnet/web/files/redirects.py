@@ -1,28 +1,4 @@
-"""``/api/v1/redirects.csv``: uploads and downloads the redirects as a table.
-
-For the manual:
-
-A product's old address needs no row if it has one of these forms, and the imported
-product file had the address or its ``handle``. A stored redirect takes precedence over
-the last four forms.
-
-- Shopify: ``/products/HANDLE``, ``/collections/ANY/products/HANDLE``.
-- WooCommerce: ``/product/SLUG/``, also with ``produkt``, ``produit``, ``producto``,
-  ``prodotto`` or ``produto``.
-- WooCommerce, Odoo: ``/shop/SLUG/``, ``/shop/ANY/SLUG/``.
-- Squarespace 7.1: ``/PAGE/p/SLUG``.
-- Wix: ``/product-page/SLUG``.
-- PrestaShop: ``/ID-SLUG.html``, also with a category, a variant's number or a barcode.
-
-Magento's ``/SLUG.html`` and BigCommerce's ``/SLUG/`` do need rows. The addresses of
-product lists redirect by themselves, unless you have stored a redirect for them:
-
-- ``/collections``, ``/collections/all`` and ``/shop/`` lead to all products.
-- ``/collections/NAME`` leads to the category, also with a tag after it.
-- ``/product-category/PARENT/NAME/`` and ``/shop/PARENT/NAME/`` lead to the category,
-  with any number of parents. WooCommerce's German, Dutch, French, Spanish, Italian and
-  Portuguese forms work too, such as ``/produkt-kategorie/`` and ``/boutique/``.
-"""
+"""``/api/v1/redirects.csv``: uploads and downloads the redirects as a table."""
 
 from __future__ import annotations
 

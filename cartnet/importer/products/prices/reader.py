@@ -1,4 +1,29 @@
-"""Reads the prices of one sheet, and collects the warnings about them."""
+"""Reads the prices of one sheet, and collects the warnings about them.
+
+For the manual:
+
+``859`` can mean 8.59 or 859.00. If a file could be read either way, the report shows
+two of the resulting prices for you to check. In a currency with two decimals, these
+rules apply:
+
+- If the column is titled ``price`` and has only whole numbers, they are cents: ``859``
+  is 8.59. In a workbook, this applies only to a title in lower case.
+- If any value in the column has a separator, as in ``8,59``, then ``180`` is 180.00. It
+  is also 180.00 under any other title, and in a recognised platform's export.
+- ``1.279`` is 1279.00, because exactly three digits follow a single separator. If other
+  prices use that separator as their decimal point, it is 1.28.
+- ``compare_at_price`` and ``sale_price`` are read in the same unit as ``price``, unless
+  one of their own values has a separator.
+- ``12,50 €/St.``, ``12=50`` and ``12:50`` are 12.50.
+- A price with a remark, such as ``7.90/kg`` or ``9.90 + VAT``, is imported with a
+  warning. It is not imported if the remark changes the number's meaning, as in ``5k``,
+  ``5%`` or the date ``Dez 99``. A row whose price is ``on request`` is left out.
+
+The import never converts currencies. It finds the file's currency in the price column's
+title, in its cells or in a ``Currency`` column, and prefers prices in the shop's
+currency. Rows in another currency are errors. To use their amounts unconverted, choose
+the price column yourself, as in ``--columns 'price=Price USD'``.
+"""
 
 from __future__ import annotations
 

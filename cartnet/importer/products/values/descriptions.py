@@ -1,4 +1,22 @@
-"""Reads an item's description, as plain text and as Markdown."""
+"""Reads an item's description, as plain text and as Markdown.
+
+For the manual:
+
+A ``Short description`` is put before the long one, unless the long one starts with it.
+In product feeds and the exports of WooCommerce, Wix, Etsy, eBay, PrestaShop, Ecwid and
+BigCommerce, attributes that make no variants follow as lines such as
+``Allergens: Sulphites``.
+
+- Attributes that WooCommerce hid from customers are left out, like BigCommerce's custom
+  fields that begin with ``__``. So are Magento's attributes and Shopify's metafields,
+  because the file does not say whether customers saw them.
+- If a row has attributes but no description, only a new item gets them, so that your
+  own text stays.
+- If the result is too long, the text is shortened before the attributes are, and the
+  report says so.
+- If you choose the description's column yourself, no short description or attribute is
+  added.
+"""
 
 from __future__ import annotations
 

@@ -1,10 +1,16 @@
 """Reads an item's tax rate and its tax class.
 
-Untaxed items of Shopify and WooCommerce get a rate of 0%. Those of other platforms do
-so only if they have no rate or class yet, and those platforms' other classes count only
-if the shop has a rate for them. A class without a rate never replaces an item's class.
-``reduced-rate`` becomes ``reduced``, unless the shop has the former. An empty cell,
-``taxable`` and ``TRUE`` change nothing.
+For the manual:
+
+A platform's export may mark a product as untaxed, or give it a tax class.
+
+- Untaxed products from Shopify and WooCommerce get a rate of 0%. Those from other
+  platforms get it only if you have not given them a rate or a class.
+- WooCommerce's tax classes are kept, and each needs a rate in the settings. Its
+  ``reduced-rate`` becomes ``reduced``, unless the shop has a class ``reduced-rate``.
+  Other platforms' classes are used only if the shop has a rate for them.
+- If the file's class has no rate, a product that already has a class keeps it.
+- A cell that is empty, or says ``taxable`` or ``TRUE``, changes nothing.
 """
 
 from __future__ import annotations
