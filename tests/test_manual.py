@@ -146,6 +146,7 @@ def test_search_answers_a_question_from_the_readers_folder(get):
     assert found[0] == "owner/refunds#exchange-a-product"
     assert search(get, "find_orders")[0] == "reference/calls-orders#find_orders"
     assert search(get, "refunds", "integrator")[0].startswith("integrator/")
+    assert search(get, "free shipping", "owner")[0] == "owner/shipping-and-tax#shipping"
     assert search(get, "xyzzy") == []
 
 

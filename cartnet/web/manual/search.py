@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import sqlite3
 import weakref
+from itertools import pairwise
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 if TYPE_CHECKING:
@@ -65,18 +66,21 @@ class ManualIndex:
 
     def search(self, text: str, folder: str) -> list[Hit]:
         """Return the sections that best match some words, preferring one folder's."""
-        words = dict.fromkeys(re.findall(r"\w+(?:[.-]\w+)*", text.lower()))
-        phrases = [f'"{word}"' for word in words if not _COMMON_WORD.fullmatch(word)]
-        if not phrases:
+        typed = re.findall(r"\w+(?:[.-]\w+)*", text.lower())
+        words = [word for word in typed if not _COMMON_WORD.fullmatch(word)]
+        if not words:
             return []
+        # The pairs favour a section in which the words stand together.
+        phrases = dict.fromkeys([*words, *map(" ".join, pairwise(words))])
         parameters = {
-            "words": " OR ".join(phrases),
+            "words": " OR ".join(f'"{phrase}"' for phrase in phrases),
             "text": text.strip(),
             "folder": folder,
             "mark": _MARK,
             "limit": _HITS_MAX,
         }
-        return [
-            Hit(*self._sections[number - 1], excerpt.split(_MARK))
-            for number, excerpt in self._database.execute(_QUERY, parameters)
-        ]
+        hits = []
+        for number, excerpt in self._database.execute(_QUERY, parameters):
+            page, section = self._sections[number - 1]
+            hits.append(Hit(page, section, excerpt.split(_MARK)))
+        return hits
