@@ -390,7 +390,7 @@ def test_previews_name_options_once(browsers, shop):
     shop.put_item("CAP", "Cap, blue, M", options={"Size": "M", "Colour": "Blue"})
     page = open_page(browsers, shop, "items")
     row(page, "CAP").get_by_role("checkbox").check()
-    page.get_by_role("button", name="Hide").last.click()
+    in_more_menu(page, "Hide").click()
     expect(page.locator(".affected-items tbody")).to_have_text("Cap, blue, M")
 
 
