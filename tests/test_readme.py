@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from functools import cache
 from pathlib import Path
+from textwrap import indent
 
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
@@ -15,6 +16,7 @@ from cartnet.shop.assembly.definitions import CALL_TABLE, decode_arguments
 from cartnet.web.manual.markdown import render
 from tests.released import LATEST
 from tests.repository import TOP
+from tests.system.deployment.servers import blocks
 
 TOP_PAGES = ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md")
 MANUAL = sorted((TOP / "docs").rglob("*.md"))
@@ -88,6 +90,13 @@ class ReadmeTests(SynchronousTestCase):
         named = re.findall(r"(?:cartnet|before)-(\d+\.\d+\.\d+)", text)
         self.assertEqual(named.pop(-2), LATEST)
         self.assertEqual(set(named), {cartnet.__version__})
+
+    def test_repeated_installation(self) -> None:
+        """The pages that repeat the guide's installation have its tested commands."""
+        [commands] = blocks("Installing")
+        for name in ("cluster.md", "restoring.md"):
+            text = (TOP / "docs/operator" / name).read_text("utf-8")
+            self.assertIn(indent(commands, "   "), text)
 
     def test_changelog(self) -> None:
         """The changelog begins with the package's version."""
