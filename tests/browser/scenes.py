@@ -90,7 +90,8 @@ def shopper(
         log_in(page, user)
         page.goto(path)
         page.locator(ready).first.wait_for()
-        page.get_by_role("link", name=f"Account of {user}").wait_for()
+        # The checkout hides this link.
+        page.get_by_label(f"Account of {user}").wait_for(state="attached")
         if cart:
             page.locator(".cart-line").first.wait_for(state="attached")
         if then is not None:

@@ -251,7 +251,7 @@ def test_the_history_says_how_staff_entered_an_order(browsers, shop):
     history = region(page, "History")
     for text in ("Entered by staff", "operator", "Paid: Cash", "Handed over", "5.00"):
         expect(history).to_contain_text(text)
-    expect(region(page, "Payment")).to_contain_text("Cash€5.00Refund")
+    expect(region(page, "Payment")).to_have_text("PaymentCash€5.00")
     assert violations(page) == []
 
     history.get_by_role("link").click()

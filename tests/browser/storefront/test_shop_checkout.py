@@ -442,7 +442,7 @@ def test_reload_without_a_majority_resumes_the_checkout(
     page.locator("#confirm").click()
     expect(page.locator("#waiting, #unknown")).to_be_visible()
     page.reload()
-    expect(page.get_by_role("link", name=f"Account of {user}")).to_be_visible()
+    expect(page.get_by_label(f"Account of {user}")).to_be_attached()
     expect(page.locator("#unknown")).to_contain_text("Your order was submitted")
     expect(page.locator("#connection")).to_have_text("Slower than usual")
     for name in killed:
