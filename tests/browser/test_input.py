@@ -229,7 +229,7 @@ def test_customer_fields_on_the_operator_page(
     user = shop.create_account("ann")
     page = open_page(browsers, shop, "people")
     enter(page.get_by_role("searchbox"), f" ＡNN{user[3:]} ")
-    page.get_by_role("button", name=re.compile("email", re.IGNORECASE)).click()
+    in_more_menu(page, "email").click()
     enter(page.get_by_role("textbox", name="Email"), "ａｎｎ@example.org")
     expect(page.get_by_text("Email address changed.").first).to_be_visible()
     account = shop.operator.call("get_account", {"user": user})

@@ -5,6 +5,7 @@ from __future__ import annotations
 from playwright.sync_api import expect
 
 from tests.browser.browsers import violations
+from tests.browser.keyboard import press
 from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import open_page
 
@@ -18,7 +19,7 @@ def open_orders(browsers, shop):
 def test_keyboard(browsers, shop):
     page, button, menu = open_orders(browsers, shop)
     actions = menu.locator("> :visible")
-    button.press("Enter")
+    press(button, "Enter")
     expect(button).to_have_attribute("aria-expanded", "true")
     assert violations(page) == []
     for key, action in (
@@ -39,7 +40,7 @@ def test_keyboard(browsers, shop):
 
 def test_dialog_returns_the_focus_to_the_menus_button(browsers, shop):
     page, button, menu = open_orders(browsers, shop)
-    in_more_menu(page, "Export").press("Enter")
+    press(in_more_menu(page, "Export"), "Enter")
     expect(page.get_by_role("dialog")).to_be_visible()
     expect(menu).to_be_hidden()
     page.keyboard.press("Escape")

@@ -3,6 +3,7 @@
 from playwright.sync_api import expect
 
 from tests.browser.busy_shop import open_busy_shop
+from tests.browser.keyboard import press
 from tests.browser.operator_page import open_page
 
 
@@ -23,6 +24,6 @@ def test_a_list_with_every_warning(chromium, tmp_path):
 
         expect(page.locator(".compact .todo")).to_have_count(4)
         expect(page.get_by_role("link", name="Refund due 2")).to_be_visible()
-        page.get_by_role("link", name="New order").press("Tab")
+        press(page.get_by_role("link", name="New order"), "Tab")
         expect(page.get_by_role("button", name="More", exact=True)).to_be_focused()
         expect(page.locator("tr[data-order]").nth(2)).to_be_in_viewport(ratio=1)

@@ -20,7 +20,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
-from tests.browser.keyboard import focus
+from tests.browser.keyboard import focus, press
 from tests.browser.shops import (
     BERLIN,
     EMAIL,
@@ -174,7 +174,7 @@ def test_lower_quantity_asks_which_text_stays(browsers: Browsers) -> None:
     expect(units).to_have_value("3")
 
     units.fill("2")
-    units.press("Enter")
+    press(units, "Enter")
     click(page, "Decrease quantity of Ann")
     click(page, "Increase quantity of Cy")
     click(page, "Save")
