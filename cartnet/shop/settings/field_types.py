@@ -33,6 +33,12 @@ MENU_LINKS_MAX: Final = 8
 SOCIAL_LINKS_MAX: Final = 8
 """The most links to social networks in the footer."""
 
+FILTER_OPTIONS_MAX: Final = 4
+"""The most options, such as size and colour, that the storefront has filters for."""
+
+SWATCHES_MAX: Final = 100
+"""The most colour swatches in the settings."""
+
 ACCOUNT_HOLDER_CHARACTERS_MAX: Final = 70
 """The longest name of a bank account's holder, as in a SEPA transfer."""
 
@@ -166,6 +172,22 @@ LanguageTag = Annotated[
 ]
 Colour = Annotated[
     str, Meta(pattern=r"\A#[0-9A-Fa-f]{6}\Z", description="a colour, such as #1a7f5a")
+]
+FilterName = Annotated[
+    str,
+    Meta(
+        pattern=r"\A(?=\s*\S)[^:\x00-\x1f\x7f-\x9f]{1,100}\Z",
+        description="an option's name of 1 to 100 characters without a colon, such as"
+        " Size",
+    ),
+]
+FilterNames = Annotated[tuple[FilterName, ...], at_most(FILTER_OPTIONS_MAX, "options")]
+SwatchValue = Annotated[
+    str,
+    Meta(
+        pattern=r"\A(?=\s*\S)[^\x00-\x1f\x7f-\x9f]{1,100}\Z",
+        description="an option's value of 1 to 100 characters, such as Navy",
+    ),
 ]
 CheckoutField = Annotated[
     str,

@@ -48,6 +48,7 @@ from cartnet.shop.settings.field_types import (
     SHIPPING_METHODS_MAX,
     SHOP_PAGES_MAX,
     SOCIAL_LINKS_MAX,
+    SWATCHES_MAX,
     TAX_RATES_MAX,
     AccountHolder,
     CheckoutFields,
@@ -55,6 +56,7 @@ from cartnet.shop.settings.field_types import (
     CurrencyCode,
     Decimals,
     Destinations,
+    FilterNames,
     InvoiceAt,
     InvoiceYears,
     LanguageTag,
@@ -71,6 +73,7 @@ from cartnet.shop.settings.field_types import (
     ShippingMethodIds,
     ShopPath,
     StripeMethods,
+    SwatchValue,
     TaxClass,
     Text,
     TimeZone,
@@ -97,6 +100,9 @@ _PAYMENT_METHOD_IDS: Final = get_args(PaymentMethodId)
 PaymentId = Annotated[
     PaymentMethodId, Meta(description=f"one of {', '.join(_PAYMENT_METHOD_IDS)}")
 ]
+
+MailKind = Literal["unpaid", "confirmed", "shipped", "ready", "cancelled", "refunded"]
+"""The name of a field of :class:`MailTexts`."""
 
 
 @dataclass(frozen=True)
@@ -127,6 +133,38 @@ class MenuLink(msgspec.Struct, frozen=True):
 
     label: str
     path: str
+
+
+class Swatch(msgspec.Struct, frozen=True):
+    """A coloured dot that the storefront draws beside a value of an option.
+
+    :ivar value: The option's value, such as ``Navy``. Case and accents are ignored.
+    :ivar colour: The dot's colour, as ``#rrggbb``.
+    """
+
+    value: str
+    colour: str
+
+
+class MailTexts(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The owner's plain text for each kind of email about an order.
+
+    :ivar unpaid: For a request to pay, and an extended deadline, unless the customer
+        pays through Stripe.
+    :ivar confirmed: For the confirmation of an order or a pre-order.
+    :ivar shipped: For the email about each parcel.
+    :ivar ready: For an order that is ready to collect.
+    :ivar cancelled: For an order that was cancelled or not paid in time, but not for a
+        return.
+    :ivar refunded: For a full or partial refund.
+    """
+
+    unpaid: str | None = None
+    confirmed: str | None = None
+    shipped: str | None = None
+    ready: str | None = None
+    cancelled: str | None = None
+    refunded: str | None = None
 
 
 class TaxRate(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -226,6 +264,28 @@ class MenuLinkArgs(Arguments, frozen=True):
     path: ShopPath
 
 
+class SwatchArgs(Arguments, frozen=True):
+    """An entry of the setting ``swatches``."""
+
+    described_by = (Swatch,)
+
+    value: SwatchValue
+    colour: Colour
+
+
+class MailTextsArgs(Arguments, frozen=True):
+    """The setting ``mail_texts``. A text that you omit is removed."""
+
+    described_by = (MailTexts,)
+
+    unpaid: Text | None = None
+    confirmed: Text | None = None
+    shipped: Text | None = None
+    ready: Text | None = None
+    cancelled: Text | None = None
+    refunded: Text | None = None
+
+
 class TaxRateArgs(Arguments, frozen=True):
     """An entry of the setting ``tax_rates``.
 
@@ -277,6 +337,7 @@ class PaymentMethodArgs(Arguments, frozen=True):
 Pages = Annotated[tuple[PageArgs, ...], at_most(SHOP_PAGES_MAX, "pages")]
 Menu = Annotated[tuple[MenuLinkArgs, ...], at_most(MENU_LINKS_MAX, "links")]
 SocialLinks = Annotated[tuple[SocialLinkArgs, ...], at_most(SOCIAL_LINKS_MAX, "links")]
+Swatches = Annotated[tuple[SwatchArgs, ...], at_most(SWATCHES_MAX, "swatches")]
 TaxRates = Annotated[tuple[TaxRateArgs, ...], at_most(TAX_RATES_MAX, "tax rates")]
 ShippingMethods = Annotated[
     tuple[ShippingMethodArgs, ...], at_most(SHIPPING_METHODS_MAX, "shipping methods")
@@ -396,6 +457,13 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar account_holder: The payee in a transfer's QR code: the name that the bank has
         for ``iban``. The ``instructions`` of the method ``bank_transfer`` must contain
         it.
+    :ivar filter_options: The names of the options, such as ``Size``, by which shoppers
+        can filter lists of products. The filters appear in this order.
+    :ivar swatches: The colours that filters and products' pages show beside the values
+        of options.
+    :ivar mail_texts: Plain text to add to customers' emails about their orders. It
+        follows cartnet's own sentences, and has no placeholders. A change replaces all
+        the texts, and is reported to the owner, as a text could name a bank account.
     """
 
     version: int = 0
@@ -471,6 +539,13 @@ class Settings(msgspec.Struct, frozen=True):
     account_holder: Annotated[
         str | None, Accepts(AccountHolder), Since(versions.V11)
     ] = None
+    filter_options: Annotated[
+        tuple[str, ...], Accepts(FilterNames), Since(versions.V12)
+    ] = ()
+    swatches: Annotated[tuple[Swatch, ...], Accepts(Swatches), Since(versions.V12)] = ()
+    mail_texts: Annotated[MailTexts, Accepts(MailTextsArgs), Since(versions.V12)] = (
+        MailTexts()
+    )
 
     @property
     def seller(self) -> Seller:

@@ -36,7 +36,12 @@ from cartnet.shop.settings.model import (
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable, Mapping
 
-    from cartnet.shop.settings.model import PaymentMethod, ShippingMethod, TaxRate
+    from cartnet.shop.settings.model import (
+        PaymentMethod,
+        ShippingMethod,
+        Swatch,
+        TaxRate,
+    )
 
 BANK_TRANSFER_DAYS_DEFAULT: Final = 14
 """The default time allowed for paying by bank transfer."""
@@ -57,8 +62,11 @@ def apply_changes(
     _check_language(settings.language)
     _check_pages(settings)
     _reject_duplicates("ask.{}", settings.ask, "is listed twice")
+    names = map(str.casefold, settings.filter_options)
+    _reject_duplicates("filter_options.{}", names, "is listed twice")
     settings = replace(
         settings,
+        swatches=_swatches(settings),
         accent=settings.accent and settings.accent.lower(),
         tax=settings.tax and _flat_rate(settings.tax),
         tax_rates=_tax_rates(settings),
@@ -152,6 +160,13 @@ def _check_pages(settings: Settings) -> None:
             "accept",
             f"must be the name of one of the pages, not {quote_value(settings.accept)}",
         )
+
+
+def _swatches(settings: Settings) -> tuple[Swatch, ...]:
+    swatches = settings.swatches
+    values = [each.value.casefold() for each in swatches]
+    _reject_duplicates("swatches.{}.value", values, "already has a colour")
+    return tuple(replace(each, colour=each.colour.lower()) for each in swatches)
 
 
 def _with_home(settings: Settings) -> Settings:
