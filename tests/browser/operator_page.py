@@ -30,7 +30,8 @@ SHOP_VIEWS = (
 SETTINGS_VIEWS = tuple(
     f"settings?show={name}"
     for group in (
-        ("details", "brand", "home", "menu", "footer", "language", "email"),
+        ("details", "brand", "home", "menu", "filters", "footer", "language"),
+        ("email", "email-texts"),
         ("currency", "payment", "checkout", "shipping", "tax", "stock"),
         ("invoices", "legal", "withdrawal", "reductions"),
     )

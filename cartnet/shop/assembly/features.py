@@ -61,6 +61,7 @@ from cartnet.shop.notifications.jobs import (
     make_notice_job,
     make_notification_job,
 )
+from cartnet.shop.notifications.mails.mail_preview import MailPreviewRoutes
 from cartnet.shop.notifications.sending.mail_check_handler import MailCheckHandler
 from cartnet.shop.order_index import indexer as order_indexer
 from cartnet.shop.order_index import machine as order_index_machine
@@ -428,6 +429,9 @@ FEATURES: Final = (
         in_inventory=lambda i: (
             SubscriberHandlers(i.dispatcher),
             MailCheckHandler(i.dispatcher, i.mail_checker),
+        ),
+        in_router=lambda r: MailPreviewRoutes(
+            r.routes, r.settings, r.environment.clock
         ),
         jobs=[make_document_job],
         outside_jobs=[make_notification_job, make_notice_job],

@@ -15,10 +15,13 @@ from cartnet.shop.machines import owner_notices
 from cartnet.shop.notifications import document_rules
 from cartnet.shop.notifications.results import (
     MailCheck,
+    MailPreview,
     Receivers,
     Recipient,
     UndeliveredMails,
 )
+from cartnet.shop.settings.field_types import Text
+from cartnet.shop.settings.model import MailTextKey
 
 
 class ResumeSubscriberArgs(Arguments, frozen=True):
@@ -45,6 +48,17 @@ class SendTestMailArgs(Arguments, frozen=True):
 
     def __post_init__(self) -> None:
         check_email("to", self.to)
+
+
+class PreviewMailArgs(Arguments, frozen=True):
+    """The arguments of ``preview_mail``.
+
+    :ivar kind: The kind of email, which is a key of the setting ``mail_texts``.
+    :ivar text: The text to show in place of the saved one.
+    """
+
+    kind: MailTextKey
+    text: Text = ""
 
 
 class ReadRecipientArgs(Arguments, frozen=True):
@@ -134,6 +148,18 @@ SEND_TEST_MAIL: Final = Call(
     audit="staff",
 )
 
+PREVIEW_MAIL: Final = Call(
+    "preview_mail",
+    PreviewMailArgs,
+    "staff",
+    "Show a text for `mail_texts` in an email about a made-up order. Nothing is saved"
+    " or sent",
+    MailPreview,
+    http="POST /mail/preview",
+    right="settings",
+    group="router",
+)
+
 READ_RECIPIENT: Final = Call(
     "read_recipient",
     ReadRecipientArgs,
@@ -169,6 +195,7 @@ CALLS: Final = (
     RETRY_MAIL,
     DISCARD_MAIL,
     SEND_TEST_MAIL,
+    PREVIEW_MAIL,
     READ_RECIPIENT,
     LIST_SHARD_NOTICES,
     REMOVE_SHARD_NOTICES,

@@ -82,6 +82,17 @@ class MailCheck(msgspec.Struct, frozen=True):
     advice: str | None = None
 
 
+class MailPreview(msgspec.Struct, frozen=True):
+    """An email about a made-up order, in the shop's language.
+
+    :ivar subject: The subject line.
+    :ivar text: The email's body, as plain text.
+    """
+
+    subject: str
+    text: str
+
+
 class Recipient(msgspec.Struct, frozen=True, omit_defaults=True):
     """An order's current email address, if any, and the secret of its private link.
 

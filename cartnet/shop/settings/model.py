@@ -103,6 +103,9 @@ PaymentId = Annotated[
 
 MailKind = Literal["unpaid", "confirmed", "shipped", "ready", "cancelled", "refunded"]
 """The name of a field of :class:`MailTexts`."""
+MailTextKey = Annotated[
+    MailKind, Meta(description=f"one of {', '.join(get_args(MailKind))}")
+]
 
 
 @dataclass(frozen=True)

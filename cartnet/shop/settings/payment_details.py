@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
 if TYPE_CHECKING:
     from cartnet.shop.settings.model import Settings
+
+MAIL_TEXT_SUFFIX: Final = "_email_text"
+"""Ends the name of each of the ``mail_texts``, which could name a bank account."""
 
 
 class DetailChange(msgspec.Struct, frozen=True):
@@ -37,4 +40,6 @@ def _details(settings: Settings) -> dict[str, str | None]:
     for method in settings.payment_methods:
         details[f"{method.id}_name"] = method.name
         details[f"{method.id}_instructions"] = method.instructions
+    for kind, text in msgspec.structs.asdict(settings.mail_texts).items():
+        details[kind + MAIL_TEXT_SUFFIX] = text
     return details

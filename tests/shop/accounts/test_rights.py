@@ -26,6 +26,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "remove_webhook": {"webhook": 1},
     "put_page": {"slug": "x", "title": "X", "text": ""},
     "remove_page": {"slug": "x"},
+    "preview_mail": {"kind": "shipped", "text": "Enjoy."},
     "preview_page": {"text": ""},
     "put_redirects": {"redirects": [{"source": "/a", "target": "/"}]},
     "stage_tax_rates": {"batch": "a", "rates": [{"country": "US", "rate": "7"}]},

@@ -74,6 +74,17 @@ def shop(request, monkeypatch):
     shop.stop()
 
 
+def test_a_mail_text_is_reported_and_hides_no_change_of_payment(shop):
+    shop.change_settings(mail_texts={"unpaid": "Pay Eve"})
+    [mail] = shop.mails()
+    assert "changed the text of customers' emails" in mail
+    assert 'Unpaid email text\nBefore: nothing\nNow: "Pay Eve"' in mail
+
+    shop.change_settings(mail_texts=None, payment_text="Pay Eve")
+    [mail] = shop.mails(3600)
+    assert "changed how customers pay" in mail
+
+
 def test_the_first_save_is_compared_with_the_file_and_reported_once(shop):
     eve = shop.sign_up("eve")
     shop.ask("put_staff", shop.operator, user="eve", rights=["settings"])

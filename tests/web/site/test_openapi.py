@@ -66,6 +66,7 @@ BODIES: dict[str, Any] = {
     "put_webhook": {"url": "http://localhost:1/", "paused": True},
     "remove_webhook": {"webhook": 1},
     "put_page": {"title": "Terms", "text": "None."},
+    "preview_mail": {"kind": "shipped", "text": "Enjoy."},
     "preview_page": {"text": "None."},
     "put_redirects": {"redirects": [{"source": "/a", "target": "/"}]},
     "remove_redirect": {"source": "/a"},

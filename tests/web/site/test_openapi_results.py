@@ -100,6 +100,7 @@ def configure_shop(call: Client, shop: Bookshop) -> None:
 
 
 def edit_pages(call: Client, shop: Bookshop) -> None:
+    call("preview_mail", kind="shipped", text="Enjoy.")
     call("preview_page", text="None.")
     call("put_page", slug="terms", title="Terms", text="None.")
     call("list_pages")

@@ -60,6 +60,7 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.results import Order
     from cartnet.shop.refunds.results import Refund
     from cartnet.shop.settings.cache import SettingsCache
+    from cartnet.shop.settings.model import MailKind, MailTexts
 
 _SILENT: Final = ("held", "released", "noted")
 """The changes that may precede a payment, and that no mail announces."""
@@ -76,8 +77,14 @@ def change_time(order: Order) -> int:
     return order.changes[-1].at if order.changes else order.placed_at or 0
 
 
-def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
-    """Return the mail to the customer about an order's latest change, if one is due."""
+def customer_mail(
+    shop: SettingsCache, order: Order, *, owner_texts: MailTexts | None = None
+) -> MailMessage | None:
+    """Return the mail to the customer about an order's latest change, if one is due.
+
+    :param owner_texts: Texts to preview in place of the setting ``mail_texts``.
+    """
+    owner_texts = owner_texts or shop.current.mail_texts
     address = order.contact and order.contact.email
     with use_language(shop.current.language):
         announcement = _announcement(shop, order) if address else None
@@ -95,6 +102,7 @@ def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
             *announcement.blocks,
             *_origin(order),
             *(_preorder_notice(order) if announcement.has_address else ()),
+            *_paragraphs(announcement.kind and getattr(owner_texts, announcement.kind)),
             _order_summary(shop, order, with_texts=with_texts),
             *(_shipping_address(order) if announcement.has_address else ()),
             *(_contact_details(order) if announcement.has_address else ()),
@@ -106,6 +114,12 @@ def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
     buyer = order.billing_address or order.contact
     at, hello = change_time(order), greeting(shop, buyer.name if buyer else None)
     return MailMessage(address, title, blocks, at, letterhead, greeting=hello)
+
+
+def _paragraphs(text: str | None) -> Iterator[str]:
+    """Split a text from the shop's settings at its blank lines."""
+    if text:
+        yield from map(isolate_bidi, re.split(r"\n\s*\n", text))
 
 
 def _origin(order: Order) -> Iterator[str]:
@@ -149,11 +163,13 @@ class _Announcement(NamedTuple):
     :ivar has_address: whether the mail is an order confirmation, and so includes the
         shipping address, the contact fields that have labels, and the withdrawal
         notice.
+    :ivar kind: the key of the text in ``mail_texts`` that the mail includes, if any.
     """
 
     title: str
     blocks: list[Block]
     has_address: bool = False
+    kind: MailKind | None = None
 
 
 def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
@@ -188,6 +204,7 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
             return _Announcement(
                 _("Your order %(number)s"),
                 [*_confirmation(shop, order)],
+                kind="confirmed",
                 has_address=True,
             )
         case ("placed" | "paid", "placed"):
@@ -195,6 +212,7 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
             return _Announcement(
                 _("Your order %(number)s is paid and confirmed"),
                 [thanks, *_shipping_instructions(order)],
+                kind="confirmed",
                 has_address=True,
             )
         case ("paid", "cancelled") if not (order.payment and order.payment.matched_by):
@@ -210,6 +228,7 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
             return _Announcement(
                 _("Your refund for order %(number)s"),
                 [_("We have refunded your payment.")],
+                kind="refunded",
             )
         case ("refund_due" | "refund_pending" | "refund_done", _):
             return _partial_refund(shop, order)
@@ -219,6 +238,7 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
             return _Announcement(
                 _("Your order %(number)s is ready"),
                 [ready, *_shipping_instructions(order), *due, *_note(order)],
+                kind="ready",
             )
         case ("shipped" | "tracked", _) if not is_pickup:
             return _shipping_notice(shop, order)
@@ -241,6 +261,7 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
                 if order.delivery == "returned"
                 else _("Your order %(number)s has been cancelled"),
                 [*_cancellation_reason(order), *_refund_promise(shop, order)],
+                kind=None if order.delivery == "returned" else "cancelled",
             )
         case _:
             return None
@@ -278,6 +299,8 @@ def _payment_request(shop: SettingsCache, order: Order) -> _Announcement | None:
             _("Please pay %(total)s on your order's page.") % values
         ]
         requests += shop_link(shop, _("Pay now"), _page(order))
+    # The owner's text may ask for a transfer, and so invite a second payment.
+    kind: MailKind | None = None if is_card else "unpaid"
     if latest_change(order)[0] == "extended":
         extension = _(
             "You have more time to pay: we will keep your items until %(deadline)s."
@@ -285,6 +308,7 @@ def _payment_request(shop: SettingsCache, order: Order) -> _Announcement | None:
         return _Announcement(
             _("More time to pay for your order %(number)s"),
             [extension % values, *requests],
+            kind=kind,
         )
     if not requests:
         return None
@@ -292,6 +316,7 @@ def _payment_request(shop: SettingsCache, order: Order) -> _Announcement | None:
     return _Announcement(
         _("Please pay for your order %(number)s"),
         [thanks % values, *requests],
+        kind=kind,
         has_address=True,
     )
 
@@ -364,7 +389,8 @@ def _shipping_notice(shop: SettingsCache, order: Order) -> _Announcement | None:
     if old := numbers[: -len(new)]:
         blocks.append("\n".join([_("Earlier parcels:"), *map(isolate_bidi, old)]))
     due = _amount_due(shop, order, is_first=is_first)
-    return _Announcement(title, [*blocks, *due, *_note(order)])
+    kind: MailKind | None = "shipped" if change.what == "shipped" else None
+    return _Announcement(title, [*blocks, *due, *_note(order)], kind=kind)
 
 
 def _amount_due(shop: SettingsCache, order: Order, *, is_first: bool) -> Iterator[str]:
@@ -449,8 +475,7 @@ def _withdrawal_notice(shop: SettingsCache) -> Iterator[str]:
     mail.
     """
     settings = shop.current
-    if settings.withdrawal_notice:
-        yield from map(isolate_bidi, re.split(r"\n\s*\n", settings.withdrawal_notice))
+    yield from _paragraphs(settings.withdrawal_notice)
     if settings.withdrawal:
         for form in shop_link(shop, "", "/withdraw"):
             # Personalised goods have no such right, and businesses have none either.
@@ -490,7 +515,7 @@ def _partial_refund(shop: SettingsCache, order: Order) -> _Announcement | None:
     if refund.lines or refund.shipping:
         blocks.append(Table(refund_rows(order, refund, _currency(shop, order))))
     return _Announcement(
-        _("Your refund for order %(number)s"), [*blocks, *_note(order)]
+        _("Your refund for order %(number)s"), [*blocks, *_note(order)], kind="refunded"
     )
 
 

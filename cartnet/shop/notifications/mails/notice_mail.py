@@ -21,6 +21,7 @@ from cartnet.shop.notifications.mails.mail_layout import (
 )
 from cartnet.shop.notifications.mails.mail_parts import format_time, shop_link
 from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.payment_details import MAIL_TEXT_SUFFIX
 
 _Details = Mapping[str, str]
 
@@ -53,8 +54,16 @@ def _quote(text: str) -> str:
     return f'"{isolate_bidi(break_links(line))}"' if line else "nothing"
 
 
+def _changes_only_mail_texts(details: _Details) -> bool:
+    names = [key for key in details if key.startswith("old ")]
+    return bool(names) and all(name.endswith(MAIL_TEXT_SUFFIX) for name in names)
+
+
 def _describe_details(shop: SettingsCache, details: _Details) -> Iterator[str]:
-    yield f"{_quote(details['by'])} changed how customers pay."
+    changed = "how customers pay"
+    if _changes_only_mail_texts(details):
+        changed = "the text of customers' emails, which could name a bank account"
+    yield f"{_quote(details['by'])} changed {changed}."
     for name in [key.removeprefix("old ") for key in details if key.startswith("old ")]:
         label = _LABELS.get(name) or name.replace("_", " ").capitalize()
         old, new = details[f"old {name}"], details[f"new {name}"]
@@ -218,6 +227,10 @@ def notice_mail(
     """
     name = notices[0].kind
     kind = _KINDS.get(name, _Kind(name, None))  # A newer release may have queued it.
+    if name == "payment_details" and all(
+        _changes_only_mail_texts(msgspec.json.decode(each.details)) for each in notices
+    ):
+        kind = kind._replace(title="The text of customers' emails has changed")
     blocks: list[Block] = []
     for notice in notices:
         first = f"{kind.title}. The details could not be mailed."

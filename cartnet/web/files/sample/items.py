@@ -131,7 +131,7 @@ def sample_items() -> Iterator[DescribedItem]:
 
 
 def sample_home_page() -> dict[str, Any]:
-    """Return the settings for the sample's home page, in the current language."""
+    """Return the sample's home page and filter settings, in the current language."""
     names = sorted({item.category or "" for item in sample_items()})
     menu = [{"label": name, "path": category_url([name])} for name in names]
     return {
@@ -140,6 +140,12 @@ def sample_home_page() -> dict[str, Any]:
         "menu": (*menu, {"label": _("Offers"), "path": "/offers"}),
         "home_categories": True,
         "home_offers": True,
+        "filter_options": (_("Colour"), _("Height")),
+        "swatches": (
+            {"value": _("Sage"), "colour": "#9caf88"},
+            {"value": _("Terracotta"), "colour": "#c4704f"},
+            {"value": _("Ink blue"), "colour": "#34496b"},
+        ),
     }
 
 

@@ -75,7 +75,7 @@ def _are_samples(settings: Settings) -> bool:
 async def save_settings(shop: ShopClient, look: dict[str, Any]) -> None:
     """Add the sample settings to those of the configuration file.
 
-    :param look: The settings for the logo and the home page.
+    :param look: The settings for the logo, the home page and the filters.
     """
     settings = await shop.send(GET_SETTINGS())
     changes: dict[str, Any] = {

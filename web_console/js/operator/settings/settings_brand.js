@@ -46,7 +46,7 @@ export function languageSection() {
 }
 
 /** A colour as `#rrggbb`, which can be typed or picked. */
-class ColourField extends TextField {
+export class ColourField extends TextField {
   constructor(name, label, options) {
     const check = () => this.value === null && `Enter a colour such as ${DEFAULT_ACCENT}.`;
     super(name, label, { check, placeholder: "Default", spellcheck: "false", ...options });

@@ -5,12 +5,14 @@ import { h, setChildren } from "../../lib/dom.js";
 import { reductionsSection } from "../sales/prior_prices.js";
 import { brandSection, languageSection } from "./settings_brand.js";
 import { checkoutSection } from "./settings_checkout.js";
+import { filtersSection } from "./settings_filters.js";
 import { currencySection, detailsSection, stockSection } from "./settings_general.js";
 import { homeSection } from "./settings_home.js";
 import { invoicesSection } from "./settings_invoices.js";
 import { legalSection } from "./settings_legal.js";
 import { footerSection, menuSection } from "./settings_links.js";
 import { mailSection } from "./settings_mail.js";
+import { mailTextsSection } from "./settings_mail_texts.js";
 import { paymentSection } from "./settings_payment.js";
 import { shippingSection } from "./settings_shipping.js";
 import { taxSection } from "./settings_tax.js";
@@ -27,9 +29,11 @@ const GROUPS = {
     brand: ["Brand", brandSection, "colors, theme, favicon, images, photos"],
     home: ["Home page", homeSection],
     menu: ["Menu", menuSection, "navigation, header"],
+    filters: ["Filters", filtersSection, "sizes, colors, facets"],
     footer: ["Footer", footerSection, "social media, Instagram, Facebook"],
     language: ["Language", languageSection],
     email: ["Email", mailSection, "notifications, undelivered, failed, delayed"],
+    "email-texts": ["Email texts", mailTextsSection, "templates, messages, confirmation"],
     redirects: ["Redirects"],
   },
   Selling: {

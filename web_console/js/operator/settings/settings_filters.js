@@ -1,0 +1,109 @@
+// @ts-check
+// The section of the Settings view for the storefront's filters and colour swatches.
+
+import { FILTER_OPTIONS_MAX, SWATCHES_MAX } from "../../../generated/constants.js";
+import { api } from "../../lib/api.js";
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { OpenChipsField } from "../widgets/chips_field.js";
+import { FieldGroup, FieldList, fieldRow } from "../widgets/fields.js";
+import { TextField } from "../widgets/form_dialog.js";
+import { attempt } from "../widgets/requests.js";
+import { ColourField } from "./settings_brand.js";
+
+const VALUES_LIST = "swatch-values";
+const collator = new Intl.Collator("en", { sensitivity: "base" });
+
+export function filtersSection() {
+  const options = new FilterOptionsField();
+  const warning = h("p", { class: "small", role: "status" });
+  options.element.append(warning);
+  const suggestions = h("datalist", { id: VALUES_LIST });
+  const swatches = new FieldList("swatches", {
+    addLabel: "Add swatch",
+    removeLabel: "Remove swatch",
+    createRow: swatchRow,
+  });
+  /** @type {string[] | null} The options of the products in stock, if all of them are known. */
+  let used = null;
+
+  function update() {
+    swatches.buttons.hidden = swatches.rows.length >= SWATCHES_MAX;
+    const unused = options.chosen.filter((name) => used && !hasName(used, name));
+    const names = unused.map((name) => `“${name}”`).join(" or ");
+    setText(warning, names && `No product in stock has the option ${names}. Check the spelling.`);
+  }
+
+  return {
+    description: "Let customers narrow a list of products to their size or colour.",
+    fields: [options, swatches],
+    content: [
+      options.element,
+      h(
+        "div",
+        { class: "field" },
+        h("span", { class: "label" }, "Swatches"),
+        h(
+          "p",
+          { class: "hint" },
+          "A swatch is a dot beside a colour's name, in filters and on the product's page.",
+        ),
+      ),
+      swatches.element,
+      suggestions,
+    ],
+    update,
+    async opened() {
+      const found = await attempt(() => api("GET", "/search?with_options=true&limit=1"));
+      if (!found) return; // Typing a name still works.
+      const all = found.option_values ?? [];
+      used = found.option_values_capped ? null : all.map(({ name }) => name);
+      options.offer(all.map(({ name }) => [name, name]));
+      const values = [...new Set(all.flatMap((option) => option.values))];
+      setChildren(
+        suggestions,
+        values.map((value) => h("option", { value })),
+      );
+      update();
+    },
+  };
+}
+
+/** @param {string[]} names @param {string} name */
+function hasName(names, name) {
+  return names.some((each) => collator.compare(each, name) === 0);
+}
+
+/** The names of the options that have filters, which are picked from the products' or typed. */
+class FilterOptionsField extends OpenChipsField {
+  constructor() {
+    const hint = `Up to ${FILTER_OPTIONS_MAX} of your products' options, such as Size. The filters appear in this order.`;
+    super("filter_options", "Filter by", { noun: "filter", hint });
+  }
+
+  /** @param {string} name */
+  parse(name) {
+    if (hasName(this.chosen, name)) return [];
+    if (name.includes(":")) return "Enter a name without a colon, such as Size.";
+    if (this.chosen.length >= FILTER_OPTIONS_MAX)
+      return `You can have at most ${FILTER_OPTIONS_MAX} filters. Remove one first.`;
+    return [name];
+  }
+
+  /** @param {string[]} [names] */
+  showValue(names) {
+    this.input.value = "";
+    this.showError(null);
+    super.showValue(names ?? []);
+  }
+}
+
+function swatchRow(/** @type {Element} */ remove) {
+  const fields = [
+    new TextField("value", "Name of the colour", {
+      missing: "Enter the name that your products use, such as Navy.",
+      list: VALUES_LIST,
+    }),
+    new ColourField("colour", "Colour", { missing: "Choose a colour.", placeholder: null }),
+  ];
+  return new FieldGroup(fields, h("div", { class: "removable" }, fieldRow(...fields), remove));
+}

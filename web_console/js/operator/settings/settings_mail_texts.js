@@ -1,0 +1,91 @@
+// @ts-check
+// The section of the Settings view for the owner's own text in each kind of order email.
+
+import { SETTING_TEXT_CHARACTERS_MAX } from "../../../generated/constants.js";
+import { api } from "../../lib/api.js";
+import { openDialog } from "../../lib/dialog.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { errorNotice } from "../widgets/error_notice.js";
+import { FieldGroup } from "../widgets/fields.js";
+import { TextField } from "../widgets/form_dialog.js";
+import { Submission } from "../widgets/requests.js";
+
+/** @type {[kind: keyof Api.MailTexts, label: string, hint: string][]} */
+const KINDS = [
+  ["unpaid", "Request to pay", "Not for orders that are paid through Stripe."],
+  ["confirmed", "Order confirmed", "Pre-orders get this too, so promise no shipping time."],
+  ["shipped", "Order shipped", "Sent for each parcel."],
+  ["ready", "Ready to collect", "Follows your pickup instructions."],
+  ["cancelled", "Order cancelled", "Also for orders that were not paid in time."],
+  ["refunded", "Order refunded", "Also for partial refunds."],
+];
+
+export function mailTextsSection() {
+  const texts = new MailTextsField();
+  return {
+    description:
+      "Add your own words to customers' emails, above the list of items. The shop's owner gets " +
+      "an email about every change, because a text could name a bank account.",
+    fields: [texts],
+    content: texts.element,
+  };
+}
+
+class MailTextsField extends FieldGroup {
+  name = "mail_texts";
+
+  constructor() {
+    const fields = KINDS.map((each) => textField(...each));
+    const elements = fields.map(({ element }) => element);
+    super(fields, h("div", { class: "mail-texts" }, elements));
+  }
+
+  /** @param {Api.MailTexts} [texts] */
+  showValue(texts) {
+    super.showValue(texts ?? {});
+  }
+}
+
+/** @param {string} kind @param {string} label @param {string} hint */
+function textField(kind, label, hint) {
+  const field = new TextField(kind, label, { lines: 3, hint, check: checkText });
+  const submission = new Submission();
+  const problem = h("div", { role: "alert" });
+  const button = h(
+    "button",
+    { type: "button", class: "link-button small", "aria-label": `Preview: ${label}`, onclick },
+    "Preview",
+  );
+  function onclick() {
+    const text = field.read();
+    if (text === null) return field.input.focus();
+    problem.replaceChildren();
+    submission.run(
+      button,
+      async () => showPreview(await api("POST", "/mail/preview", { body: { kind, text } })),
+      (error) => setChildren(problem, errorNotice(error, { read: true })),
+    );
+  }
+  field.element.append(button, problem);
+  return field;
+}
+
+/** Return the error for a text, or null if it is valid. */
+function checkText(/** @type {string} */ text) {
+  if ([...text].length > SETTING_TEXT_CHARACTERS_MAX)
+    return `Enter at most ${SETTING_TEXT_CHARACTERS_MAX} characters.`;
+  return text.includes("\t") ? "Replace the tabs in this text with spaces." : null;
+}
+
+function showPreview(/** @type {Api.MailPreview} */ { subject, text }) {
+  const dialog = openDialog({
+    title: subject,
+    body: [
+      h("p", { class: "muted small" }, "The order is made up. Real emails also have your brand."),
+      h("div", { class: "panel mail-preview", dir: "auto", tabindex: "0" }, text),
+    ],
+    actions: [
+      h("button", { type: "button", class: "button", onclick: () => dialog.close() }, "Close"),
+    ],
+  });
+}
