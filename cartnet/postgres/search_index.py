@@ -19,10 +19,10 @@ from cartnet.postgres.connection import DatabaseLost, Unprepared
 from cartnet.postgres.transaction import BEGIN_READ, BEGIN_WRITE, Transaction
 from cartnet.shop.search.patterns import BOUNDARY, word_expression
 from cartnet.shop.search.schema import (
-    ADD_NEWER_COLUMNS,
     INDEXES,
     TABLES,
     TEXT_VERSION,
+    UPGRADES,
     IndexDamaged,
     read_state,
     run_all,
@@ -50,6 +50,15 @@ _TYPES: Final = {
     "key": "bigint PRIMARY KEY",
     "integer": "bigint NOT NULL",
     "text": 'text COLLATE "C" NOT NULL',
+}
+
+_OPTION_LINES: Final = (
+    "INDEX search_option_lines ON search_items"
+    " USING gin (string_to_array(options, chr(10))) WHERE options <> ''"
+)
+_UPGRADES: Final = {
+    **UPGRADES,
+    "search_option_lines": (f"CREATE {_OPTION_LINES}", "ANALYZE search_items"),
 }
 
 _SETTINGS: Final = (
@@ -97,12 +106,13 @@ class DatabaseIndex:
         def prepare(sql: Sql) -> bool:
             self._create(sql)
             self._reject_older_releases(sql)
-            index = f'"{self._schema}".search_reduced'
-            if sql.rows("SELECT 1 WHERE to_regclass(:index) IS NULL", index=index):
-                run_all([*ADD_NEWER_COLUMNS, "ANALYZE search_items"], sql)
+            for name, statements in _UPGRADES.items():
+                index = f'"{self._schema}".{name}'
+                if sql.rows("SELECT 1 WHERE to_regclass(:index) IS NULL", index=index):
+                    run_all([each.format_map(_TYPES) for each in statements], sql)
             # The catalogue is never replaced without the index, because both are in the
             # same database.
-            return read_state(sql).row_format != (TEXT_VERSION, True)
+            return read_state(sql).row_format != (TEXT_VERSION, True, True)
 
         return await self.write(prepare)
 
@@ -116,7 +126,7 @@ class DatabaseIndex:
         _drop(sql)
         for name, columns in TABLES.items():
             sql.rows(f"CREATE TABLE {name} ({columns.format_map(_TYPES)})")
-        for index in INDEXES:
+        for index in (*INDEXES, _OPTION_LINES):
             sql.rows(f"CREATE {index}")
         sql.rows(
             "DO $$ BEGIN CREATE EXTENSION IF NOT EXISTS pg_trgm"
@@ -213,6 +223,8 @@ class _Sql:
     :param seconds: The limit on the time of all queries together.
     """
 
+    indexes_options = True
+
     def __init__(
         self, transaction: Transaction, schema: str, seconds: float | None = None
     ) -> None:
@@ -284,6 +296,9 @@ class _Sql:
         where = " AND ".join(f"({' OR '.join(map(contains, each))})" for each in wanted)
         values = {name: like for like, name in names.items()}
         return f"SELECT number FROM search_texts WHERE {where}", values
+
+    def has_line(self, text: str, lines: Sequence[str], /) -> str:
+        return f"string_to_array({text}, chr(10)) && ARRAY[{', '.join(lines)}]::text[]"
 
     def matches(self, text: str, expression: str, /) -> str:
         return f"({text}) ~ {expression}"

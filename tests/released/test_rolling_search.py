@@ -1,4 +1,4 @@
-"""Search keeps answering while 0.8.0's index gains positions and reductions."""
+"""Search keeps answering while an older release's index gains new columns."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from contextlib import closing
 import pytest
 
 from cartnet import __version__
-from tests.released import BEFORE_V10
+from tests.released import BEFORE_V10, BEFORE_V12
 from tests.released.rolling_shop import (
     OPERATOR,
     PASSWORD,
@@ -79,6 +79,21 @@ def test_the_index_is_upgraded_in_place(cluster):
     assert "rebuilding the search index" not in cluster.logs()
 
 
+def test_filters_find_the_items_that_an_older_release_indexed(cluster):
+    open_old_shop(cluster, BEFORE_V12)
+    change(cluster, 2, item="A", options={"Size": "M"}, brand="Make")
+    expect(cluster, 2, "A", text="Make")
+
+    upgrade(cluster, 0)
+    assert find(cluster, 0, with_options=True) == "ABC"
+    expect(cluster, 0, "A", options=["Size:M"])
+    change(cluster, 2, item="B", options={"Size": "M"}, brand="Make")
+    expect(cluster, 2, "AB", text="Make")
+
+    expect(cluster, 0, "AB", options=["Size:M"])
+    assert "rebuilding the search index" not in cluster.logs()
+
+
 @pytest.mark.parametrize("cluster", ["replicas"], indirect=True)
 def test_the_sample_shop_is_set_up_beside_the_old_release(cluster):
     for host in range(3):
@@ -121,6 +136,6 @@ def test_a_host_that_rolls_back_rebuilds_its_index(cluster):
     expect(cluster, 0, "B", text="Make")
     log = cluster.folder / "logs/it0.log"
     eventually(
-        lambda: "index is ready" in log.read_text().partition("has 13 columns")[2],
+        lambda: "index is ready" in log.read_text().partition("has 15 columns")[2],
         "it has noticed the new columns, and rebuilt the index",
     )

@@ -10,6 +10,7 @@ Read in this order::
     text.py          normalises text, and builds sort keys
     cursors.py       positions in a list of results
     schema.py        the index's tables, and the interfaces of its engines
+    options.py       stores, matches and lists options, such as size and colour
     updates.py       writes items to the index
     bulk.py          writes a whole catalogue to an empty index
     ranking.py       the classes of relevance, and the conditions on texts

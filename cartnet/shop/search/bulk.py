@@ -91,7 +91,7 @@ def append(
                 groups.append((key, product))
         else:
             keys.append((number, key, name_key(item.title or item.name)))
-        rows.append((number, product, item.id, id_hash(item.id), *entry[:9]))
+        rows.append((number, product, item.id, id_hash(item.id), *entry[:11]))
         texts[number] = entry.text
         add_to_totals(state, entry, 1)
         state.products += product == number

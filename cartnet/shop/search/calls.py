@@ -8,6 +8,8 @@ from typing import Annotated, Final, Literal
 from msgspec import Meta
 
 from cartnet.base import versions
+from cartnet.base.limits import LABEL_CHARACTERS_MAX
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.call import BoundCall, Call
 from cartnet.shop.api.field_types import Category, Flag, ItemId, Label, Stock
@@ -15,7 +17,7 @@ from cartnet.shop.api.marks import Omittable, Trusted
 from cartnet.shop.search import cursors
 from cartnet.shop.search.results import Categories, FoundItems, ItemIdPage, StockSummary
 from cartnet.shop.search.text import search_words
-from cartnet.shop.settings.field_types import LanguageTag
+from cartnet.shop.settings.field_types import LanguageTag, at_most
 
 SEARCH_CHARACTERS_MAX: Final = 200
 """The longest search text."""
@@ -26,6 +28,18 @@ RESULTS_PER_PAGE_MAX: Final = 100
 CATEGORIES_PER_PAGE_MAX: Final = 400
 """The most categories in one page."""
 
+OPTION_FILTERS_MAX: Final = 20
+"""The most option values, such as sizes and colours, that one search filters by."""
+
+OptionFilter = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[^:\x00-\x1f\x7f-\x9f]{{1,{LABEL_CHARACTERS_MAX}}}"
+        rf":[^\x00-\x1f\x7f-\x9f]{{1,{LABEL_CHARACTERS_MAX}}}\Z",
+        description="an option's name and value, such as Size:M, each one line of 1 to"
+        f" {LABEL_CHARACTERS_MAX} characters",
+    ),
+]
 SearchText = Annotated[
     str,
     Meta(
@@ -97,6 +111,12 @@ class FindItemsArgs(Arguments, frozen=True):
         ``featured`` lists the products that have a ``position`` first, lowest first,
         and then the rest by name. A product has the lowest position of its variants,
         unless they are listed separately.
+    :ivar options: Lists only products with a variant that has these ``options``, such
+        as ``Size:M``. Values of one name are alternatives. Whole values are compared,
+        ignoring case and accents. The same variant must also match the other arguments,
+        including ``in_stock`` and ``reduced``. The cheapest match, preferably one in
+        stock, represents the product, also in the order by price.
+    :ivar with_options: Adds ``option_values`` to the response.
     """
 
     text: SearchText | None = None
@@ -115,6 +135,12 @@ class FindItemsArgs(Arguments, frozen=True):
     with_revision: Annotated[Trusted[Flag], Omittable(versions.V8)] = False
     reduced: Flag = False
     featured: Annotated[Trusted[Flag], Omittable(versions.POSITIONS.since)] = False
+    options: Annotated[
+        tuple[OptionFilter, ...],
+        at_most(OPTION_FILTERS_MAX, "options"),
+        Since(versions.V12),
+    ] = ()
+    with_options: Annotated[Flag, Omittable(versions.V12)] = False
 
     def __post_init__(self) -> None:
         if not self.all and (self.hidden or self.max_stock is not None):

@@ -13,7 +13,8 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.categories import CATEGORY_SEPARATOR, category_path
-from cartnet.shop.search import cursors
+from cartnet.shop.search import cursors, options
+from cartnet.shop.search.calls import FindItemsArgs
 from cartnet.shop.search.cursors import Cursor
 from cartnet.shop.search.ranking import COARSE_RANKS, Rank, TextMatcher
 from cartnet.shop.search.schema import (
@@ -26,7 +27,6 @@ from cartnet.shop.search.text import name_key
 from cartnet.shop.search.updates import group_key, list_number
 
 if TYPE_CHECKING:
-    from cartnet.shop.search.calls import FindItemsArgs
     from cartnet.shop.search.schema import Sql
 
 RESULTS_COUNTED_MAX: Final = 1_000
@@ -80,6 +80,21 @@ def find(sql: Sql, args: FindItemsArgs, *, coarse: bool = False) -> Hits:
     return _Finder(sql, args, coarse).find()
 
 
+def find_options(sql: Sql, args: FindItemsArgs) -> options.FoundOptions:
+    """Return the options of the variants in stock that a search can be narrowed to."""
+    variants = FindItemsArgs(
+        text=args.text,
+        category=args.category,
+        group=args.group,
+        reduced=args.reduced,
+        forgiving=args.forgiving,
+        language=args.language,
+        in_stock=True,
+        ungrouped=True,
+    )
+    return options.merge_labels(_Finder(sql, variants, coarse=False).count_labels())
+
+
 class _Finder:
     """Builds and runs the queries of one search.
 
@@ -95,6 +110,12 @@ class _Finder:
         self._words = self._matcher.words
         self._category = category_path(args.category or "")
         self._lists_variants = bool(args.group or args.ungrouped)
+        self._options = options.OptionMatcher(sql, args.options)
+        # Whether in_stock and reduced apply to each variant, or else to its product.
+        self._tests_variants = self._lists_variants or bool(args.options)
+        self._sorts_by_match = (
+            bool(args.options) and "price" in self._order and not self._lists_variants
+        )
         self._after = cursors.decode(args.after, args.order) if args.after else None
         self._is_coarse = self._after.rank is None if self._after else coarse
         self._positions: dict[int, int] = dict(
@@ -111,9 +132,10 @@ class _Finder:
             "max_stock": args.max_stock,
             "id": (args.text or "").strip(),
             "name": name_key(" ".join((args.text or "").split())),
+            **self._options.values,
         }
         self._has_item_filter = args.max_stock is not None or bool(
-            self._words or self._category or args.hidden or args.reduced
+            self._words or self._category or args.hidden or args.reduced or args.options
         )
         # The numbers of all matching products, if they are few.
         self._matches: list[int] | None = None
@@ -138,6 +160,16 @@ class _Finder:
                 hit.group["position"] = self._positions.get(hit.product)
         return Hits(hits[:limit], len(hits) > limit, total, bool(self._positions))
 
+    def count_labels(self) -> dict[str, int]:
+        """Count the first matching items by their column ``option_labels``."""
+        return dict(
+            self._rows(
+                "SELECT option_labels, count(*) FROM"
+                f" (SELECT i.option_labels {self._all_items()} AND i.options <> ''"
+                f" LIMIT {options.OPTION_VARIANTS_MAX + 1}) AS labels GROUP BY 1"
+            )
+        )
+
     def _rows(self, statement: str, **values: Any) -> list[Any]:
         return self._sql.rows(
             statement, **self._values, **self._matcher.values, **values
@@ -161,7 +193,7 @@ class _Finder:
         conditions = [f"p.list = {0 if args.group else list_number(self._category)}"]
         if not args.all:
             conditions.append(f"p.{VISIBLE}")
-        if args.in_stock and not self._lists_variants:
+        if args.in_stock and not self._tests_variants:
             conditions.append(f"p.{IN_STOCK}")
         if args.group:
             conditions.append("p.product_key = :group")
@@ -169,16 +201,16 @@ class _Finder:
 
     def _item_filter(self) -> list[str]:
         """Return the conditions that do not need an item's text."""
-        args, conditions = self._args, ["TRUE"]
+        args, conditions = self._args, ["TRUE", *self._options.conditions]
         if not args.all:
             conditions.append(f"i.{VISIBLE}")
-        if args.in_stock and self._lists_variants:
+        if args.in_stock and self._tests_variants:
             conditions.append(f"i.{IN_STOCK}")
         if args.hidden:
             conditions.append(f"i.{HIDDEN}")
         if args.reduced:
             conditions.append("i.reduced = 1")
-        if args.reduced and not self._lists_variants:
+        if args.reduced and not self._tests_variants:
             conditions.append(
                 "i.id = (SELECT item FROM search_products"
                 " WHERE list = 0 AND number = i.product)"
@@ -208,13 +240,32 @@ class _Finder:
         items = self._items("i.product = p.number", rank)
         return f"EXISTS (SELECT 1 {items} LIMIT 1 OFFSET 0)"
 
+    def _best_match(self, column: str) -> str:
+        """Return a subquery for a column of the matching variant that ``p`` shows."""
+        items = self._items("i.product = p.number")
+        return (
+            f"(SELECT {column} {items} ORDER BY i.availability, i.price, i.id LIMIT 1)"
+        )
+
     def _candidates(self, rank: Rank) -> tuple[str, str]:
         """Return tables and a join condition for the items that may match."""
-        if not self._words and not self._category:
+        texts = self._options.texts
+        if not (self._words or self._category or texts):
             return "search_items i", "TRUE"
-        query, values = self._matcher.candidates(rank, self._category)
+        query, values = self._matcher.candidates(rank, self._category, *texts)
         self._values |= values
         return f"({query}) AS c CROSS JOIN search_items i", "i.number = c.number"
+
+    def _all_items(self) -> str:
+        """Return ``FROM`` and ``WHERE`` clauses for all matching items."""
+        is_listed = f"{self._product_filter()} AND p.number = i.product"
+        tables, join = self._candidates(Rank.ANY_MATCH)
+        if self._args.group:
+            tables, join = "search_products p CROSS JOIN search_items i", is_listed
+        elif self._args.in_stock and not self._tests_variants:
+            tables += " CROSS JOIN search_products p"
+            join += f" AND {is_listed}"
+        return self._items(join, tables=tables)
 
     # --- Counting --------------------------------------------------------------------
 
@@ -244,7 +295,7 @@ class _Finder:
 
         Return None if too many are in stock, or this plan does not suit the search.
         """
-        if not self._args.in_stock or self._lists_variants or not self._has_item_filter:
+        if not self._args.in_stock or self._tests_variants or not self._has_item_filter:
             return None
         stocked = self._listed(_TESTED_MAX + 1)
         if len(stocked) > _TESTED_MAX:
@@ -257,14 +308,7 @@ class _Finder:
 
     def _first_matches(self, limit: int) -> list[int]:
         """Return the product of each result, in any order, up to a limit."""
-        is_listed = f"{self._product_filter()} AND p.number = i.product"
-        tables, join = self._candidates(Rank.ANY_MATCH)
-        if self._args.group:
-            tables, join = "search_products p CROSS JOIN search_items i", is_listed
-        elif self._args.in_stock and not self._lists_variants:
-            tables += " CROSS JOIN search_products p"
-            join += f" AND {is_listed}"
-        items = self._items(join, tables=tables)
+        items = self._all_items()
         if self._lists_variants:
             return self._numbers(f"SELECT i.product AS number {items} LIMIT {limit}")
         if self._has_item_filter:
@@ -363,6 +407,8 @@ class _Finder:
         listed = f"p.number IN :numbers AND {condition}"
         if self._matches is not None:
             return self._select(rank, listed, limit, numbers=self._matches)
+        if self._sorts_by_match:
+            return self._page_by_match(listed, limit)
         if self._args.group or not self._has_item_filter:
             return self._select(rank, condition, limit)
 
@@ -394,8 +440,43 @@ class _Finder:
                 return hits
         return self._select(rank, f"{candidates} AND {condition}", limit)
 
+    def _page_by_match(self, condition: str, limit: int) -> list[Hit]:
+        """Return the next products, sorted by the price of their matching variant.
+
+        No index has that order. So only the products with a match in a range of prices
+        are sorted, and the range grows until it fills the page.
+
+        :param condition: Restricts the products to the parameter ``numbers``.
+        """
+        is_falling = self._order == "-price"
+        beyond, direction = ("<=", "DESC") if is_falling else (">=", "ASC")
+        if self._after:
+            self._values["value"] = self._after.value
+        items = self._items(f"i.price {beyond} :value" if self._after else "TRUE")
+        count = 2 * limit
+        while True:
+            prices = self._numbers(
+                f"SELECT i.price AS number {items}"
+                f" ORDER BY i.price {direction} LIMIT {count}"
+            )
+            if not prices:
+                return []
+            low, high = min(prices), max(prices)
+            numbers = self._numbers(
+                f"SELECT DISTINCT i.product AS number {items}"
+                f" AND i.price BETWEEN {low} AND {high}"
+            )
+            hits = self._select(Rank.ANY_MATCH, condition, limit, numbers=numbers)
+            # A product with a match in the range may show another one, outside it.
+            hits = [hit for hit in hits if low <= int(hit.cursor.value) <= high]
+            if len(hits) == limit or len(prices) < count:
+                return hits
+            count *= 4
+
     @property
     def _sort_column(self) -> str:
+        if self._sorts_by_match:
+            return self._best_match("i.price")
         return "p.price" if "price" in self._order else "p.name_key"
 
     def _sorted(self, rank: Rank, condition: str, limit: int) -> str:
@@ -496,11 +577,57 @@ class _Finder:
                 }
                 if variants <= VARIANT_IDS_MAX:
                     small.append(product)
+        if self._args.options:
+            self._describe_matches({n: hit for n, hit in groups.items() if hit.group})
+            return
         rows = self._rows(
             "SELECT product, id FROM search_items"
             f" WHERE product IN :products AND {included}",
             products=small,
         )
-        for product, item in sorted(rows):
-            group = groups[product].group
-            group["variant_ids"] = (*group.get("variant_ids", ()), item)
+        _add_variant_ids(groups, rows)
+
+    def _describe_matches(self, groups: dict[int, Hit]) -> None:
+        """Narrow the details of products with several variants to those that match."""
+        items = self._items("i.product IN :products")
+        rows = self._rows(
+            f"SELECT p.number, {self._best_match('i.id')}, p.matches, p.price, p.stock"
+            " FROM (SELECT i.product AS number, count(*) AS matches,"
+            " max(i.price) AS price, CAST(sum(i.stock) AS BIGINT) AS stock"
+            f" {items} GROUP BY i.product) AS p",
+            products=list(groups),
+        )
+        small = []
+        for product, item, matches, price, stock in rows:
+            hit = groups[product]
+            hit.group |= {"price_max": price, "group_stock": stock}
+            if self._exact != (hit.item, product):
+                hit.item = item
+            if matches <= VARIANT_IDS_MAX:
+                small.append(product)
+        rows = self._rows(f"SELECT i.product, i.id {items}", products=small)
+        _add_variant_ids(groups, rows)
+        self._choose_pictures(groups)
+
+    def _choose_pictures(self, groups: dict[int, Hit]) -> None:
+        """For each shown variant without a picture, find a similar one that has one."""
+        unpictured = self._rows(
+            "SELECT product, options FROM search_items"
+            " WHERE id IN :ids AND pictured = 0",
+            ids=[hit.item for hit in groups.values() if hit.pictured],
+        )
+        siblings: dict[int, dict[str, str]] = {product: {} for product, _ in unpictured}
+        for product, item, lines in self._rows(
+            "SELECT product, id, options FROM search_items WHERE product IN :products"
+            f" AND pictured = 1 AND {'TRUE' if self._args.all else VISIBLE}",
+            products=list(siblings),
+        ):
+            siblings[product][item] = lines
+        for product, lines in unpictured:
+            groups[product].pictured = options.choose_similar(lines, siblings[product])
+
+
+def _add_variant_ids(groups: dict[int, Hit], rows: list[tuple[int, str]]) -> None:
+    for product, item in sorted(rows):
+        group = groups[product].group
+        group["variant_ids"] = (*group.get("variant_ids", ()), item)

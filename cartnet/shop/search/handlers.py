@@ -24,6 +24,7 @@ from cartnet.shop.catalogue.rules import to_response
 from cartnet.shop.search import calls, finder, listings
 from cartnet.shop.search.forgiving import search, search_plainly
 from cartnet.shop.search.indexer import Indexer
+from cartnet.shop.search.options import FoundOptions
 from cartnet.shop.search.results import (
     Categories,
     FoundItems,
@@ -150,6 +151,18 @@ class SearchHandlers(Listener):
             return hits, is_current, searched_for
         return *await self._query(context, plain_job), None
 
+    async def _find_options(
+        self, context: RequestContext, args: calls.FindItemsArgs
+    ) -> FoundOptions:
+        """List a search's options. Reaching the limit on work does not fail it."""
+        job = partial(finder.find_options, args=args)
+        try:
+            return (await self._query(context, job))[0]
+        except ApiError as error:
+            if error.code != "too_large":
+                raise
+            return FoundOptions(is_capped=True)
+
     async def _find_items(
         self, context: RequestContext[calls.FindItemsArgs]
     ) -> FoundItems | AtRevision:
@@ -163,6 +176,10 @@ class SearchHandlers(Listener):
             if former := await self._read(context, partial(former_path, path=path)):
                 args = replace(args, category=former)
                 page, _, searched_for = await self._search(context, args)
+        options = FoundOptions()
+        if args.with_options:
+            searched = replace(args, text=searched_for or args.text, after=None)
+            options = await self._find_options(context, searched)
         hits, has_more, total, has_positions = page
         ids = [item for hit in hits for item in (hit.item, hit.pictured) if item]
         # A product can have many variants, so they are read from the catalogue only if
@@ -176,7 +193,7 @@ class SearchHandlers(Listener):
             group["variant_ids"] = tuple(i for i in group["variant_ids"] if i in items)
             prices = (items[each].price for each in group["variant_ids"])
             group["price_max"] = max(prices, default=None)
-        products, length = [], 0
+        products, length = [], len(msgspec.json.encode(options.values))
         for hit in hits:
             if item := items.get(hit.item):
                 product = Product(**asdict(item) | hit.group)
@@ -194,6 +211,8 @@ class SearchHandlers(Listener):
             total > finder.RESULTS_COUNTED_MAX,
             searched_for=searched_for,
             featured=has_positions,
+            option_values=options.values,
+            option_values_capped=options.is_capped,
         )
         if revision is not None and args.with_revision:
             return AtRevision(revision if is_current else -1, found)

@@ -300,11 +300,15 @@ class Indexer:
             return self._state
         self._collects_until = self._clock.seconds() + INDEX_STOCK_DELAY_SECONDS
         before = await self._index.read(read_state)
+        if self._index.draft is None and before.pass_after is None:
+            # An older process that shares the index writes items without their options.
+            self._needs_pass |= not before.has_options
         query = partial(_read_step, before, self._needs_pass, self._builder is None)
         step = await self._store.read(require_initialised(query), stale=True)
         if step.state.pass_after == "" and self._index.draft is None:
             # A pass corrects every text. Only a build renews SQLite's tokens.
-            step.state.text_version, step.state.has_reductions = TEXT_VERSION, True
+            step.state.text_version = TEXT_VERSION
+            step.state.has_reductions = step.state.has_options = True
         if step.page is not None and await self._is_build_better(before):
             assert self._index.draft is not None
             self._builder = Builder(

@@ -64,10 +64,15 @@ class TextMatcher:
             f"({' OR '.join(map(self._contains, texts))})" for texts in required
         )
 
-    def candidates(self, rank: Rank, category: str) -> tuple[str, dict[str, Any]]:
-        """Return a query for the items that may fit ``rank``, and its parameters."""
+    def candidates(
+        self, rank: Rank, category: str, *others: list[Text]
+    ) -> tuple[str, dict[str, Any]]:
+        """Return a query for the items that may fit ``rank``, and its parameters.
+
+        :param others: Further lists of texts. An item must contain one from each.
+        """
         in_category = [[Text("", "", category)]] if category else []
-        return self._sql.candidates(*self._required(rank), *in_category)
+        return self._sql.candidates(*self._required(rank), *in_category, *others)
 
     def _required(self, rank: Rank) -> list[list[Text]]:
         """Return each word's alternatives, of which an item must contain one."""

@@ -11,7 +11,9 @@ class Product(Item, frozen=True, omit_defaults=True):
     """An item in a list of results, which may stand for all variants of its group. A
     group is represented by its cheapest variant in stock, or by its cheapest variant if
     all are sold out. If that variant has no picture, ``picture`` is that of another.
-    ``position`` is the lowest of all variants.
+    ``position`` is the lowest of all variants. In a search with ``options``, only the
+    matching variants can represent the group, or count for ``price_max``,
+    ``group_stock`` and ``variant_ids``.
 
     :ivar variants: The number of variants, if there are several.
     :ivar price_max: The highest price among the variants.
@@ -23,6 +25,18 @@ class Product(Item, frozen=True, omit_defaults=True):
     price_max: int | None = None
     group_stock: int | None = None
     variant_ids: tuple[str, ...] | None = None
+
+
+class OptionValues(msgspec.Struct, frozen=True):
+    """An option that a search can be filtered by.
+
+    :ivar name: Its name, such as ``Size``.
+    :ivar values: Its values, each in its commonest spelling. Sizes and amounts sort
+        from small to large, and other values alphabetically.
+    """
+
+    name: str
+    values: tuple[str, ...]
 
 
 class FoundItems(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -39,6 +53,11 @@ class FoundItems(msgspec.Struct, frozen=True, omit_defaults=True):
         arguments ``all`` and ``group``. The results include every variant that existed
         at this revision. It is 0 if the search index is out of date.
     :ivar featured: Whether any item of the catalogue has a position.
+    :ivar option_values: With ``with_options``, the options of the visible variants in
+        stock that match ``text``, ``category``, ``group`` and ``reduced``. The argument
+        ``options`` does not narrow them.
+    :ivar option_values_capped: Whether ``option_values`` may be incomplete, because
+        there were too many variants, names or values.
     """
 
     items: tuple[Product, ...]
@@ -48,6 +67,8 @@ class FoundItems(msgspec.Struct, frozen=True, omit_defaults=True):
     searched_for: str | None = None
     revision: int | None = None
     featured: bool = False
+    option_values: tuple[OptionValues, ...] = ()
+    option_values_capped: bool = False
 
 
 class Category(msgspec.Struct, frozen=True, omit_defaults=True):

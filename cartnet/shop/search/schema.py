@@ -35,7 +35,8 @@ TABLES: Final = {
         "number {key}, product {integer}, id {text}, id_hash {integer},"
         " availability {integer}, price {integer}, stock {integer}, tracked {integer},"
         " pictured {integer}, category {text}, option_key {text},"
-        " position {integer} DEFAULT 0, reduced {integer} DEFAULT 0"
+        " position {integer} DEFAULT 0, reduced {integer} DEFAULT 0,"
+        " options {text} DEFAULT '', option_labels {text} DEFAULT ''"
     ),
     # Texts have their own table, because many queries read many item rows.
     "search_texts": "number {key}, title {text}, words {text}",
@@ -81,12 +82,27 @@ _NEWER_INDEXES: Final = (
     "INDEX search_reduced ON search_items (number) WHERE reduced = 1",
 )
 
-ADD_NEWER_COLUMNS: Final = (
-    "ALTER TABLE search_items ADD COLUMN position bigint NOT NULL DEFAULT 0",
-    "ALTER TABLE search_items ADD COLUMN reduced bigint NOT NULL DEFAULT 0",
-    *(f"CREATE {index}" for index in _NEWER_INDEXES),
+_OPTION_PRICES: Final = (
+    "INDEX search_option_prices ON search_items (price, product) WHERE options <> ''"
 )
-"""Upgrades an index of a release up to 0.8.0, which lacks ``search_reduced``."""
+
+UPGRADES: Final = {
+    "search_reduced": (
+        "ALTER TABLE search_items ADD COLUMN position {integer} DEFAULT 0",
+        "ALTER TABLE search_items ADD COLUMN reduced {integer} DEFAULT 0",
+        *(f"CREATE {index}" for index in _NEWER_INDEXES),
+    ),
+    "search_option_prices": (
+        "ALTER TABLE search_items ADD COLUMN options {text} DEFAULT ''",
+        "ALTER TABLE search_items ADD COLUMN option_labels {text} DEFAULT ''",
+        f"CREATE {_OPTION_PRICES}",
+    ),
+}
+"""The steps that upgrade an older release's tables, in order.
+
+A step is needed if the SQL index that its key names is missing. Each database engine
+fills in its own SQL types.
+"""
 
 INDEXES: Final = (
     "UNIQUE INDEX search_by_id ON search_items (id)",
@@ -98,6 +114,7 @@ INDEXES: Final = (
     f"INDEX search_by_stock ON search_items (stock, id) WHERE {STOCK_MATTERS}",
     f"INDEX search_hidden ON search_items (number) WHERE {HIDDEN}",
     *_NEWER_INDEXES,
+    _OPTION_PRICES,
     "UNIQUE INDEX search_by_key ON search_products (product_key) WHERE list = 0",
     "INDEX search_by_name ON search_products"
     " (list, name_key, product_key, availability)",
@@ -128,6 +145,8 @@ class State(msgspec.Struct):
         current pass. Releases up to 0.7.0 drop this field whenever they write.
     :ivar has_reductions: Whether the column ``reduced`` is right, or will be after the
         current pass. Only PostgreSQL needs it. Releases up to 0.8.0 drop it likewise.
+    :ivar has_options: The same for the columns ``options`` and ``option_labels``, and
+        releases up to 0.10.0.
     """
 
     layout: int = LAYOUT
@@ -144,11 +163,12 @@ class State(msgspec.Struct):
     sold_out: int = 0
     text_version: int = 0
     has_reductions: bool = False
+    has_options: bool = False
 
     @property
-    def row_format(self) -> tuple[int, bool]:
+    def row_format(self) -> tuple[int, bool, bool]:
         """The fields that tell whether an older release has written rows."""
-        return self.text_version, self.has_reductions
+        return self.text_version, self.has_reductions, self.has_options
 
 
 class IndexDamaged(Exception):
@@ -176,7 +196,12 @@ class Text(msgspec.Struct, frozen=True):
 
 
 class Sql(Protocol):
-    """One transaction on the index. Statements are in SQLite's dialect."""
+    """One transaction on the index. Statements are in SQLite's dialect.
+
+    :ivar indexes_options: Whether an index serves :meth:`has_line` on ``options``.
+    """
+
+    indexes_options: bool
 
     def rows(self, statement: str, /, **values: Any) -> list[Any]:
         """Run a query with ``:name`` parameters. ``IN :name`` takes a list."""
@@ -192,6 +217,12 @@ class Sql(Protocol):
 
         Each argument lists alternative texts. The query finds every item that contains
         at least one text from each list, but may also return false positives.
+        """
+
+    def has_line(self, text: str, lines: Sequence[str], /) -> str:
+        """Return an SQL condition that ``text`` has at least one of ``lines``.
+
+        The arguments are SQL. Each line of the text must lie between two line breaks.
         """
 
     def matches(self, text: str, expression: str, /) -> str:
@@ -277,7 +308,7 @@ def read_state(sql: Sql) -> State:
     """
     rows = sql.rows("SELECT state FROM search_state")
     if not rows:
-        return State(text_version=TEXT_VERSION, has_reductions=True)
+        return State(text_version=TEXT_VERSION, has_reductions=True, has_options=True)
     try:
         state = msgspec.json.decode(rows[0][0], type=State)
     except (msgspec.MsgspecError, TypeError):

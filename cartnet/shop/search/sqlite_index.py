@@ -21,10 +21,10 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import observe
 from cartnet.shop.search.patterns import split_at_boundaries
 from cartnet.shop.search.schema import (
-    ADD_NEWER_COLUMNS,
     INDEXES,
     TABLES,
     TEXT_VERSION,
+    UPGRADES,
     DiskFull,
     IndexDamaged,
     read_state,
@@ -331,8 +331,9 @@ def _create(connection: Any) -> None:
         if not sql.rows("SELECT 1 FROM sqlite_master"):
             indexes = [f"CREATE {index}" for index in INDEXES]
             run_all([*_CREATE_TABLES, *indexes, *_CREATE_STATISTICS], sql)
-        elif not sql.rows("SELECT 1 FROM sqlite_master WHERE name = 'search_reduced'"):
-            run_all(ADD_NEWER_COLUMNS, sql)
+        for index, statements in UPGRADES.items():
+            if not sql.rows("SELECT 1 FROM sqlite_master WHERE name = :n", n=index):
+                run_all([each.format_map(_TYPES) for each in statements], sql)
 
     # A power cut may lose the last changes. The indexer then applies them again.
     connection.cursor().execute("PRAGMA synchronous = NORMAL")
@@ -379,6 +380,8 @@ def _transact(job: Callable[[Sql], T], connection: Any) -> T:
 class _Sql:
     """Implements :class:`~cartnet.shop.search.schema.Sql`."""
 
+    indexes_options = False
+
     def __init__(self, cursor: Any) -> None:
         self._cursor = cursor
 
@@ -413,6 +416,10 @@ class _Sql:
             "SELECT rowid AS number FROM search_tokens(:tokens)",
             {"tokens": " AND ".join(f"({each})" for each in alternatives)},
         )
+
+    def has_line(self, text: str, lines: Sequence[str], /) -> str:
+        tests = (f"instr({text}, '\n' || {line} || '\n') > 0" for line in lines)
+        return f"({' OR '.join(tests)})"
 
     def matches(self, text: str, expression: str, /) -> str:
         return f"({text}) GLOB '*' || {expression} || '*'"

@@ -15,6 +15,9 @@ from cartnet.base.categories import CATEGORY_SEPARATOR
 SEARCH_WORDS_MAX: Final = 16
 """The most words of a search text that count. Further words are ignored."""
 
+FOLDED_OPTION_CHARACTERS: Final = 200
+"""The length at which a folded option's name or value is cut, to fit in an index."""
+
 _KEY_CHARACTERS: Final = 100
 """The length at which sort keys are cut, so that they fit in a database's index."""
 
@@ -91,6 +94,11 @@ def fold(text: str) -> str:
     text = unicodedata.normalize("NFKD", _APOSTROPHES.sub("'", text))
     text = _DASHES.sub("-", _IGNORED.sub("", text).casefold())
     return _SPELLED.sub(lambda letter: _SPELLINGS[letter[0]], _QUOTES.sub('"', text))
+
+
+def fold_option(text: str) -> str:
+    """Return the form in which the names and values of options are compared."""
+    return " ".join(fold(text).split())[:FOLDED_OPTION_CHARACTERS]
 
 
 def search_words(text: str) -> tuple[str, ...]:

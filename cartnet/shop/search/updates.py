@@ -12,6 +12,7 @@ from cartnet.base.categories import (
     category_paths,
     path_and_ancestors,
 )
+from cartnet.shop.search.options import encode_options
 from cartnet.shop.search.schema import Availability, Text
 from cartnet.shop.search.text import category_key, fold, name_key, option_key
 
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
 SEARCHED_DESCRIPTION_CHARACTERS_MAX: Final = 200
 """A search covers only this many characters at the start of an item's description."""
 
-INSERT_ITEM: Final = f"INSERT INTO search_items VALUES ({', '.join(13 * '?')})"
+INSERT_ITEM: Final = f"INSERT INTO search_items VALUES ({', '.join(15 * '?')})"
 
 _Sums = dict[tuple[int, int, str], tuple[int, int]]
 """The number of items and their stock, by product, availability and category."""
@@ -45,6 +46,8 @@ class Entry(NamedTuple):
     option_key: str
     position: int
     reduced: int
+    options: str
+    option_labels: str
     product_key: str
     title: str
     words: str
@@ -155,6 +158,7 @@ def make_entry(item: Item, description: str) -> Entry:
         _variant_key(item) if item.group else "",
         item.position or 0,
         int(item.former_price is not None),
+        *encode_options(item.options or {}),
         group_key(item.group) if item.group else f"i{item.id}",
         title,
         " ".join(dict.fromkeys(f"{title} {details}".split())),
@@ -219,7 +223,7 @@ def _compare(
     rows = sql.rows(
         "SELECT i.id, i.number, i.availability, i.price, i.stock, i.tracked,"
         " i.pictured, i.category, i.option_key, i.position, i.reduced,"
-        " p.product_key, t.title, t.words"
+        " i.options, i.option_labels, p.product_key, t.title, t.words"
         " FROM search_items i CROSS JOIN search_products p CROSS JOIN search_texts t"
         " WHERE i.id IN :ids AND p.list = 0 AND p.number = i.product"
         " AND t.number = i.number",
@@ -276,7 +280,7 @@ def _replace_items(
                 new_texts[number] = new.text
             # A new product takes the number of its first item, which is new as well.
             product = products.setdefault(new.product_key, number)
-            inserted.append((number, product, item, id_hash(item), *new[:9]))
+            inserted.append((number, product, item, id_hash(item), *new[:11]))
     sql.write("DELETE FROM search_items WHERE number = ?", deleted)
     sql.write(INSERT_ITEM, inserted)
     sql.write("DELETE FROM search_texts WHERE number = ?", [(n,) for n in old_texts])

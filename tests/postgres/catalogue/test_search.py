@@ -120,13 +120,28 @@ class DatabaseIndexTests(ModelCase):
         searcher.indexer.stop()
         self.sql(
             f"SET {VERSION_SETTING} = {versions.NEWEST};"
-            " ALTER TABLE it.search_items DROP position, DROP reduced;"
+            " ALTER TABLE it.search_items DROP position, DROP reduced,"
+            " DROP options, DROP option_labels;"
             " UPDATE it.search_state SET state = state::jsonb - 'has_reductions'"
         )
         searcher = await self.start()
         await searcher.settle()
         self.assertEqual(await searcher.ids(reduced=True), ["cap"])
         self.assertEqual(searcher.log, [])
+        self.assertFalse(await searcher.index.open())
+
+    async def test_options_that_an_older_process_left_out_are_restored(self) -> None:
+        searcher = await self.start()
+        await searcher.put("cap", "Cap", options={"Size": "M"})
+        await searcher.settle()
+        self.sql(
+            f"SET {VERSION_SETTING} = {versions.NEWEST};"
+            " UPDATE it.search_items SET options = '', option_labels = '';"
+            " UPDATE it.search_state SET state = state::jsonb - 'has_options'"
+        )
+        await searcher.put("mug", "Mug")
+        await searcher.settle()
+        self.assertEqual(await searcher.ids(options=["Size:M"]), ["cap"])
         self.assertFalse(await searcher.index.open())
 
     async def test_processes_take_turns(self) -> None:

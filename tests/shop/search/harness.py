@@ -210,8 +210,17 @@ class ModelCase(TestCase):
 
     async def compare(self, searcher: Searcher, random: Random) -> None:
         items = await searcher.catalogue()
-        for _ in range(25):
-            args = model.random_search(random)
+        searches = [model.random_search(random) for _ in range(25)]
+        filtered = [model.random_filtered_search(random) for _ in range(12)]
+        for args in filtered[:4]:
+            page = await searcher.ask("find_items", with_options=True, **args)
+            pairs = [
+                model.fold_pair(option["name"], value)
+                for option in page.get("option_values", ())
+                for value in option["values"]
+            ]
+            self.assertEqual(sorted(pairs), model.option_values(items, args), args)
+        for args in searches + filtered:
             expected = model.find(items, args)
             limit = random.choice([2, 3, 100])
             pages = await searcher.pages("find_items", limit=limit, **args)

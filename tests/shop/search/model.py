@@ -32,6 +32,11 @@ CATEGORIES = [
 ]
 GROUPS = ["", "", "", "Shirt", "shirt", "Stuhl 9", "Stuhl 10", "SKU-3"]
 OPTIONS = ["", "S", "M", "XL", "500 g", "1 kg", "Blue, S"]
+SIZES = ["S", "s", "XS", "M"]
+NAMED_OPTIONS = {
+    ("Größe", "GROSSE"): SIZES,
+    ("Colour", "colour "): ["Écru", "ecru", "Ink  blue", "Blue", "1:2", "+"],
+}
 SORTS = ["relevance", "name", "price", "-price", "featured", "featured"]
 
 
@@ -57,7 +62,28 @@ def random_fields(random: Random) -> Item:
         "gtin": random.choice(["", "", "4006381333931"]),
         "position": random.choice([0, 0, 0, 0, 1, 2, random.randint(1, 99)]),
         "compare_at_price": random.choice([0, 0, 5, 1_000]),
+        "options": {
+            random.choice(names): random.choice(values)
+            for names, values in NAMED_OPTIONS.items()
+            if random.random() < 0.85
+        },
     }
+
+
+def random_filtered_search(random: Random) -> dict[str, Any]:
+    """Return arguments with ``options``, and few others, so that much is found."""
+    args = random_search(random)
+    if random.random() < 0.7:
+        args.pop("text", None)
+    if random.random() < 0.5:
+        args["sort"] = random.choice(["price", "-price"])
+    chosen = random.sample(list(NAMED_OPTIONS.items()), random.choice([1, 1, 2]))
+    args["options"] = [
+        f"{random.choice(names)}:{value}"
+        for names, values in chosen
+        for value in random.sample(values, random.randint(1, 4))
+    ]
+    return args
 
 
 def random_search(random: Random) -> dict[str, Any]:
@@ -88,6 +114,7 @@ def _paths(item: Item) -> list[str]:
 
 def _folded(item: Item, fields: tuple[str, ...]) -> str:
     texts = item | {"category": " ".join(_paths(item))}
+    texts["options"] = " ".join(item.get("options", {}).values())
     return fold(" ".join(texts.get(name, "")[:200] for name in fields))
 
 
@@ -116,6 +143,14 @@ def _is_reduced(item: Item) -> bool:
     return bool(item.get("compare_at_price", 0) > item["price"])
 
 
+def fold_pair(name: str, value: str) -> tuple[str, str]:
+    return " ".join(fold(name).split()), " ".join(fold(value).split())
+
+
+def _options(item: Item) -> set[tuple[str, str]]:
+    return {fold_pair(*pair) for pair in item.get("options", {}).items()}
+
+
 def _without_description(item: Item) -> Item:
     return {name: value for name, value in item.items() if name != "description"}
 
@@ -132,8 +167,10 @@ def find(items: list[Item], args: dict[str, Any]) -> list[Item]:
     """Return the results of all pages of ``find_items``."""
     text, sort = args.get("text", ""), args.get("sort", "relevance")
     lists_variants = args.get("group") or args.get("ungrouped")
+    wanted = {fold_pair(*each.split(":", 1)) for each in args.get("options", ())}
+    tests_variants = lists_variants or wanted
     everything = ("name", "id", "group", "option", "category", "description")
-    everything += ("title", "brand", "gtin")
+    everything += ("title", "brand", "gtin", "options")
     names = ("name", "group", "title")
     language = Language(args.get("language", "en"))
     words = [[fold(w), *language.inflections(w)] for w in text.split() if fold(w)]
@@ -160,7 +197,8 @@ def find(items: list[Item], args: dict[str, Any]) -> list[Item]:
             and (not args.get("group") or item.get("group") == args["group"])
             and (not args.get("hidden") or item.get("hidden", False))
             and ("max_stock" not in args or (_is_watched(item) and item["stock"] <= 1))
-            and not (lists_variants and args.get("in_stock") and not item["stock"])
+            and dict(wanted & _options(item)).keys() == dict(wanted).keys()
+            and not (tests_variants and args.get("in_stock") and not item["stock"])
         )
 
     results = []
@@ -174,11 +212,11 @@ def find(items: list[Item], args: dict[str, Any]) -> list[Item]:
         first = min(variants, key=_availability)
         if args.get("reduced"):
             found = [
-                i for i in found if _is_reduced(i) and (lists_variants or i is first)
+                i for i in found if _is_reduced(i) and (tests_variants or i is first)
             ]
         position = positions[key]
         if not found or (
-            args.get("in_stock") and not (lists_variants or first["stock"])
+            args.get("in_stock") and not (tests_variants or first["stock"])
         ):
             continue
         exact = [item for item in found if item["id"] == text]
@@ -190,7 +228,9 @@ def find(items: list[Item], args: dict[str, Any]) -> list[Item]:
                 key=lambda i: (option_key(i.get("option") or i["name"]), i["id"])
             )
         else:
-            found = [_as_product(exact[0] if exact else first, variants)]
+            matching = found if wanted else []
+            first = min(matching or variants, key=_availability)
+            found = [_as_product(exact[0] if exact else first, variants, matching)]
             found[0] = found[0] | ({"position": position} if position < inf else {})
         results.append(
             ((rank, first["price"] if "price" in sort else name, key), found)
@@ -199,17 +239,32 @@ def find(items: list[Item], args: dict[str, Any]) -> list[Item]:
     return [_without_description(item) for _, found in results for item in found]
 
 
-def _as_product(item: Item, variants: list[Item]) -> Item:
+def option_values(items: list[Item], args: dict[str, Any]) -> list[tuple[str, str]]:
+    """Return the folded names and values that ``with_options`` lists, sorted."""
+    kept = {n: args[n] for n in ("text", "category", "group", "reduced") if n in args}
+    found = find(items, kept | {"in_stock": True, "ungrouped": True})
+    return sorted({pair for item in found for pair in _options(item)})
+
+
+def _as_product(item: Item, variants: list[Item], matching: list[Item]) -> Item:
+    """``matching`` is empty unless the search has ``options``."""
+
+    def difference(other: Item) -> tuple[int, int, str]:
+        missing = _options(item) - _options(other) if matching else set()
+        looks = [v for _, v in missing if v.upper() not in (*SIZES, "1:2")]
+        return len(looks), len(missing), other["id"]
+
     if len(variants) == 1:
         return item
-    by_id = sorted(variants, key=lambda each: each["id"])
-    pictures = [{"picture": each["picture"]} for each in by_id if "picture" in each]
+    by_id = sorted(matching or variants, key=lambda each: each["id"])
+    similar = sorted(variants, key=difference)
+    pictures = [{"picture": each["picture"]} for each in similar if "picture" in each]
     return {
         **(pictures[0] if pictures else {}),
         **item,
         "variants": len(variants),
-        "price_max": max(each["price"] for each in variants),
-        "group_stock": sum(each["stock"] for each in variants),
+        "price_max": max(each["price"] for each in by_id),
+        "group_stock": sum(each["stock"] for each in by_id),
         "variant_ids": [each["id"] for each in by_id],
     }
 
