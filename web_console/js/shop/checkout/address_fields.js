@@ -11,6 +11,7 @@ import { gettext } from "../../lib/i18n.js";
 import { field, textOf } from "../field.js";
 import { addressLabel, addressProblem } from "./address_labels.js";
 import { findRegion, GENERIC_LAYOUT } from "./countries.js";
+import { addressEntries } from "./order_draft.js";
 
 const AUTOCOMPLETE = {
   name: "name",
@@ -148,6 +149,13 @@ export function addressFields(draft, countries, kind = null) {
       const { postcode } = read();
       if (!isTypingPostcode || postcode?.length === layout.postcode_example?.length)
         finishedPostcode = postcode;
+    },
+    /** Replace the whole address. The form must be redrawn afterwards. */
+    fill(address) {
+      for (const [name, value] of Object.entries(addressEntries(address, "")))
+        draft.set(entry(name), value);
+      isTypingPostcode = false;
+      clearErrors();
     },
     /** The postcode. While the customer types, it changes only when it has the usual length. */
     get finishedPostcode() {

@@ -5,10 +5,11 @@ import { gettext } from "../../lib/i18n.js";
 import { declineText } from "../error_texts.js";
 import { errorMessage, field, textOf } from "../field.js";
 import { addressFields } from "./address_fields.js";
+import { earlierAddressField } from "./earlier_addresses.js";
 
 const INVALID_VAT_ID = gettext("Enter your VAT ID with its country code, such as DE123456789.");
 
-export function billingFields(draft, countries) {
+export function billingFields(draft, countries, earlier) {
   const address = addressFields(draft, countries, "billing");
   const vatId = field("vat-id", gettext("VAT ID"), {
     type: "text",
@@ -21,8 +22,19 @@ export function billingFields(draft, countries) {
   });
   draft.bind(vatId.input);
   draft.subscribe(() => vatId.setError(""));
-  const addressPart = optionalPart("billing_address", draft, address.element);
+  const earlierField = earlierAddressField(draft, earlier, "billing", (chosen) => {
+    address.fill(chosen.address);
+    setVatId(chosen.vatId);
+  });
+  const addressBox = h("div", { class: "stack" }, earlierField.element, address.element);
+  const addressPart = optionalPart("billing_address", draft, addressBox);
   const vatPart = optionalPart("vat_id", draft, vatId.element);
+
+  function setVatId(text) {
+    draft.set("vat_id", text);
+    draft.set("has_vat_id", text === "" ? "" : "yes");
+    vatId.setError("");
+  }
 
   return {
     element: h("div", { class: "stack" }, addressPart.element, vatPart.element),
@@ -40,6 +52,12 @@ export function billingFields(draft, countries) {
       addressPart.draw(isShown && isShipped, label);
       vatPart.draw(isShown, gettext("Add a VAT ID to the invoice"));
       if (addressPart.isChosen) address.draw(null, likely);
+      earlierField.draw(true, null);
+    },
+    setVatId,
+    /** Whether the invoice has an address of its own. */
+    get hasAddress() {
+      return addressPart.isChosen;
     },
     /** Whether the billing address, if there is one, has the fields of its country. */
     get isReady() {

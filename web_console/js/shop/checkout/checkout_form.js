@@ -9,6 +9,7 @@ import { Countries } from "./countries.js";
 import { deliverySection } from "./delivery.js";
 import { discountField } from "./discount_field.js";
 import { Draft } from "./draft.js";
+import { EarlierAddresses } from "./earlier_addresses.js";
 import { fillDraft } from "./order_draft.js";
 import { paymentSection } from "./payment_methods.js";
 
@@ -20,9 +21,10 @@ import { paymentSection } from "./payment_methods.js";
 export function checkoutForm({ session, settings }, quotes, onchange) {
   const draft = new Draft(session);
   const countries = new Countries();
+  const earlier = new EarlierAddresses(draft);
   const contact = contactFields(draft);
   const contactSection = formSection("contact", gettext("Your details"));
-  const delivery = deliverySection(settings, draft, countries);
+  const delivery = deliverySection(settings, draft, countries, earlier, contact.setPhone);
   const payment = paymentSection(draft, settings);
   const discount = discountField(draft, onchange);
   const demanded = new Set(); // Fields that the server has required, although the settings do not.
@@ -81,6 +83,7 @@ export function checkoutForm({ session, settings }, quotes, onchange) {
   return {
     element,
     discountElement: discount.element,
+    earlierAddresses: earlier,
     draw,
     drawMethods: () => delivery.drawMethods(quotes),
     get isEmpty() {
@@ -130,6 +133,7 @@ export function checkoutForm({ session, settings }, quotes, onchange) {
       draft.set("shipping_method", "");
       discount.clear();
       demanded.clear();
+      earlier.clear();
     },
   };
 }

@@ -129,6 +129,10 @@ export function contactFields(draft) {
       setError(reason || missing || (name === "email" ? INVALID_EMAIL : invalid));
       return input;
     },
+    setPhone(text) {
+      draft.set("phone", text);
+      fields.get("phone").setError("");
+    },
     /** Empty the optional fields, such as the note, which apply to one order only. */
     clearOptional() {
       for (const [name, { optional }] of Object.entries(CONTACT_FIELDS))

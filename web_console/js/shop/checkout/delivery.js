@@ -9,16 +9,25 @@ import { declineText } from "../error_texts.js";
 import { addressFields } from "./address_fields.js";
 import { billingFields } from "./billing.js";
 import { choiceList } from "./choice_list.js";
+import { earlierAddressField } from "./earlier_addresses.js";
 
 const MODES = [
   { id: "ship", name: gettext("Ship to my address") },
   { id: "pickup", name: pgettext("delivery", "Pick up") },
 ];
 
-export function deliverySection(settings, draft, countries) {
+/** @param setPhone called with the phone number of an earlier address that the customer chooses */
+export function deliverySection(settings, draft, countries, earlier, setPhone) {
   const section = formSection("delivery", "");
   const address = addressFields(draft, countries);
-  const billing = billingFields(draft, countries);
+  const billing = billingFields(draft, countries, earlier);
+  const earlierField = earlierAddressField(draft, earlier, null, (chosen) => {
+    if (chosen.address.country !== address.value.country) forgetMethod();
+    address.fill(chosen.address);
+    if (chosen.phone !== null) setPhone(chosen.phone);
+    // The VAT ID follows the invoice's address, or a company's ID could end up on a private invoice.
+    if (!billing.hasAddress) billing.setVatId(chosen.vatId);
+  });
   const modes = choiceList("delivery-mode", section.title, (id) => {
     draft.set("delivery", id);
     forgetMethod();
@@ -33,7 +42,14 @@ export function deliverySection(settings, draft, countries) {
     { class: "small muted" },
     gettext("Nothing in this order is shipped. Your address is for the invoice."),
   );
-  section.body.append(modes.element, addressHint, address.element, methodBox, billing.element);
+  section.body.append(
+    modes.element,
+    addressHint,
+    earlierField.element,
+    address.element,
+    methodBox,
+    billing.element,
+  );
   address.element.addEventListener("input", ({ target }) => {
     if (target.id === "address-country") forgetMethod();
   });
@@ -62,7 +78,9 @@ export function deliverySection(settings, draft, countries) {
     const isLimited = hasMethods && served.length > 0 && !served.includes(OTHER_COUNTRIES);
     const browserCountry = /-([A-Z]{2})\b/.exec(navigator.language)?.[1];
     const likely = [settings.country, browserCountry, isLimited && served[0]];
-    if (hasAddress) address.draw(isLimited ? served : null, likely);
+    const codes = isLimited ? served : null;
+    if (hasAddress) address.draw(codes, likely);
+    earlierField.draw(!isShipped, hasAddress ? codes : []);
     billing.draw({
       isShown: !section.element.hidden,
       isShipped,

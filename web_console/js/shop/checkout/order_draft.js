@@ -22,7 +22,8 @@ export function fillDraft(draft, order) {
   for (const [name, value] of Object.entries(entries)) if (value != null) draft.set(name, value);
 }
 
-function addressEntries(address, prefix) {
+/** Return the draft's entries for all fields of an address, including the empty ones. */
+export function addressEntries(address, prefix) {
   const names = address ? ADDRESS_FIELDS : [];
   return Object.fromEntries(names.map((name) => [prefix + name, address[name] ?? ""]));
 }

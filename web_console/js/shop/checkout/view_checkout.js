@@ -22,6 +22,7 @@ export function checkoutView(shop) {
     draw();
   });
   const form = checkoutForm(shop, quotes, onFormChange);
+  const { earlierAddresses } = form;
   const review = orderReview(shop, form.discountElement, { onorder: placeOrder, onaccept: accept });
   const loginHint = h(
     "p",
@@ -65,13 +66,14 @@ export function checkoutView(shop) {
     if (placeholder === null) differences = drawOffer();
     else quotes.expire();
     const hasQuote = quotes.quote !== null || quotes.isUnsupported;
+    const canShowForm = hasQuote && !earlierAddresses.isAwaited;
     // The form needs a quote. Show the summary no earlier, or the form would push it down.
-    const isLoading = placeholder === null && !hasQuote && quotes.error === null && cart.settled;
+    const isLoading = placeholder === null && !canShowForm && quotes.error === null && cart.settled;
     summary.hidden = isLoading;
     if (!isLoading) loading.remove();
     else if (!loading.isConnected) element.append(loading);
     review.element.hidden = placeholder !== null;
-    form.element.hidden = placeholder !== null || !hasQuote || form.isEmpty;
+    form.element.hidden = placeholder !== null || !canShowForm || form.isEmpty;
     loginHint.hidden = placeholder !== null || isLoading || !session.isGuest;
     showNotices(placeholder, differences.length > 0);
   }
@@ -84,6 +86,7 @@ export function checkoutView(shop) {
       agreement.end();
     }
     if (quotes.isUnsupported && quotes.quote !== null) quotes.fallBack();
+    earlierAddresses.load();
     form.draw();
     if (quotes.isUnsupported || !cart.settled || !form.isReady) quotes.expire();
     else quotes.request(form.choices);
@@ -220,7 +223,7 @@ export function checkoutView(shop) {
     restart();
   });
   const drawSoon = oncePerFrame(draw);
-  for (const store of [cart, checkout, session, settings, quotes, unpaidOrder])
+  for (const store of [cart, checkout, session, settings, quotes, unpaidOrder, earlierAddresses])
     store.subscribe(drawSoon);
 
   return {
