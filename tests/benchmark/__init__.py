@@ -29,6 +29,7 @@ files, so no result depends on an earlier load. Read in this order::
     index.py       a separate command: the time and the writes of building the index
     index_timer.py times one build for that command, with any release
     search.py      a separate command: the slowest forgiving searches
+    filters.py     a separate command: first pages with and without option filters
     books.py       a separate command: the tax report and the journal of a year
     tax_table.py   a separate command: uploads a tax table while orders continue
     order_list.py  a separate command: WooCommerce's order list at several sizes

@@ -32,7 +32,8 @@ def item(number: int, stock: int = 5) -> Item:
         return Item(f"i{number}", name, number, stock, group="Huge", option=str(number))
     if number % 3 == 1:
         return Item(f"i{number}", name, 10**6 + number, stock, "Dear > Chairs")
-    return Item(f"i{number}", name, number, stock)
+    options = {"Size": "XL" if number < 30 else "M"}
+    return Item(f"i{number}", name, number, stock, options=options)
 
 
 def store(sql: Sql, items: list[Item]) -> None:
@@ -85,6 +86,10 @@ def indexes() -> Iterator[tuple[MeasuredIndex, ...]]:
         {"featured": True, "category": "Dear"},
         {"featured": True, "reduced": True},
         {"reduced": True, "ungrouped": True},
+        {"options": ("Size:XL",), "in_stock": True},
+        {"options": ("Size:XS", "Size:S")},
+        {"options": ("Size:M",), "in_stock": True, "sort": "price"},
+        {"options": ("Size:M",), "text": "chair", "sort": "-price"},
         {"group": "Huge"},
         {"ungrouped": True, "all": True},
         {"ungrouped": True, "all": True, "max_stock": 1},

@@ -1,0 +1,125 @@
+"""Filters by option through a balancer. The model tests cover random catalogues."""
+
+from __future__ import annotations
+
+from itertools import product
+
+import pytest
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.search import finder, options
+from cartnet.shop.search.results import OptionValues
+from cartnet.shop.search.schema import too_much_work
+from tests.shop.market import Market
+
+
+@pytest.fixture
+def market():
+    market = Market()
+    yield market
+    market.stop()
+
+
+def put(market, item, price=2_000, stock=5, **fields):
+    group, colour, size = item.split("-")
+    fields |= {"item": item, "name": group, "group": group}
+    fields["options"] = {"Colour": colour, "Size": size}
+    market.ask("put_item", market.operator, price=price, stock=stock, **fields)
+
+
+def find(market, *filters, **args):
+    return market.ask("find_items", options=filters, in_stock=True, **args)
+
+
+def test_one_variant_in_stock_must_have_every_option(market):
+    put(market, "Shirt-Red-M")
+    put(market, "Shirt-Blue-S")
+    put(market, "Shirt-Blue-M", stock=0)
+    put(market, "Shirt-Green-L", stock=0)
+
+    page = find(market, "Colour:Blue", "Size:M", with_options=True)
+
+    assert page["items"] == []
+    assert page["option_values"] == [
+        {"name": "Colour", "values": ["Blue", "Red"]},
+        {"name": "Size", "values": ["S", "M"]},
+    ]
+
+
+def test_the_price_of_a_result_is_the_one_that_is_charged(market):
+    session = market.log_in("s1", "ann")
+    put(market, "Shirt-Blue-S", 2_000, category="Men")
+    put(market, "Shirt-Blue-XL", 2_500, category="Men")
+    put(market, "Coat-Blue-XL", 2_200)
+
+    def check(*expected):
+        cards = find(market, "Size:XL", sort="price")["items"]
+        assert tuple((card["group"], card["price"]) for card in cards) == expected
+        for card in cards:
+            market.ask("add_to_cart", session, item=card["id"], quantity=1)
+            assert market.ask("quote", session)["total"] == card["price"]
+            assert market.ask("checkout", session)["total"] == card["price"]
+
+    check(("Coat", 2_200), ("Shirt", 2_500))
+    market.ask("put_sale", market.operator, sale="a", percent="15", categories=["Men"])
+    market.run(2)
+    check(("Shirt", 2_125), ("Coat", 2_200))
+
+
+def test_dear_matches_do_not_move_a_product_up_the_falling_order(market, monkeypatch):
+    monkeypatch.setattr(finder, "RESULTS_COUNTED_MAX", 1)
+    for group, (size, price) in product(["Cap", "Hat"], enumerate([1, 900, 901])):
+        put(market, f"{group}-Blue-{size}", price)
+    put(market, "Coat-Blue-M", 500)
+
+    [card] = find(market, "Colour:Blue", sort="-price", limit=1)["items"]
+
+    assert card["id"] == "Coat-Blue-M"
+
+
+def test_a_variant_borrows_the_picture_of_its_own_colour(market):
+    put(market, "Shirt-Blue-M", picture="blue.png")
+    put(market, "Shirt-Red-S", picture="red.png", stock=0)
+    put(market, "Shirt-Red-M")
+
+    [card] = find(market, "Colour:Red", "Size:M")["items"]
+
+    assert (card["picture"], card["variant_ids"]) == ("red.png", ["Shirt-Red-M"])
+
+
+def test_unusual_filters(market):
+    expanding = "\N{SQUARE KIROMEETORU}" * 40
+    put(market, f"Shirt-{expanding}-M")
+    assert find(market, f"Colour:{expanding}")["total"] == 1
+    for text in ("Size: ", " :M", 'Size:"', "Size:%", "Colour:M"):
+        assert find(market, text)["total"] == 0
+    for filters in (["M"], [":M"], ["Size:"], ["Size:M\nColour:Red"], ["Size:M"] * 21):
+        with pytest.raises(ApiError, match="options") as caught:
+            find(market, *filters)
+        assert caught.value.code == "bad_request"
+
+
+def test_a_page_is_served_if_its_values_take_too_long(market, monkeypatch):
+    def give_up(sql, args):
+        raise too_much_work()
+
+    monkeypatch.setattr(finder, "find_options", give_up)
+    page = find(market, with_options=True)
+    assert page["items"]
+    assert page["option_values_capped"]
+
+
+@pytest.mark.parametrize(
+    ("limit", "expected"),
+    [
+        ("OPTION_VARIANTS_MAX", {"Fit": ("Slim",), "Größe": ("S", "M")}),
+        ("OPTION_NAMES_MAX", {"Größe": ("S", "M")}),
+        ("OPTION_VALUES_MAX", {"Fit": ("Slim",), "Größe": ("M",)}),
+    ],
+)
+def test_the_commonest_values_and_spellings_are_kept(monkeypatch, limit, expected):
+    counts = {'{"GROSSE":"m"}': 2, '{"Größe":"M"}': 3, '{"Größe":"S","Fit":"Slim"}': 4}
+    assert not options.merge_labels(counts).is_capped
+    monkeypatch.setattr(options, limit, 1)
+    values = tuple(OptionValues(*each) for each in expected.items())
+    assert options.merge_labels(counts) == (values, True)
