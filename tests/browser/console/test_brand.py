@@ -10,8 +10,18 @@ from playwright.sync_api import Browser, Page, expect
 
 from cartnet.web.pages.listings import PRODUCTS_PER_PAGE
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
+from tests.browser.keyboard import press
 from tests.browser.operator_page import open_page
-from tests.browser.settings_page import GROUPS, field, fill, open_settings, save, saved
+from tests.browser.settings_page import (
+    GROUPS,
+    click,
+    expect_error,
+    field,
+    fill,
+    open_settings,
+    save,
+    saved,
+)
 from tests.browser.shops import change_settings
 from tests.shop.pictures.photos import encode
 from tests.system.clusters import temporary_cluster
@@ -137,3 +147,39 @@ def test_first_load_is_small(
     )
 
     assert 10_000 < size <= 150_000
+
+
+def test_filters_and_mail_texts(browsers: Browsers, shop: ShopHelper) -> None:
+    shop.put_item("CAP", "Cap", group="Cap", options={"Colour": "Navy"})
+    page = open_page(browsers, shop, "settings?show=filters")
+    expect(page.locator("#swatch-values [value=Navy]")).to_be_attached()
+    for name in ("Colour", "colour", "Sise"):
+        fill(page, {"Filter by": name})
+        press(field(page, "Filter by"), "Enter")
+    expect(page.get_by_text("has the option “Sise”.")).to_be_visible()
+    click(page, "Add swatch")
+    fill(page, {"Name of the colour": "Navy"})
+    click(page, "Save")
+    expect_error(field(page, "Colour"), "Choose a colour.")
+    fill(page, {"Colour": "008"})
+    assert violations(page) == []
+    click(page, "Remove Sise")
+    save(page)
+
+    open_settings(page, "email-texts")
+    fill(page, {"Request to pay": "We <b>wrap</b> it."})
+    assert violations(page) == []
+    click(page, "Preview: Request to pay")
+    expect(page.get_by_role("dialog")).to_contain_text("We <b>wrap</b> it.")
+    assert violations(page) == []
+    click(page.get_by_role("dialog"), "Close")
+    save(page)
+    expected = {
+        "filter_options": ["Colour"],
+        "swatches": [{"value": "Navy", "colour": "#000088"}],
+        "mail_texts": {"unpaid": "We <b>wrap</b> it."},
+    }
+    assert saved(shop).items() >= expected.items()
+    fill(page, {"Request to pay": ""})
+    save(page)
+    assert not saved(shop).get("mail_texts")

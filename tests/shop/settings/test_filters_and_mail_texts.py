@@ -99,3 +99,4 @@ def test_a_preview_shows_the_unsaved_text_with_the_shops_settings(market):
     assert "Bestellung 1001" in mail["subject"]
     assert "Sparkasse" in mail["text"]
     assert "Saved" not in mail["text"]
+    assert "1970" not in mail["text"]

@@ -17,7 +17,7 @@ from cartnet.shop.settings.model import MailTexts, PaymentMethod
 from cartnet.shop.settings.validation import BANK_TRANSFER_DAYS_DEFAULT
 
 if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
+    from collections.abc import Callable
 
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.routing.routes import Routes
@@ -39,9 +39,9 @@ class MailPreviewRoutes:
     """Serves ``preview_mail``, which needs no mail server."""
 
     def __init__(
-        self, routes: Routes, shop: SettingsCache, clock: IReactorTime
+        self, routes: Routes, shop: SettingsCache, wall: Callable[[], float]
     ) -> None:
-        self._routes, self._shop, self._clock = routes, shop, clock
+        self._routes, self._shop, self._wall = routes, shop, wall
         routes.add(calls.PREVIEW_MAIL, self._preview)
 
     async def _preview(
@@ -50,7 +50,7 @@ class MailPreviewRoutes:
         await self._routes.require_right(context)
         args, settings = context.args, await self._shop.get()
         with use_language(settings.language):
-            order = _sample_order(settings, args.kind, int(self._clock.seconds()))
+            order = _sample_order(settings, args.kind, int(self._wall()))
         texts: dict[str, str] = {args.kind: args.text.strip()}
         mail = customer_mail(self._shop, order, owner_texts=MailTexts(**texts))
         assert mail is not None

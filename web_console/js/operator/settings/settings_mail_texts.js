@@ -81,7 +81,7 @@ function showPreview(/** @type {Api.MailPreview} */ { subject, text }) {
   const dialog = openDialog({
     title: subject,
     body: [
-      h("p", { class: "muted small" }, "The order is made up. Real emails also have your brand."),
+      h("p", { class: "muted small" }, "The order is made up. Real emails have your logo."),
       h("div", { class: "panel mail-preview", dir: "auto", tabindex: "0" }, text),
     ],
     actions: [
