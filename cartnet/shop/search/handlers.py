@@ -193,7 +193,8 @@ class SearchHandlers(Listener):
             group["variant_ids"] = tuple(i for i in group["variant_ids"] if i in items)
             prices = (items[each].price for each in group["variant_ids"])
             group["price_max"] = max(prices, default=None)
-        products, length = [], len(msgspec.json.encode(options.values))
+        products = []
+        length = sum(len(msgspec.json.encode(each)) for each in options.values)
         for hit in hits:
             if item := items.get(hit.item):
                 product = Product(**asdict(item) | hit.group)
