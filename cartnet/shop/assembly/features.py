@@ -430,9 +430,7 @@ FEATURES: Final = (
             SubscriberHandlers(i.dispatcher),
             MailCheckHandler(i.dispatcher, i.mail_checker),
         ),
-        in_router=lambda r: MailPreviewRoutes(
-            r.routes, r.settings, r.environment.clock
-        ),
+        in_router=lambda r: MailPreviewRoutes(r.routes, r.settings, r.environment.wall),
         jobs=[make_document_job],
         outside_jobs=[make_notification_job, make_notice_job],
     ),

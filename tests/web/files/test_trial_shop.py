@@ -88,6 +88,8 @@ def test_the_shop_gets_a_brand_a_menu_and_an_order(shop):
     settings = shop.ask("GET", "/settings")
     assert settings["name"] == "Alder & Clay"
     assert all(settings[name] for name in ("footer", "home_categories", "home_offers"))
+    assert settings["filter_options"] == ["Colour", "Height"]
+    assert settings["swatches"][0]["value"] == "Sage"
     for name in ("logo", "home_picture"):
         assert list(shop.folder.rglob(settings[name]))
     assert [link["path"] for link in settings["menu"][-2:]] == [
