@@ -1,0 +1,196 @@
+"""The checkout offers the addresses of a customer's earlier orders."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+import pytest
+from playwright.sync_api import Browser, Page, Route, expect
+
+from tests.browser.browsers import (
+    PASSWORD,
+    UNREPLICATED,
+    Browsers,
+    ShopHelper,
+    expect_to_fit,
+    log_in,
+    open_browsers,
+    violations,
+)
+from tests.browser.shops import (
+    BERLIN,
+    BROOKLYN,
+    EMAIL,
+    GERMANY,
+    apply_code,
+    change_settings,
+    set_up,
+    shown_order,
+)
+from tests.browser.storefront.test_new_guest import PAINT, QUOTE, SUM_SHIFTS
+from tests.system.clusters import temporary_cluster
+
+pytestmark = pytest.mark.full
+
+ORDERS = "**/api/v1/orders?*"
+OVERSEAS = {"id": "us", "name": "Overseas", "countries": ["US"], "price": 2500}
+SETTINGS = {
+    **GERMANY,
+    "ask": ["email", "phone", "note"],
+    "shipping_methods": [*GERMANY["shipping_methods"], OVERSEAS],
+}
+VIENNA = {**BERLIN, "country": "AT", "postcode": "1010", "city": "Wien"}
+OFFICE = {**BERLIN, "company": "<b>Lumen AG", "line2": "Floor 3"}
+VAT_ID = "DE136695976"
+
+
+@pytest.fixture(scope="module")
+def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
+    folder = tmp_path_factory.mktemp("earlier_addresses") / "cluster"
+    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            yield ShopHelper(cluster, operator)
+
+
+@pytest.fixture
+def browsers(chromium: Browser, shop: ShopHelper) -> Iterator[Browsers]:
+    set_up(shop, SETTINGS)
+    with open_browsers(chromium, shop.cluster) as browsers:
+        yield browsers
+
+
+@pytest.fixture
+def page(browsers: Browsers, shop: ShopHelper) -> Page:
+    page = browsers.page(width=390)
+    log_in(page, shop.create_account())
+    return page
+
+
+def add(page: Page, item: str = "LAMP") -> None:
+    line = {"item": item, "quantity": 1}
+    assert page.request.post("/api/v1/cart/items", data=line).ok
+
+
+def place_order(page: Page, phone: str = "030 1234567", **choices: object) -> None:
+    add(page)
+    contact = {"email": EMAIL, "phone": phone, "note": "A gift"}
+    order = {"contact": contact, "payment_method": "on_delivery", **choices}
+    response = page.request.post("/api/v1/checkout", data=order)
+    assert response.ok, response.text()
+
+
+def test_choice_replaces_the_address_and_its_tax(page: Page, shop: ShopHelper) -> None:
+    place_order(page, address={**VIENNA, "city": "WIEN"})
+    place_order(page, address=VIENNA, phone="01 7654321")
+    place_order(page, address=BROOKLYN, billing_address=OFFICE, vat_id=VAT_ID)
+    place_order(page, address=OFFICE, vat_id=VAT_ID)
+    add(page)
+    page.goto("/#/checkout")
+    earlier = page.get_by_label("Use an earlier address")
+    options = ["Choose…", "<b>Lumen AG", "Brooklyn", "Wien"]
+    expect(earlier.locator("option")).to_contain_text(options)
+    expect(earlier.locator("option")).to_have_count(4)
+    expect(page.locator("#address-line1")).to_have_value("")
+    page.get_by_label("Email address").fill(EMAIL)
+    page.get_by_label("Order note").fill("Ring twice")
+    page.get_by_role("radio", name="Bank transfer").check()
+    apply_code(page, "WELCOME")
+
+    page.get_by_label("Use a different billing address").check()
+    page.get_by_label("Use an earlier billing address").select_option(index=1)
+    earlier.select_option(index=2)
+    expect(page.locator("#address-region-list")).to_have_value("NY")
+    expect(page.locator("#address-postcode")).to_have_value("11201")
+    expect(page.locator("#billing-line2")).to_have_value("Floor 3")
+    expect(page.locator("#vat-id")).to_have_value(VAT_ID)
+    expect(page.locator("#confirm")).to_be_enabled()
+    expect_to_fit(page)
+    assert violations(page) == []
+    page.get_by_label("Use a different billing address").uncheck()
+
+    earlier.select_option(index=1)
+    page.get_by_role("radio", name="Express").check()
+    expect(earlier).not_to_have_value("")
+    page.locator("#address-line2").fill("Floor 4")
+    expect(earlier).to_have_value("")
+    earlier.select_option(index=3)
+    expect(page.locator("#totals:not([aria-busy])")).to_contain_text(
+        re.compile(r"20\s?%")
+    )
+    page.get_by_role("button", name="Place order for €74.55").click()
+
+    order = shown_order(page, shop)
+    assert order["address"] == VIENNA
+    assert [tax["rate"] for tax in order["taxes"]] == ["20"]
+    assert order.get("vat_id") is None
+    assert order["contact"]["phone"] == "01 7654321"
+    assert order["contact"]["note"] == "Ring twice"
+    assert order["payment_method"]["id"] == "bank_transfer"
+
+    add(page, "COURSE")
+    page.goto("/#/checkout")
+    billing = page.get_by_label("Use an earlier billing address").locator("option")
+    expect(billing).to_contain_text(["Choose…", "Wien", VAT_ID])
+
+
+def test_five_served_addresses_appear_without_a_shift(
+    page: Page, shop: ShopHelper
+) -> None:
+    for number in range(1, 7):
+        place_order(page, address={**BERLIN, "line1": f"Weg {number}"})
+    place_order(page, address=BROOKLYN)
+    change_settings(shop, {"shipping_methods": GERMANY["shipping_methods"]})
+    add(page)
+    held: list[Route] = []
+    page.route(ORDERS, lambda route: held.append(route))
+    page.add_init_script(SUM_SHIFTS)
+    # A busy machine must not use up the time for which the form waits.
+    page.add_init_script(
+        "{ const set = setTimeout; setTimeout = (call, ms) => set(call, 100 * ms); }"
+    )
+
+    with page.expect_response(QUOTE):
+        page.goto("/#/checkout")
+    page.evaluate(PAINT)
+    held[0].continue_()
+
+    options = page.locator("#earlier-address option")
+    expect(options).to_contain_text([f"Weg {number}" for number in (6, 5, 4, 3, 2)])
+    expect(options).to_have_count(6)
+    page.evaluate(PAINT)
+    assert page.evaluate("window.shift") < 0.01
+    assert len(held) == 1
+
+
+def test_late_or_failed_response_offers_nothing_to_the_next_user(
+    browsers: Browsers, page: Page, shop: ShopHelper
+) -> None:
+    browsers.allow_error("ERR_FAILED")
+    place_order(page, address=BERLIN)
+    orders = page.request.get("/api/v1/orders").json()
+    add(page)
+    held: list[Route] = []
+    page.route(ORDERS, lambda route: held.append(route))
+    page.goto("/#/checkout")
+    expect(page.locator("#address-line1")).to_be_visible()
+
+    page.goto("/#/account")
+    page.get_by_role("button", name="Log out", exact=True).click()
+    page.get_by_role("navigation").get_by_role("link", name="Log in").click()
+    page.get_by_label("Username").fill(shop.create_account())
+    page.get_by_label("Password", exact=True).fill(PASSWORD)
+    page.get_by_role("button", name="Log in").click()
+    expect(page.locator("#account-link")).to_have_text("Account")
+    add(page)
+    page.goto("/#/checkout")
+    expect(page.locator("#address-line1")).to_be_visible()
+    first, second = held
+    second.abort()
+    first.fulfill(json=orders)
+    page.evaluate(PAINT)
+    page.locator("#address-line1").fill("Weg 1")
+
+    expect(page.locator("#confirm")).to_be_enabled()
+    expect(page.locator("#earlier-address")).to_be_hidden()
