@@ -14,6 +14,7 @@ from cartnet.shop.catalogue.calls import GET_ITEM, GET_ITEMS
 from cartnet.shop.search.calls import FIND_ITEMS, RESULTS_PER_PAGE_MAX
 from cartnet.web.pages.catalogue import DisplayItem, DisplayItems, is_outage
 from cartnet.web.pages.listings import breadcrumbs
+from cartnet.web.pages.option_filters import Swatches
 from cartnet.web.pages.prices import list_price_note, price_note
 from cartnet.web.pages.related_products import related_products
 from cartnet.web.pages.structured_data import breadcrumb_list, product_data
@@ -45,7 +46,13 @@ async def item_page(visit: Visit, item_id: str) -> Page | str:
     after, choose = visit.query.get("after") or None, visit.query.get("choose")
     variants, next_variants = await _read_variants(visit.catalogue, item, after)
     has_all = not (after or next_variants)
-    choice = VariantChoice(item, variants, choose if has_all else None, by_name=has_all)
+    choice = VariantChoice(
+        item,
+        variants,
+        choose if has_all else None,
+        keep=visit.query.get("keep", ""),
+        by_name=has_all,
+    )
     in_stock = [each for each in choice.candidates if each.stock]
     if choose == "" and not choice.is_complete and len(in_stock) == 1:
         return item_url(in_stock[0].id)
@@ -74,6 +81,7 @@ async def item_page(visit: Visit, item_id: str) -> Page | str:
             "trail": trail,
             "is_chosen": choice.is_complete,
             "options": choice.options(),
+            "swatches": Swatches(visit.shop),
             "more_options_url": next_variants and with_query(path, after=next_variants),
             "cheapest": offered[0],
             "price_max": offered[-1].price,

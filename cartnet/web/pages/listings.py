@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Final, cast
 
+from msgspec.structs import replace
+
 from cartnet.base.categories import CATEGORY_SEPARATOR, category_levels, category_url
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _
@@ -15,12 +17,15 @@ from cartnet.shop.search.calls import (
     SEARCH_CHARACTERS_MAX,
     Sort,
 )
+from cartnet.shop.search.results import OptionValues
 from cartnet.web.pages.catalogue import DisplayItem, DisplayItems
+from cartnet.web.pages.option_filters import OptionSelection, Swatches
 from cartnet.web.pages.prices import list_price_note
 from cartnet.web.pages.structured_data import breadcrumb_list
 from cartnet.web.pages.templates import Link, Page
 from cartnet.web.pages.urls import (
     OFFERS_PATH,
+    OPTIONS_SEPARATOR,
     all_products_url,
     picture_url,
     with_query,
@@ -53,6 +58,8 @@ class _Found(DisplayItems, frozen=True):
 
     searched_for: str | None = None
     featured: bool = False
+    option_values: tuple[OptionValues, ...] = ()
+    option_values_capped: bool = False
 
 
 def breadcrumbs(levels: Sequence[str]) -> list[Link]:
@@ -85,7 +92,8 @@ async def category_page(
     category = CATEGORY_SEPARATOR.join(levels) or None
     if category_levels(category or "") != list(levels):
         raise _no_such_category()
-    found, filters = await _find(visit, category=category)
+    selection = OptionSelection(visit.shop, visit.query)
+    found, filters = await _find(visit, selection, category=category)
     if category and found is not None and not found.items:
         # Search again without filters, to find out whether the category exists.
         everything = await visit.catalogue.read(
@@ -110,12 +118,12 @@ async def category_page(
     offers = await _home_offers(visit) if is_first and visit.shop.home_offers else []
     text = visit.shop.home_text if is_first else None
     heading = _("Products") if has_hero or text or tiles or offers else title
-    canonical = _canonical(visit, path, filters)
+    canonical = _canonical(visit, path, filters, selection)
     return Page(
         "listing.html",
         title,
         {
-            **_listing_values(visit, path, filters, found),
+            **_listing_values(visit, path, filters, selection, found),
             "heading": levels[-1] if levels else heading,
             "has_hero": has_hero,
             "home_html": text and await visit.markdown.render(text),
@@ -129,30 +137,33 @@ async def category_page(
         description,
         canonical,
         visit.preview("website", visit.shop.name if path == "/" else title, description)
-        | visit.preview_url(canonical)
+        | visit.preview_url(canonical or path)
         | _preview_picture(visit),
         (breadcrumb_list(trail, visit.base_url),) if trail else (),
+        status=selection.status,
     )
 
 
 async def offers_page(visit: Visit) -> Page:
     """Build the page of the products that show a reduction."""
-    found, filters = await _find(visit, reduced=True)
-    title, canonical = _("Offers"), _canonical(visit, OFFERS_PATH, filters)
+    selection = OptionSelection(visit.shop, visit.query)
+    found, filters = await _find(visit, selection, reduced=True)
+    title, canonical = _("Offers"), _canonical(visit, OFFERS_PATH, filters, selection)
     description = _("Reduced products at %(shop)s.") % {"shop": visit.shop.name}
     return Page(
         "listing.html",
         title,
         {
-            **_listing_values(visit, OFFERS_PATH, filters, found),
+            **_listing_values(visit, OFFERS_PATH, filters, selection, found),
             "heading": title,
             "trail": [*breadcrumbs(()), Link(title, OFFERS_PATH)],
         },
         description,
         canonical,
         visit.preview("website", title, description)
-        | visit.preview_url(canonical)
+        | visit.preview_url(canonical or OFFERS_PATH)
         | _preview_picture(visit),
+        status=selection.status,
     )
 
 
@@ -160,16 +171,18 @@ async def search_page(visit: Visit) -> Page:
     """Build the page of search results, which search engines should not list."""
     words = _SEPARATORS.sub(" ", visit.query.get("q", ""))
     text = words.strip()[:SEARCH_CHARACTERS_MAX]
-    found, filters = await _find(visit, text=text or None)
+    selection = OptionSelection(visit.shop, visit.query)
+    found, filters = await _find(visit, selection, text=text or None)
     links, _listed = await _category_links(visit, (), filters)
     return Page(
         "listing.html",
         _("Search for “%(text)s”") % {"text": text} if text else _("Search results"),
         {
-            **_listing_values(visit, "/search", filters, found, text),
+            **_listing_values(visit, "/search", filters, selection, found, text),
             "heading": _("Search results"),
             "categories": [link._replace(is_current=False) for link in links],
         },
+        status=selection.status,
     )
 
 
@@ -215,9 +228,13 @@ async def _home_offers(visit: Visit) -> list[DisplayItem]:
     return [item for item in found.items if item.former_price] if found else []
 
 
-def _canonical(visit: Visit, path: str, filters: Mapping[str, str]) -> str:
-    # With filters or another sort order, every page names the first unfiltered page as
-    # canonical, because the unfiltered pages show the same products.
+def _canonical(
+    visit: Visit, path: str, filters: Mapping[str, str], selection: OptionSelection
+) -> str | None:
+    if selection.ticked or selection.error:
+        return None
+    # With `in_stock` or another sort order, every page names the first unfiltered page
+    # as canonical, because the unfiltered pages show the same products.
     return with_query(path, after=None if filters else visit.query.get("after"))
 
 
@@ -250,6 +267,7 @@ def _filters(query: Mapping[str, str]) -> dict[str, str]:
 
 async def _find(
     visit: Visit,
+    selection: OptionSelection,
     *,
     category: str | None = None,
     text: str | None = None,
@@ -257,16 +275,20 @@ async def _find(
 ) -> tuple[_Found | None, dict[str, str]]:
     """Return a page of products, and the query's filters that are not the default.
 
-    The page is None if the search takes too much work.
+    The page is None if the search takes too much work. If the selection is invalid, it
+    has option values to choose from, but no products.
     """
     filters = _filters(visit.query)
+    options = () if selection.error else selection.ticked
     search = FIND_ITEMS(
         category=category,
         text=text,
         forgiving=bool(text),
         sort=cast("Sort | None", filters.get("sort", None if text else "featured")),
         reduced=reduced,
-        in_stock="in_stock" in filters,
+        in_stock="in_stock" in filters or bool(options),
+        options=options,
+        with_options=bool(visit.shop.filter_options),
         after=visit.query.get("after") or None,
         limit=PRODUCTS_PER_PAGE,
     )
@@ -278,6 +300,10 @@ async def _find(
         return None, filters
     if filters.get("sort") == "name" and not (text or found.featured):
         del filters["sort"]  # Until the owner arranges products, this is the default.
+    if selection.error:
+        found = replace(found, items=[], next=None, total=0, total_capped=False)
+    elif keep := ":".join(selection.decided_names):
+        found = replace(found, items=[replace(item, keep=keep) for item in found.items])
     return found, filters
 
 
@@ -285,10 +311,12 @@ def _listing_values(
     visit: Visit,
     path: str,
     filters: Mapping[str, str],
+    selection: OptionSelection,
     found: _Found | None,
     text: str = "",
 ) -> dict[str, object]:
     is_refused, found = found is None, found or _Found([])
+    query = {"q": text, **filters, "options": OPTIONS_SEPARATOR.join(selection.ticked)}
     return {
         "has_hero": False,
         "home_html": None,
@@ -302,10 +330,13 @@ def _listing_values(
         "search_text": text,
         "price_note": list_price_note(visit.shop, found.items),
         "filters": filters,
+        "selection": selection,
+        "option_filters": selection.checkboxes(found.option_values),
+        "swatches": Swatches(visit.shop),
+        "clear_url": with_query(path, q=text, **filters),
         "found": found,
-        "first_url": visit.query.get("after") and with_query(path, q=text, **filters),
-        "next_url": found.next
-        and with_query(path, q=text, **filters, after=found.next),
+        "first_url": visit.query.get("after") and with_query(path, **query),
+        "next_url": found.next and with_query(path, **query, after=found.next),
     }
 
 

@@ -37,6 +37,7 @@ _ROBOTS: Final = """\
 User-agent: *
 Disallow: /api/
 Disallow: /operator
+Disallow: /*?*options=
 
 Sitemap: {origin}/sitemap.xml
 """

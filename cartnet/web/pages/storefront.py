@@ -314,7 +314,9 @@ class Storefront:
             return page.send(request)
         if isinstance(page, str):
             return respond(request, b"", 302, {"Location": page})
-        if status in (200, 404):
+        if status == 200:
+            status = page.status
+        if status in (200, 400, 404):
             visit.shop = await without_dead_links(visit.shop, visit.catalogue)
         if status == 200 and not visit.catalogue.is_stale:
             file = self._render_cached(address, request.route, page, visit)

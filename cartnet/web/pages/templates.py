@@ -65,6 +65,7 @@ class Page:
         not list the page.
     :ivar preview: the Open Graph properties, for link previews.
     :ivar structured_data: the schema.org objects that describe the page.
+    :ivar status: the HTTP status of the response.
     """
 
     template: str
@@ -74,6 +75,7 @@ class Page:
     canonical: str | None = None
     preview: Mapping[str, str] = field(default_factory=dict)
     structured_data: tuple[Mapping[str, Any], ...] = ()
+    status: int = 200
 
 
 class _Environment(jinja2.Environment):

@@ -19,7 +19,12 @@ _HOST: Final = re.compile(r"([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?")
 
 OFFERS_PATH: Final = "/offers"
 
-_PARAMETERS: Final = frozenset({"after", "choose", "in_stock", "parent", "q", "sort"})
+OPTIONS_SEPARATOR: Final = "\n"
+"""Joins the values of the repeated parameter ``options`` in a parsed query."""
+
+_PARAMETERS: Final = frozenset(
+    {"after", "choose", "in_stock", "keep", "parent", "q", "sort"}
+)
 
 
 def item_url(item: str) -> str:
@@ -38,7 +43,12 @@ def all_products_url(shop: Settings) -> str:
 
 def with_query(path: str, **parameters: str | None) -> str:
     """Append the parameters that have a value to a path."""
-    query = urlencode({name: value for name, value in parameters.items() if value})
+    values = {
+        name: value.split(OPTIONS_SEPARATOR) if name == "options" else [value]
+        for name, value in parameters.items()
+        if value
+    }
+    query = urlencode(values, doseq=True)
     return f"{path}?{query}" if query else path
 
 
@@ -60,10 +70,14 @@ def query_of(request: HttpRequest) -> dict[str, str]:
 def parse_query(query: bytes) -> dict[str, str]:
     """Parse a query string, keeping only the parameters that the shop's pages use.
 
-    All others are ignored, because other sites add their own to links.
+    All others are ignored, because other sites add their own to links. The values of
+    ``options`` are sorted, so that the same selection always has the same cache key.
     """
     pairs = parse_qsl(query.decode(errors="replace"), keep_blank_values=True)
-    return {name: value for name, value in pairs if name in _PARAMETERS}
+    parameters = {name: value for name, value in pairs if name in _PARAMETERS}
+    if options := {value for name, value in pairs if name == "options" and value}:
+        parameters["options"] = OPTIONS_SEPARATOR.join(sorted(options))
+    return parameters
 
 
 def origin(request: HttpRequest, config: ShopConfig) -> str:

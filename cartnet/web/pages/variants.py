@@ -3,7 +3,8 @@
 The page's URL holds everything that the customer has chosen so far. ``/items/ID`` names
 a variant. With ``?choose=0.2``, the options at positions 0 and 2 (say, size and
 material) are still open, meaning not chosen yet. The other options have the values of
-that variant. With a bare ``?choose``, all options are open.
+that variant. With a bare ``?choose``, all options are open. A filtered list, which does
+not know the positions, names the exceptions: ``?choose&keep=Size:Colour``.
 
 Options are chosen separately only if the product has at most 500 variants, all with the
 same option names and each with its own values. Otherwise the variants form one list.
@@ -16,7 +17,7 @@ from math import prod
 from typing import TYPE_CHECKING
 
 from cartnet.base.i18n import _
-from cartnet.shop.search.text import is_size, option_key
+from cartnet.shop.search.text import fold_option, is_size, option_key
 from cartnet.web.pages.urls import item_url
 
 if TYPE_CHECKING:
@@ -66,6 +67,7 @@ class VariantChoice:
     :ivar candidates: the variants that have all the values chosen so far.
     :param variants: the product's variants in display order, including ``item``.
     :param choose: the ``choose`` parameter of the address, if it has one.
+    :param keep: the names of options that are already chosen, separated by colons.
     :param by_name: whether named options may be chosen separately.
     """
 
@@ -75,6 +77,7 @@ class VariantChoice:
         variants: Sequence[DisplayItem],
         choose: str | None,
         *,
+        keep: str = "",
         by_name: bool = True,
     ) -> None:
         self._item = item
@@ -89,6 +92,10 @@ class VariantChoice:
         listed = (choose or "").split(".")
         named = {n for n in self._positions if str(n) in listed}
         self._open = set() if choose is None else named or set(self._positions)
+        kept = {fold_option(name) for name in keep.split(":") if name}
+        self._open -= {
+            n for n, name in enumerate(self._names) if fold_option(name) in kept
+        }
         self._open = {n for n in self._open if len(self._by_value(variants, n)) > 1}
         self.candidates = self._matching(self._open)
         if len(self.candidates) == 1:

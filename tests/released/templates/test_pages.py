@@ -12,7 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.search import finder
-from cartnet.shop.settings.model import MenuLink, ShopPage
+from cartnet.shop.settings.model import MenuLink, ShopPage, Swatch
 from cartnet.web.pages import item_page, listings
 from cartnet.web.pages.templates import Page
 from cartnet.web.pages.theme import Theme
@@ -51,6 +51,8 @@ SETTINGS = {
     "account_holder": "Lumen GmbH",
     "withdrawal": True,
     "tax": "19",
+    "filter_options": ("Size", "Colour"),
+    "swatches": (Swatch("Red", "#cc0000"),),
 }
 """Settings that turn on every part of the pages."""
 
@@ -88,6 +90,9 @@ ITEMS: dict[str, dict[str, Any]] = {
 PAGES = (
     "/",
     "/products?in_stock=1&sort=price",
+    "/products?options=Size:M",
+    "/products?options=Size:XXL",
+    "/items/M-Red?choose&keep=Size",
     "/offers",
     "/categories",
     "/categories/Light",
@@ -181,6 +186,7 @@ def test_every_page(release, tmp_path, monkeypatch, request):
     monkeypatch.setattr(listings, "CATEGORIES_PER_PAGE", 2)
     shop.visit_all()
     shop.page("/withdraw")
+    shop.page("/products?options=Size", 400)
 
     monkeypatch.setattr(listings, "PRODUCTS_PER_PAGE", 2)
     monkeypatch.setattr(finder, "RESULTS_COUNTED_MAX", 3)

@@ -19,9 +19,12 @@ export function searchedText() {
   return (location.pathname === "/search" && new URLSearchParams(location.search).get("q")) || "";
 }
 
-/** Append a query to a URL, leaving out empty parameters. */
+/** Append a query to a URL, leaving out empty parameters. An array repeats its parameter. */
 export function withQuery(url, query) {
-  const text = new URLSearchParams(Object.entries(query).filter(([, value]) => value)).toString();
+  const pairs = Object.entries(query).flatMap(([name, values]) =>
+    [values].flat().map((value) => [name, value]),
+  );
+  const text = new URLSearchParams(pairs.filter(([, value]) => value)).toString();
   return text === "" ? url : `${url}?${text}`;
 }
 

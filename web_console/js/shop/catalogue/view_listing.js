@@ -71,7 +71,7 @@ export function listingView(shop, page) {
       const next = await fetchPage(resultsUrl(isSearch));
       if (current !== request) return;
       if (next.kind === "listing") {
-        showPage(next);
+        showPage(next, isSearch);
         if (isSearch) scrollTo(0, 0);
       } else {
         element.ariaBusy = null;
@@ -86,26 +86,32 @@ export function listingView(shop, page) {
     const q = search.value.trim();
     const sort = $("select[name=sort]");
     const path = isSearch ? "/" : location.pathname;
+    const ticked = isSearch ? [] : [...element.querySelectorAll("[name=options]:checked")];
     return withQuery(q === "" ? path : "/search", {
       q,
       sort: sort.selectedIndex > 0 && sort.value, // The first order is the default.
       in_stock: $("[name=in_stock][type=checkbox]").checked && "1",
+      options: ticked.map((box) => box.value),
     });
   }
 
-  function showPage(next) {
+  function showPage(next, isSearch) {
     request += 1;
+    const isSameList = !isSearch && search.value.trim() === searchedText().trim();
     // A search is one entry in the history, however many letters it has.
     const startsSearch =
       new URL(next.url).pathname === "/search" && location.pathname !== "/search";
     (startsSearch ? pushUrl : replaceUrl)(next.url);
     const filter = document.activeElement.closest("#filters [name]");
     const kept = filter ? [`#filters [name=${filter.name}]`] : [];
+    // Filters do not change which values are offered, so the checkboxes can stay as they are.
+    if (isSameList) kept.push("#filter-groups");
     replaceContent(element, next.content, kept);
     view.page = { ...next, content: element };
     shop.showTitle();
     adoptCards();
-    announce(`${$("#searched-for")?.textContent ?? ""} ${$("#summary").textContent}`.trim());
+    const note = $("#searched-for, #filter-error p")?.textContent ?? "";
+    announce(`${note} ${$("#summary").textContent}`.trim());
   }
 
   /** Append the next page, and move the focus to its first card. */
@@ -139,7 +145,7 @@ export function listingView(shop, page) {
   }
 
   function onFilter(event) {
-    if (!event.target.closest("#filters")) return;
+    if (!event.target.closest("#filters, #filter-groups")) return;
     event.preventDefault();
     showResults(false, 0);
   }

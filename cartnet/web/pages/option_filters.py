@@ -1,0 +1,100 @@
+"""The checkboxes that filter a list by options such as size, and colour swatches."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+import msgspec
+
+from cartnet.base.i18n import _
+from cartnet.shop.search.calls import OPTION_FILTERS_MAX, OptionFilter
+from cartnet.shop.search.text import fold_option, option_key
+from cartnet.web.pages.urls import OPTIONS_SEPARATOR
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+
+    from cartnet.shop.search.results import OptionValues
+    from cartnet.shop.settings.model import Settings
+
+
+class Swatches:
+    """The colours that the owner has given to option values."""
+
+    def __init__(self, shop: Settings) -> None:
+        self._colours = {fold_option(each.value): each.colour for each in shop.swatches}
+
+    def colour_of(self, value: str) -> str | None:
+        return self._colours.get(fold_option(value)) if self._colours else None
+
+
+class Checkbox(NamedTuple):
+    """The checkbox for one value of an option."""
+
+    value: str
+    is_ticked: bool
+
+
+class OptionSelection:
+    """The option values that a visitor has ticked, according to a page's query.
+
+    Options that the shop does not filter by are ignored, so old bookmarks still work.
+
+    :ivar ticked: the values in the form that ``find_items`` takes, such as ``Size:M``.
+    :ivar error: a message for the visitor, if ``find_items`` would refuse the query.
+    """
+
+    def __init__(self, shop: Settings, query: Mapping[str, str]) -> None:
+        names = {fold_option(name): name for name in shop.filter_options}
+        # For each option, this maps the folded values to their spelling in the query.
+        self._values: dict[str, dict[str, str]] = {name: {} for name in names.values()}
+        self.error: str | None = None
+        requested = query.get("options") if names else None
+        for text in requested.split(OPTIONS_SEPARATOR) if requested else ():
+            if not _is_valid(text):
+                self.error = _("This link has an invalid filter. Please choose again.")
+                continue
+            name, value = text.split(":", 1)
+            if known := names.get(fold_option(name)):
+                self._values[known].setdefault(fold_option(value), value)
+        self.ticked = tuple(
+            f"{name}:{value}"
+            for name, values in self._values.items()
+            for value in values.values()
+        )
+        if len(self.ticked) > OPTION_FILTERS_MAX:
+            message = _("Too many filters are selected. Choose at most %(count)s.")
+            self.error = message % {"count": OPTION_FILTERS_MAX}
+
+    @property
+    def status(self) -> int:
+        """The HTTP status of a page with this selection."""
+        return 400 if self.error else 200
+
+    @property
+    def decided_names(self) -> list[str]:
+        """The names of the options that have exactly one ticked value."""
+        return [name for name, values in self._values.items() if len(values) == 1]
+
+    def checkboxes(self, found: Iterable[OptionValues]) -> dict[str, list[Checkbox]]:
+        """Return the checkboxes of each option that has any, in the owner's order.
+
+        A ticked value is listed even if no product has it, so that it can be unticked.
+        """
+        offered = {fold_option(each.name): each.values for each in found}
+        groups = {}
+        for name, ticked in self._values.items():
+            in_stock = offered.get(fold_option(name), ())
+            values = ticked | {fold_option(value): value for value in in_stock}
+            boxes = [Checkbox(value, key in ticked) for key, value in values.items()]
+            if boxes:
+                groups[name] = sorted(boxes, key=lambda b: (option_key(b.value), b))
+        return groups
+
+
+def _is_valid(text: str) -> bool:
+    try:
+        msgspec.convert(text, OptionFilter)
+    except msgspec.ValidationError:
+        return False
+    return True

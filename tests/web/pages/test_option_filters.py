@@ -1,0 +1,104 @@
+"""Lists that are filtered by size or colour, and swatches."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from msgspec.structs import replace
+
+from cartnet.shop.search.calls import OPTION_FILTERS_MAX
+from cartnet.shop.settings.model import Swatch
+from cartnet.web.pages import listings
+from cartnet.web.pages.urls import parse_query
+from tests.web.pages.documents import Document
+from tests.web.pages.shop_fixture import PagesTestCase
+
+BOXES = "input[@name='options']"
+TICKED = f"{BOXES}[@checked]"
+
+
+class OptionFilterTests(PagesTestCase):
+    def setUp(self) -> None:
+        super().setUp()
+        self.put_variant("S", "Blue", price=2000, category="Tops")
+        self.put_variant("M", "Blue", stock=0, category="Tops")
+        self.put_variant("M", "Red", price=2500, category="Tops")
+        self.put_variant("M", "Green", price=2600, category="Tops")
+        self.set(filter_options=("Size", "Colour", "Material"))
+
+    def set(self, **settings: Any) -> None:
+        cache = self.console.settings
+        cache.current = replace(cache.current, **settings)
+
+    def test_one_variant_in_stock_must_have_all_ticked_values(self):
+        for url in ("/?", "/categories/Tops?", "/search?q=shirt&"):
+            self.assertEqual(self.page(f"{url}options=Size:M").cards, ["M-Red"])
+            page = self.page(f"{url}options=Size:M&options=Colour:Blue")
+            self.assertEqual(page.cards, [])
+            self.assertEqual(page.link("Clear filters"), url[:-1])
+            self.assertEqual(page.texts("input[@name='in_stock'][@checked]"), [])
+
+    def test_ticked_values_stay_listed_in_order(self):
+        page = self.page("/?options=size:m&options=Size:XS&options=Colour:<b>:1")
+        self.assertEqual(page.texts("main//summary"), ["Size", "Colour"])
+        self.assertEqual(page.texts("fieldset[@aria-label='Size']/*"), ["XS", "S", "M"])
+        self.assertEqual(
+            page.values(TICKED, "value"), ["Size:XS", "Size:M", "Colour:<b>:1"]
+        )
+
+    def test_a_card_preselects_only_options_with_one_ticked_value(self):
+        for query, chosen in (
+            ("options=Size:M", ["M"]),
+            ("options=Size:M&options=Size:S", []),
+            ("options=Size:M&options=Colour:Green", ["M", "Green"]),
+        ):
+            item = self.page(self.page(f"/?{query}").link("Shirt"))
+            names = item.texts("a[@class='option'][@aria-current]/span[@dir]")
+            self.assertCountEqual(names, chosen)
+
+    def test_the_next_page_keeps_the_selection(self):
+        self.put("Apron", options={"Size": "L"})
+        self.patch(listings, "PRODUCTS_PER_PAGE", 1)
+        url = self.page("/?options=Size:M&options=Size:L").link("Show more")
+        self.assertIn("options=Size%3AL&options=Size%3AM", url)
+        self.assertEqual(self.page(url).cards, ["M-Red"])
+        self.assertEqual(self.page("/?options=Size:M&after=damaged").cards, ["M-Red"])
+
+    def test_invalid_selections_are_refused_and_can_be_corrected(self):
+        many = "&".join(f"options=Size:{n}" for n in range(OPTION_FILTERS_MAX + 1))
+        for path, query, message in (
+            ("/", "options=Size", "invalid filter"),
+            ("/search", "options=Size:%00", "invalid filter"),
+            ("/offers", many, "at most 20"),
+            ("/categories/Tops", many, "at most 20"),
+        ):
+            response = self.console.request("GET", f"{path}?{query}")
+            page = Document(response.body)
+            self.assertEqual((response.status, page.cards), (400, []))
+            self.assertIn(message, page.texts("div[@id='filter-error']")[0])
+            self.assertEqual(page.link("Clear filters"), path)
+            self.assertTrue(page.values(BOXES, "value"))
+
+    def test_options_that_the_owner_has_not_chosen_are_ignored(self):
+        self.assertEqual(self.get("/?options=Fit:Slim"), self.get("/"))
+        self.set(filter_options=())
+        self.assertEqual(self.get("/?options=Size:M&options=bad"), self.get("/"))
+        self.assertEqual(self.page("/").values(BOXES, "value"), [])
+
+    def test_crawlers_are_kept_away(self):
+        page = self.page("/?options=Size:M")
+        self.assertEqual(page.meta["robots"], "noindex")
+        self.assertNotIn("options=", " ".join(page.values("a", "href")))
+        self.assertIn(b"Disallow: /*?*options=\n", self.get("/robots.txt"))
+
+    def test_order_and_repetition_do_not_change_the_query(self):
+        self.assertEqual(
+            parse_query(b"options=a:1&options=b:2"),
+            parse_query(b"options=b:2&options=a:1&options=b:2&options="),
+        )
+
+    def test_swatches_ignore_case(self):
+        self.set(swatches=(Swatch("RED", "#cc0000"),))
+        for url in ("/", "/items/S-Blue"):
+            colours = self.page(url).values("svg[@class='swatch']/circle", "fill")
+            self.assertEqual(colours, ["#cc0000"])
