@@ -12,6 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.search import finder
+from cartnet.shop.search import options as search_options
 from cartnet.shop.settings.model import MenuLink, ShopPage, Swatch
 from cartnet.web.pages import item_page, listings
 from cartnet.web.pages.templates import Page
@@ -190,6 +191,7 @@ def test_every_page(release, tmp_path, monkeypatch, request):
 
     monkeypatch.setattr(listings, "PRODUCTS_PER_PAGE", 2)
     monkeypatch.setattr(finder, "RESULTS_COUNTED_MAX", 3)
+    monkeypatch.setattr(search_options, "OPTION_VALUES_MAX", 1)
     shop.page(*shop.page("/products").values("a[@id='more']", "href"))
     monkeypatch.setattr(item_page, "VARIANTS_BY_OPTION_MAX", 2)
     monkeypatch.setattr(item_page, "RESULTS_PER_PAGE_MAX", 2)
