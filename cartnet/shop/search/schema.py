@@ -145,8 +145,8 @@ class State(msgspec.Struct):
         current pass. Releases up to 0.7.0 drop this field whenever they write.
     :ivar has_reductions: Whether the column ``reduced`` is right, or will be after the
         current pass. Only PostgreSQL needs it. Releases up to 0.8.0 drop it likewise.
-    :ivar has_options: The same for the columns ``options`` and ``option_labels``, and
-        releases up to 0.10.0.
+    :ivar has_options: Whether the columns of the options are right, or will be after
+        the current pass. Releases up to 0.10.0 drop this field whenever they write.
     """
 
     layout: int = LAYOUT

@@ -18,6 +18,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
+from tests.browser.layout_shifts import PAINT, QUOTE, SUM_SHIFTS
 from tests.browser.shops import (
     BERLIN,
     BROOKLYN,
@@ -28,7 +29,6 @@ from tests.browser.shops import (
     set_up,
     shown_order,
 )
-from tests.browser.storefront.test_new_guest import PAINT, QUOTE, SUM_SHIFTS
 from tests.system.clusters import temporary_cluster
 
 pytestmark = pytest.mark.full
@@ -133,6 +133,17 @@ def test_choice_replaces_the_address_and_its_tax(page: Page, shop: ShopHelper) -
     page.goto("/#/checkout")
     billing = page.get_by_label("Use an earlier billing address").locator("option")
     expect(billing).to_contain_text(["Choose…", "Wien", VAT_ID])
+
+
+def test_choice_keeps_a_typed_vat_id(page: Page) -> None:
+    place_order(page, address=VIENNA)
+    add(page)
+    page.goto("/#/checkout")
+    page.get_by_label("Add a VAT ID to the invoice").check()
+    page.locator("#vat-id").fill(VAT_ID)
+    page.get_by_label("Use an earlier address").select_option(index=1)
+    expect(page.locator("#address-postcode")).to_have_value("1010")
+    expect(page.locator("#vat-id")).to_have_value(VAT_ID)
 
 
 def test_five_served_addresses_appear_without_a_shift(

@@ -15,6 +15,7 @@ from tests.browser.browsers import (
     ShopHelper,
     open_browsers,
 )
+from tests.browser.layout_shifts import PAINT, QUOTE, SUM_SHIFTS
 from tests.browser.shops import (
     BERLIN,
     EMAIL,
@@ -28,17 +29,7 @@ from tests.system.clusters import temporary_cluster
 
 pytestmark = pytest.mark.full
 
-QUOTE = "**/api/v1/cart/quote"
 COUNT = "#cart-link .count"
-SUM_SHIFTS = """
-    window.shift = 0;
-    new PerformanceObserver((list) => {
-        for (const entry of list.getEntries()) window.shift += entry.value;
-    }).observe({ type: "layout-shift" });
-"""
-PAINT = """async () => {
-    for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
-}"""
 
 
 @pytest.fixture(scope="module")

@@ -227,8 +227,13 @@ def notice_mail(
     """
     name = notices[0].kind
     kind = _KINDS.get(name, _Kind(name, None))  # A newer release may have queued it.
-    if name == "payment_details" and all(
-        _changes_only_mail_texts(msgspec.json.decode(each.details)) for each in notices
+    if (
+        name == "payment_details"
+        and not is_brief
+        and all(
+            _changes_only_mail_texts(msgspec.json.decode(each.details))
+            for each in notices
+        )
     ):
         kind = kind._replace(title="The text of customers' emails has changed")
     blocks: list[Block] = []

@@ -95,8 +95,11 @@ async def _save(shop: ShopClient, changes: dict[str, Any]) -> None:
     try:
         await shop.send_raw(CHANGE_SETTINGS(expected_version=0, **changes), waits=False)
     except ApiError as error:
-        older = {k: v for k, v in changes.items() if k not in NEWER_SETTINGS}
-        if error.details.get("upgrading") and older != changes:
+        newest = max((NEWER_SETTINGS.get(name, 0) for name in changes), default=0)
+        if error.details.get("upgrading") and newest:
+            older = {
+                k: v for k, v in changes.items() if NEWER_SETTINGS.get(k) != newest
+            }
             await _save(shop, older)
         # If an earlier attempt has saved the samples, this save fails harmlessly.
         elif not _are_samples(await shop.send(GET_SETTINGS())):

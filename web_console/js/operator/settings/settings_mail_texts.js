@@ -13,7 +13,7 @@ import { Submission } from "../widgets/requests.js";
 /** @type {[kind: keyof Api.MailTexts, label: string, hint: string][]} */
 const KINDS = [
   ["unpaid", "Request to pay", "Not for orders that are paid through Stripe."],
-  ["confirmed", "Order confirmed", "Pre-orders get this too, so promise no shipping time."],
+  ["confirmed", "Order confirmed", "Pre-orders get this too, so do not promise a shipping date."],
   ["shipped", "Order shipped", "Sent for each parcel."],
   ["ready", "Ready to collect", "Follows your pickup instructions."],
   ["cancelled", "Order cancelled", "Also for orders that were not paid in time."],
@@ -21,24 +21,20 @@ const KINDS = [
 ];
 
 export function mailTextsSection() {
-  const texts = new MailTextsField();
+  const fields = KINDS.map((each) => textField(...each));
+  const elements = fields.map(({ element }) => element);
+  const content = h("div", { class: "mail-texts" }, elements);
   return {
     description:
       "Add your own words to customers' emails, above the list of items. The shop's owner gets " +
       "an email about every change, because a text could name a bank account.",
-    fields: [texts],
-    content: texts.element,
+    fields: [new MailTextsField(fields, content)],
+    content,
   };
 }
 
 class MailTextsField extends FieldGroup {
   name = "mail_texts";
-
-  constructor() {
-    const fields = KINDS.map((each) => textField(...each));
-    const elements = fields.map(({ element }) => element);
-    super(fields, h("div", { class: "mail-texts" }, elements));
-  }
 
   /** @param {Api.MailTexts} [texts] */
   showValue(texts) {

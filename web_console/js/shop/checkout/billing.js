@@ -11,6 +11,7 @@ const INVALID_VAT_ID = gettext("Enter your VAT ID with its country code, such as
 
 export function billingFields(draft, countries, earlier) {
   const address = addressFields(draft, countries, "billing");
+  let typedVatId = null;
   const vatId = field("vat-id", gettext("VAT ID"), {
     type: "text",
     name: "vat_id",
@@ -18,7 +19,10 @@ export function billingFields(draft, countries, earlier) {
     autocomplete: "off",
     autocapitalize: "characters",
     spellcheck: "false",
-    oninput: () => vatId.setError(""),
+    oninput: () => {
+      typedVatId = vatId.input.value;
+      vatId.setError("");
+    },
   });
   draft.bind(vatId.input);
   draft.subscribe(() => vatId.setError(""));
@@ -30,7 +34,9 @@ export function billingFields(draft, countries, earlier) {
   const addressPart = optionalPart("billing_address", draft, addressBox);
   const vatPart = optionalPart("vat_id", draft, vatId.element);
 
+  /** Fill in the VAT ID of an earlier order. An order without one leaves a newly typed ID alone. */
   function setVatId(text) {
+    if (text === "" && vatId.input.value === typedVatId) return;
     draft.set("vat_id", text);
     draft.set("has_vat_id", text === "" ? "" : "yes");
     vatId.setError("");
@@ -55,6 +61,9 @@ export function billingFields(draft, countries, earlier) {
       earlierField.draw(true, null);
     },
     setVatId,
+    finishOrder() {
+      typedVatId = null;
+    },
     /** Whether the invoice has an address of its own. */
     get hasAddress() {
       return addressPart.isChosen;

@@ -56,6 +56,8 @@ export function checkoutForm({ session, settings }, quotes, onchange) {
   );
   contactSection.body.append(contact.element);
   countries.subscribe(onchange);
+  // The draft outlives an expired session, but the account's addresses must not.
+  session.subscribe(() => session.user === null && earlier.clear());
 
   function clearDetails() {
     draft.clear();
@@ -133,6 +135,7 @@ export function checkoutForm({ session, settings }, quotes, onchange) {
       draft.set("shipping_method", "");
       discount.clear();
       demanded.clear();
+      delivery.finishOrder();
       earlier.clear();
     },
   };

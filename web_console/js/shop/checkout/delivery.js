@@ -90,6 +90,7 @@ export function deliverySection(settings, draft, countries, earlier, setPhone) {
   }
 
   return {
+    finishOrder: billing.finishOrder,
     element: section.element,
     address,
     /**
