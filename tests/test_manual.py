@@ -147,6 +147,7 @@ def test_search_answers_a_question_from_the_readers_folder(get):
     assert search(get, "find_orders")[0] == "reference/calls-orders#find_orders"
     assert search(get, "refunds", "integrator")[0].startswith("integrator/")
     assert search(get, "free shipping", "owner")[0] == "owner/shipping-and-tax#shipping"
+    assert search(get, "earlier address")[0] == "owner/people#customers"
     assert search(get, "xyzzy") == []
 
 

@@ -27,8 +27,11 @@ _COMMON_WORD: Final = re.compile(
 _QUERY: Final = """
     SELECT rowid, snippet(sections, 2, :mark, :mark, '…', 32)
     FROM sections WHERE sections MATCH :words
-    ORDER BY heading = :text DESC, bm25(sections, 2, 6, 1)
-        * CASE folder WHEN :folder THEN 1.5 WHEN 'releases' THEN 0.5 ELSE 1 END
+    ORDER BY heading = :text DESC, bm25(sections, 2, 6, 1) * CASE
+        WHEN folder = :folder THEN 1.5
+        WHEN folder IN ('reference', 'releases') THEN 0.5
+        ELSE 1
+    END
     LIMIT :limit
 """
 
