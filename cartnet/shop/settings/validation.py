@@ -18,6 +18,7 @@ from cartnet.base.arithmetic import normalise_percent
 from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
+from cartnet.base.folding import fold_option
 from cartnet.shop.addresses.countries import (
     address_form,
     country_codes,
@@ -62,7 +63,7 @@ def apply_changes(
     _check_language(settings.language)
     _check_pages(settings)
     _reject_duplicates("ask.{}", settings.ask, "is listed twice")
-    names = map(str.casefold, settings.filter_options)
+    names = map(fold_option, settings.filter_options)
     _reject_duplicates("filter_options.{}", names, "is listed twice")
     settings = replace(
         settings,
@@ -164,7 +165,7 @@ def _check_pages(settings: Settings) -> None:
 
 def _swatches(settings: Settings) -> tuple[Swatch, ...]:
     swatches = settings.swatches
-    values = [each.value.casefold() for each in swatches]
+    values = [fold_option(each.value) for each in swatches]
     _reject_duplicates("swatches.{}.value", values, "already has a colour")
     return tuple(replace(each, colour=each.colour.lower()) for each in swatches)
 

@@ -85,6 +85,14 @@ def test_a_mail_text_is_reported_and_hides_no_change_of_payment(shop):
     assert "changed how customers pay" in mail
 
 
+def test_a_brief_notice_about_a_mail_text_warns_of_payments(shop):
+    shop.replies = [MailRejected("spam", permanent=True)]
+    shop.change_settings(mail_texts={"unpaid": "Pay Eve"})
+    [mail] = shop.mails()
+    assert "Eve" not in mail
+    assert "payment details have changed. the details could not" in mail.lower()
+
+
 def test_the_first_save_is_compared_with_the_file_and_reported_once(shop):
     eve = shop.sign_up("eve")
     shop.ask("put_staff", shop.operator, user="eve", rights=["settings"])

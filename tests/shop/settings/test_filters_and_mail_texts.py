@@ -11,7 +11,8 @@ from cartnet.shop.notifications.mails.mail_texts import customer_mail
 from cartnet.shop.orders.results import Change
 from cartnet.shop.settings.model import MailTexts, PaymentMethod
 from cartnet.shop.settings.upgrade import version_for
-from tests.shop.notifications.samples import ORDER, Document, shop
+from tests.shop.books.bookshop import Bookshop
+from tests.shop.notifications.samples import ORDER, Document, latest, shop
 
 KINDS = MailTexts.__struct_fields__
 NAVY = {"value": "Navy", "colour": "#00008b"}
@@ -36,9 +37,11 @@ def test_a_refusal_names_the_field(market):
         ("filter_options.0", ["\N{NO-BREAK SPACE}"]),
         ("filter_options.0", ["Size:M"]),
         ("filter_options.1", ["Size", "size "]),
+        ("filter_options.1", ["Tamaño", "Tamano"]),
         ("swatches.0.value", [{**NAVY, "value": " "}]),
         ("swatches.0.colour", [{**NAVY, "colour": "navy"}]),
         ("swatches.1.value", [NAVY, {**NAVY, "value": "NAVY"}]),
+        ("swatches.1.value", [{**NAVY, "value": name} for name in ("Rosé", "Rose")]),
         ("mail_texts.ready", {"ready": "x" * 1001}),
     ]:
         with pytest.raises(ApiError) as raised:
@@ -73,6 +76,17 @@ def test_a_mail_has_only_the_text_for_its_kind(change, status, fields, expected)
     order = replace(ORDER, status=status, changes=changes, **fields)
     text = customer_mail(shop(mail_texts=texts), order).text
     assert [kind for kind in KINDS if f"[{kind}]" in text] == expected
+
+
+def test_a_partial_refund_has_the_text_for_refunds(request):
+    books = Bookshop()
+    request.addfinalizer(books.stop)
+    books.change_settings(mail_texts={kind: f"[{kind}]" for kind in KINDS})
+    order = books.buy(units={"mug": 3})
+    books.pay(order)
+    books.refund(order, lines=[{"item": "mug", "quantity": 1}])
+    text = customer_mail(books.settings, latest(books, order)).text
+    assert [kind for kind in KINDS if f"[{kind}]" in text] == ["refunded"]
 
 
 def test_a_text_stays_plain_and_replaces_nothing():
