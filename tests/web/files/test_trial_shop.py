@@ -105,15 +105,25 @@ def test_the_shop_gets_a_brand_a_menu_and_an_order(shop):
     ]
 
 
-@pytest.mark.parametrize("is_edited", [False, True])
-def test_removal_clears_the_menu_unless_the_owner_has_edited_it(shop, is_edited):
+@pytest.mark.parametrize("edited", ["menu", "swatches"])
+def test_removal_clears_the_menu_and_filters_unless_they_were_edited(shop, edited):
     shop.ask("POST", SET_UP)
-    menu = shop.ask("GET", "/settings")["menu"][is_edited:]
-    shop.ask("PATCH", "/settings", expected_version=1, name="Mine", menu=menu)
+    own = {edited: shop.ask("GET", "/settings")[edited][1:]}
+    shop.ask("PATCH", "/settings", expected_version=1, name="Mine", **own)
 
     shop.ask("DELETE", SAMPLE)
 
-    assert shop.ask("GET", "/settings").get("menu", []) == (menu if is_edited else [])
+    settings = shop.ask("GET", "/settings")
+    for name in ("menu", "filter_options", "swatches"):
+        assert settings.get(name, []) == own.get(name, [])
+
+
+def test_an_upgrade_leaves_out_only_the_newest_settings(shop):
+    shop.intercept("change_settings", lambda _: fail(still_upgrading("it", "wait")))
+    shop.ask("POST", SET_UP)
+    settings = shop.ask("GET", "/settings")
+    assert settings.get("menu")
+    assert not settings.get("filter_options")
 
 
 def test_removal_needs_no_right_to_the_settings(shop):

@@ -118,10 +118,10 @@ class SampleHandlers:
         return respond(request, msgspec.json.encode(status))
 
     async def remove(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        """Remove the sample items, with their sale and menu. Other settings stay."""
+        """Remove the sample items, sale, menu and filters. Other settings stay."""
         shop, _taken, samples = await self._look_up(request)
         sale_ended = await trial_shop.end_sale(shop)
-        await trial_shop.clear_menu(shop)
+        await trial_shop.clear_navigation(shop)
         for item in samples:
             try:
                 await shop.send_raw(REMOVE_ITEM(item=item))

@@ -65,7 +65,7 @@ async def _find_sign_of_use(shop: ShopClient) -> str | None:
 
 
 def _are_samples(settings: Settings) -> bool:
-    """Return whether only :func:`save_settings` and :func:`clear_menu` have saved."""
+    """Return whether only this module has saved the settings."""
     is_cleared = settings.home_offers and not settings.menu
     return settings.version == (2 if is_cleared else 1) and all(
         getattr(settings, name) == value for name, value in SAMPLE_SETTINGS.items()
@@ -106,15 +106,20 @@ async def _save(shop: ShopClient, changes: dict[str, Any]) -> None:
             raise
 
 
-async def clear_menu(shop: ShopClient) -> None:
-    """Remove the menu if it is still the sample's, and the user may change it."""
+async def clear_navigation(shop: ShopClient) -> None:
+    """Remove the sample's unedited menu, filters and swatches, if the user may."""
     with suppress(ApiError):
         settings = await shop.send(GET_SETTINGS(), waits=False)
         with use_language(settings.language):
-            is_sample = msgspec.to_builtins(settings.menu) == sample_home_page()["menu"]
-        if is_sample:
-            changes: dict[str, Any] = {"expected_version": settings.version, "menu": ()}
-            await shop.send_raw(CHANGE_SETTINGS(**changes))
+            sample = sample_home_page()
+        changes: dict[str, Any] = {
+            name: ()
+            for name in ("menu", "filter_options", "swatches")
+            if msgspec.to_builtins(getattr(settings, name)) == sample[name]
+        }
+        if changes:
+            change = CHANGE_SETTINGS(expected_version=settings.version, **changes)
+            await shop.send_raw(change)
 
 
 async def arrange(shop: ShopClient, samples: list[str]) -> None:
