@@ -148,6 +148,8 @@ def test_search_answers_a_question_from_the_readers_folder(get):
     assert search(get, "refunds", "integrator")[0].startswith("integrator/")
     assert search(get, "free shipping", "owner")[0] == "owner/shipping-and-tax#shipping"
     assert search(get, "earlier address")[0] == "owner/people#customers"
+    assert search(get, "saved addresses", "owner")[0] == "owner/people#customers"
+    assert "owner/storefront#filters" in search(get, "color", "owner")[:3]
     assert search(get, "xyzzy") == []
 
 

@@ -22,6 +22,12 @@ _COMMON_WORD: Final = re.compile(
 )
 """Matches the words of a question that say nothing about its subject."""
 
+_BRITISH_SPELLINGS: Final = {
+    "catalog": "catalogue",
+    "color": "colour",
+    "colors": "colours",
+}
+
 # An exact heading comes first, because stemming makes find_orders "Finding orders".
 # bm25 is negative, and lowest for the best match. Its arguments weigh the columns.
 _QUERY: Final = """
@@ -73,8 +79,9 @@ class ManualIndex:
         words = [word for word in typed if not _COMMON_WORD.fullmatch(word)]
         if not words:
             return []
+        british = [_BRITISH_SPELLINGS.get(word, word) for word in words]
         # The pairs favour a section in which the words stand together.
-        phrases = dict.fromkeys([*words, *map(" ".join, pairwise(words))])
+        phrases = dict.fromkeys([*words, *british, *map(" ".join, pairwise(british))])
         parameters = {
             "words": " OR ".join(f'"{phrase}"' for phrase in phrases),
             "text": text.strip(),
