@@ -89,9 +89,9 @@ def test_choice_replaces_the_address_and_its_tax(page: Page, shop: ShopHelper) -
     add(page)
     page.goto("/#/checkout")
     earlier = page.get_by_label("Use an earlier address")
-    options = ["Choose…", "<b>Lumen AG", "Brooklyn", "Wien"]
-    expect(earlier.locator("option")).to_contain_text(options)
-    expect(earlier.locator("option")).to_have_count(4)
+    options = ["<b>Lumen AG", "Brooklyn", "Wien"]
+    expect(earlier.locator("label")).to_contain_text(options)
+    expect(earlier.locator("label")).to_have_count(3)
     expect(page.locator("#address-line1")).to_have_value("")
     page.get_by_label("Email address").fill(EMAIL)
     page.get_by_label("Order note").fill("Ring twice")
@@ -99,8 +99,8 @@ def test_choice_replaces_the_address_and_its_tax(page: Page, shop: ShopHelper) -
     apply_code(page, "WELCOME")
 
     page.get_by_label("Use a different billing address").check()
-    page.get_by_label("Use an earlier billing address").select_option(index=1)
-    earlier.select_option(index=2)
+    page.get_by_label("Use an earlier billing address").get_by_text("Lumen").click()
+    earlier.get_by_text("Brooklyn").click()
     expect(page.locator("#address-region-list")).to_have_value("NY")
     expect(page.locator("#address-postcode")).to_have_value("11201")
     expect(page.locator("#billing-line2")).to_have_value("Floor 3")
@@ -110,12 +110,12 @@ def test_choice_replaces_the_address_and_its_tax(page: Page, shop: ShopHelper) -
     assert violations(page) == []
     page.get_by_label("Use a different billing address").uncheck()
 
-    earlier.select_option(index=1)
+    earlier.get_by_text("Lumen").click()
     page.get_by_role("radio", name="Express").check()
-    expect(earlier).not_to_have_value("")
+    expect(earlier.get_by_role("radio").first).to_be_checked()
     page.locator("#address-line2").fill("Floor 4")
-    expect(earlier).to_have_value("")
-    earlier.select_option(index=3)
+    expect(earlier.locator(":checked")).to_have_count(0)
+    earlier.get_by_text("Wien").click()
     expect(page.locator("#totals:not([aria-busy])")).to_contain_text(
         re.compile(r"20\s?%")
     )
@@ -131,8 +131,8 @@ def test_choice_replaces_the_address_and_its_tax(page: Page, shop: ShopHelper) -
 
     add(page, "COURSE")
     page.goto("/#/checkout")
-    billing = page.get_by_label("Use an earlier billing address").locator("option")
-    expect(billing).to_contain_text(["Choose…", "Wien", VAT_ID])
+    billing = page.get_by_label("Use an earlier billing address").locator("label")
+    expect(billing).to_contain_text(["Wien", VAT_ID])
 
 
 def test_choice_keeps_a_typed_vat_id(page: Page) -> None:
@@ -141,7 +141,7 @@ def test_choice_keeps_a_typed_vat_id(page: Page) -> None:
     page.goto("/#/checkout")
     page.get_by_label("Add a VAT ID to the invoice").check()
     page.locator("#vat-id").fill(VAT_ID)
-    page.get_by_label("Use an earlier address").select_option(index=1)
+    page.get_by_label("Use an earlier address").get_by_text("Wien").click()
     expect(page.locator("#address-postcode")).to_have_value("1010")
     expect(page.locator("#vat-id")).to_have_value(VAT_ID)
 
@@ -167,9 +167,9 @@ def test_five_served_addresses_appear_without_a_shift(
     page.evaluate(PAINT)
     held[0].continue_()
 
-    options = page.locator("#earlier-address option")
+    options = page.locator("#earlier-address label")
     expect(options).to_contain_text([f"Weg {number}" for number in (6, 5, 4, 3, 2)])
-    expect(options).to_have_count(6)
+    expect(options).to_have_count(5)
     page.evaluate(PAINT)
     assert page.evaluate("window.shift") < 0.01
     assert len(held) == 1
@@ -205,3 +205,27 @@ def test_late_or_failed_response_offers_nothing_to_the_next_user(
 
     expect(page.locator("#confirm")).to_be_enabled()
     expect(page.locator("#earlier-address")).to_be_hidden()
+
+
+def test_expired_session_offers_nothing(browsers: Browsers, page: Page) -> None:
+    browsers.allow_error("status of 401")
+    place_order(page, address=VIENNA)
+    add(page)
+    page.goto("/#/checkout")
+    expect(page.locator("#earlier-address")).to_contain_text("Wien")
+
+    page.context.clear_cookies()
+    page.locator("#address-country").select_option("AT")
+
+    expect(page.get_by_role("dialog")).to_be_visible()
+    expect(page.locator("#main")).not_to_contain_text("Wien")
+
+
+def test_long_address_is_shown_in_full(page: Page) -> None:
+    place_order(page, address={**OFFICE, "company": "Lumen" * 12})
+    add(page)
+    page.goto("/#/checkout")
+    entry = page.locator("#earlier-address").get_by_text("Floor 3")
+    expect(entry).to_be_visible()
+    assert entry.evaluate("entry => entry.scrollWidth <= entry.clientWidth")
+    expect_to_fit(page)

@@ -6,8 +6,7 @@ import { namedCountries } from "../../lib/country_names.js";
 import { h, setText } from "../../lib/dom.js";
 import { gettext } from "../../lib/i18n.js";
 import { Store, sleep } from "../../lib/store.js";
-import { redrawer } from "../components.js";
-import { field } from "../field.js";
+import { choiceList } from "./choice_list.js";
 import { addressEntries } from "./order_draft.js";
 
 const ORDERS_MAX = 20;
@@ -92,7 +91,7 @@ export class EarlierAddresses extends Store {
 }
 
 /**
- * Create a drop-down list of earlier addresses. It preselects none: the last order may have been a gift.
+ * Create a list of earlier addresses. It preselects none: the last order may have been a gift.
  *
  * @param {Draft} draft
  * @param {EarlierAddresses} earlier
@@ -102,16 +101,18 @@ export class EarlierAddresses extends Store {
 export function earlierAddressField(draft, earlier, kind, onchoose) {
   /** @type {EarlierAddress[]} */
   let offered = [];
-  const { element, label, input } = field(`earlier-${kind ?? "address"}`, "", {
-    tag: "select",
-    autocomplete: "off",
-    oninput: () => {
-      if (input.value !== "") onchoose(offered[Number(input.value)]);
-    },
+  /** @type {EarlierAddress | undefined} */
+  let chosen;
+  const id = `earlier-${kind ?? "address"}`;
+  const title = h("span", { class: "label", id: `${id}-title` });
+  const choices = choiceList(id, title, (/** @type {string} */ label) => {
+    const entry = offered.find((each) => each.label === label);
+    if (entry) onchoose(entry);
+    chosen = entry;
   });
-  const drawOptions = redrawer(input);
+  const element = h("div", { class: "field earlier-addresses" }, title, choices.element);
 
-  /** @param {EarlierAddress} chosen */
+  /** @param {EarlierAddress} entry */
   function isEdited({ address }) {
     const entries = addressEntries(address, kind === null ? "" : `${kind}_`);
     return Object.entries(entries).some(([name, value]) => draft.get(name) !== value);
@@ -129,14 +130,12 @@ export function earlierAddressField(draft, earlier, kind, onchoose) {
       offered = earlier.list(isBilling, countries);
       element.hidden = offered.length === 0;
       setText(
-        label,
+        title,
         isBilling ? gettext("Use an earlier billing address") : gettext("Use an earlier address"),
       );
-      drawOptions(offered, () => [
-        h("option", { value: "" }, gettext("Choose…")),
-        offered.map((each, index) => h("option", { value: String(index) }, each.label)),
-      ]);
-      if (input.value !== "" && isEdited(offered[Number(input.value)])) input.value = "";
+      if (chosen && (element.hidden || isEdited(chosen))) chosen = undefined;
+      const options = offered.map(({ label }) => ({ id: label, name: label }));
+      choices.show(options, chosen?.label);
     },
   };
 }
