@@ -183,3 +183,21 @@ def test_filters_and_mail_texts(browsers: Browsers, shop: ShopHelper) -> None:
     fill(page, {"Request to pay": ""})
     save(page)
     assert not saved(shop).get("mail_texts")
+
+
+def test_picker_follows_a_typed_colour(browsers: Browsers, shop: ShopHelper) -> None:
+    page = open_page(browsers, shop, "settings?show=filters")
+    click(page, "Add swatch")
+    for text in ("green", "greenish"):
+        field(page, "Colour").last.fill(text)
+        assert field(page, "Colour picker").last.input_value() == "#008000"
+
+
+def test_longest_mail_text_on_a_phone(browsers: Browsers, shop: ShopHelper) -> None:
+    page = open_page(browsers, shop, "settings?show=email-texts", width=320)
+    fill(page, {"Request to pay": "Thank you." * 100})
+    click(page, "Preview: Request to pay")
+    close = page.get_by_role("dialog").get_by_role("button", name="Close")
+    expect(close).to_be_in_viewport(ratio=1)
+    close.click()
+    expect(page.get_by_text("up to 1,000 characters")).to_be_visible()

@@ -45,7 +45,7 @@ export function languageSection() {
   };
 }
 
-/** A colour as `#rrggbb`, which can be typed or picked. */
+/** A colour as `#rrggbb`, which can be typed, named or picked. */
 export class ColourField extends TextField {
   constructor(name, label, options) {
     const check = () => this.value === null && `Enter a colour such as ${DEFAULT_ACCENT}.`;
@@ -65,7 +65,7 @@ export class ColourField extends TextField {
     const digits = super.value?.toLowerCase().replace(/^#/, "");
     if (digits === undefined) return undefined;
     const full = digits.length === 3 ? digits.replace(/./g, "$&$&") : digits;
-    return /^[0-9a-f]{6}$/.test(full) ? `#${full}` : null;
+    return /^[0-9a-f]{6}$/.test(full) ? `#${full}` : namedColour(super.value);
   }
 
   showValue(colour) {
@@ -74,8 +74,16 @@ export class ColourField extends TextField {
   }
 
   #showInPicker() {
-    this.picker.value = this.value ?? DEFAULT_ACCENT;
+    if (this.value !== null) this.picker.value = this.value ?? DEFAULT_ACCENT;
   }
+}
+
+/** Return the `#rrggbb` of a CSS colour name such as "green", or null for any other text. */
+function namedColour(name) {
+  const context = h("canvas").getContext("2d");
+  context.fillStyle = "transparent";
+  if (/^[a-z]+$/i.test(name)) context.fillStyle = name; // A canvas ignores unknown names.
+  return context.fillStyle.startsWith("#") ? context.fillStyle : null;
 }
 
 /** One uploaded picture. Its value is the picture's name. */

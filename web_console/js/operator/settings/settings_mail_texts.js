@@ -5,6 +5,7 @@ import { SETTING_TEXT_CHARACTERS_MAX } from "../../../generated/constants.js";
 import { api } from "../../lib/api.js";
 import { openDialog } from "../../lib/dialog.js";
 import { h, setChildren } from "../../lib/dom.js";
+import { formatInteger } from "../../lib/format.js";
 import { errorNotice } from "../widgets/error_notice.js";
 import { FieldGroup } from "../widgets/fields.js";
 import { TextField } from "../widgets/form_dialog.js";
@@ -26,7 +27,8 @@ export function mailTextsSection() {
   const content = h("div", { class: "mail-texts" }, elements);
   return {
     description:
-      "Add your own words to customers' emails, above the list of items. The shop's owner gets " +
+      "Add your own words to customers' emails, above the list of items. Each text can have " +
+      `up to ${formatInteger(SETTING_TEXT_CHARACTERS_MAX)} characters. The shop's owner gets ` +
       "an email about every change, because a text could name a bank account.",
     fields: [new MailTextsField(fields, content)],
     content,
@@ -69,7 +71,7 @@ function textField(kind, label, hint) {
 /** Return the error for a text, or null if it is valid. */
 function checkText(/** @type {string} */ text) {
   if ([...text].length > SETTING_TEXT_CHARACTERS_MAX)
-    return `Enter at most ${SETTING_TEXT_CHARACTERS_MAX} characters.`;
+    return `Enter at most ${formatInteger(SETTING_TEXT_CHARACTERS_MAX)} characters.`;
   return text.includes("\t") ? "Replace the tabs in this text with spaces." : null;
 }
 
