@@ -12,10 +12,14 @@ SMALL_TARGETS = """() => [...document.querySelectorAll(
         "#main :is(a, button, input, select, [role=button]), header :is(a, button)")]
     .filter((each) => each.checkVisibility() && !each.closest(".skip"))
     .map((each) => [each.outerHTML.slice(0, 90),
-        (each.closest("label") ?? each).getBoundingClientRect()])
+        (each.closest(each.matches(".item-name a") ? ".item" : "label") ?? each)
+            .getBoundingClientRect()])
     .filter(([, box]) => box.width > 1 && (box.width < 24 || box.height < 24))
     .map(([html, box]) => `${html} ${box.width} x ${box.height}`)"""
-"""A script that lists click targets below 24 by 24 pixels. A label counts as one."""
+"""A script that lists click targets below 24 by 24 pixels.
+
+A label counts as one, and so does a product's card, which its title's link covers.
+"""
 
 WIDTHS: Final = (320, 390, 768, 1920)
 THEMES: Final[tuple[Theme, ...]] = ("light", "dark")

@@ -7,19 +7,20 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser, expect
 
-from tests.browser.accessibility import THEMES, WIDTHS
+from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import (
     UNREPLICATED,
     Browsers,
     ShopHelper,
-    expect_to_fit,
     open_browsers,
     violations,
 )
 from tests.browser.keyboard import press
 from tests.browser.settings_page import change
+from tests.shop.pictures.photos import encode, noise
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
+from tests.system.picture_client import upload
 
 COLOURS = {"Dunkelblau": "#1e3a6e", "Schwarz": "#000000", "Weiß": "#ffffff"}
 PRICES = {"S": 2000, "M": 2200, "XL": 2500}
@@ -74,14 +75,9 @@ def test_ticking_keeps_the_focus_and_back_keeps_the_selection(browsers: Browsers
     expect(cards).to_contain_text("25,00")
     expect(box).to_be_focused()
     expect(page.get_by_role("checkbox", name="Weiß")).to_be_visible()
-    for width in reversed(WIDTHS):
-        page.set_viewport_size({"width": width, "height": 860})
-        expect_to_fit(page)
-    for theme in THEMES:
-        page.emulate_media(color_scheme=theme)
-        assert violations(page) == []
+    check_accessibility(page)
 
-    cards.get_by_role("link", name="Hemd", exact=True).click()
+    cards.click(position={"x": 24, "y": 24})  # The link covers the whole card.
     expect(page.locator(".option[aria-current] .option-name")).to_have_text(["XL"])
     expect(page.locator(".option .swatch")).to_have_count(len(COLOURS))
     assert violations(page) == []
@@ -100,5 +96,26 @@ def test_filters_work_without_scripts(browsers: Browsers):
     page.get_by_role("checkbox", name="XL").check()
     page.locator("button[form=filters]").click()
     expect(page.locator("#items .item")).to_have_attribute("data-item", "XL-S")
+    expect(page.locator("#summary")).to_be_visible()
     page.get_by_role("link", name="Filter zurücksetzen").click()
     expect(page.locator("#items .item")).to_contain_text("20,00")
+
+
+def test_card_moves_on_from_a_sold_out_variant(browsers: Browsers, shop: ShopHelper):
+    pictures = {}
+    for width, item in enumerate(("M-D", "XL-D"), 30):
+        photo = encode(noise(width, 30), "PNG")
+        pictures[item] = upload(shop.cluster, shop.operator.session, photo)
+        shop.operator.call("change_item", {"item": item, "pictures": [pictures[item]]})
+    page = browsers.page()
+    page.goto("/?options=Farbe:Dunkelblau&options=Größe:M&options=Größe:XL")
+    card = page.locator("#items .item")
+    expect(card).to_contain_text("22,00")
+
+    shop.operator.call("change_item", {"item": "M-D", "stock": 0})
+
+    expect(card).to_contain_text("25,00")
+    links = [link.get_attribute("href") for link in card.get_by_role("link").all()]
+    assert links == ["/items/XL-D?choose&keep=Farbe"] * 2
+    shown = "image => image.decode().then(() => image.currentSrc)"
+    assert pictures["XL-D"] in card.locator("img").evaluate(shown)

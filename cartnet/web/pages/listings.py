@@ -315,7 +315,9 @@ def _listing_values(
     found: _Found | None,
     text: str = "",
 ) -> dict[str, object]:
-    is_refused, found = found is None, found or _Found([])
+    # Templates of releases up to 0.10.0 do not know `selection.error`.
+    is_refused = found is None or bool(selection.error)
+    found = found or _Found([])
     query = {"q": text, **filters, "options": OPTIONS_SEPARATOR.join(selection.ticked)}
     return {
         "has_hero": False,

@@ -187,7 +187,8 @@ def test_every_page(release, tmp_path, monkeypatch, request):
     monkeypatch.setattr(listings, "CATEGORIES_PER_PAGE", 2)
     shop.visit_all()
     shop.page("/withdraw")
-    shop.page("/products?options=Size", 400)
+    refused = shop.page("/products?options=Size", 400)
+    assert not any(refused.texts("p[@id='summary']"))
 
     monkeypatch.setattr(listings, "PRODUCTS_PER_PAGE", 2)
     monkeypatch.setattr(finder, "RESULTS_COUNTED_MAX", 3)

@@ -56,6 +56,14 @@ class OptionFilterTests(PagesTestCase):
             names = item.texts("a[@class='option'][@aria-current]/span[@dir]")
             self.assertCountEqual(names, chosen)
 
+    def test_a_card_counts_the_matching_variants(self):
+        for url, text in (
+            ("/", "4 options"),
+            ("/?options=Size:M", "2 options"),
+            ("/?options=Size:S", "1 option"),
+        ):
+            self.assertEqual(self.page(url).texts("div[@class='item-buy']/a"), [text])
+
     def test_the_next_page_keeps_the_selection(self):
         self.put("Apron", options={"Size": "L"})
         self.patch(listings, "PRODUCTS_PER_PAGE", 1)

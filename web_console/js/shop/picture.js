@@ -21,13 +21,12 @@ export function thumbnail(inventory, id) {
   return { element, update };
 }
 
-function image(picture, seed) {
+/** Create the image of a picture. If it fails to load, the placeholder for `seed` replaces it. */
+export function image(picture, seed, width = THUMBNAIL_WIDTHS.small) {
   const isUploaded = !picture.includes("://");
   return h("img", {
     class: "picture",
-    src: isUploaded
-      ? `/pictures/${encodeURIComponent(picture)}?width=${THUMBNAIL_WIDTHS.small}`
-      : picture,
+    src: isUploaded ? `/pictures/${encodeURIComponent(picture)}?width=${width}` : picture,
     alt: "",
     loading: "lazy",
     decoding: "async",

@@ -1,12 +1,15 @@
 // A product's card from the server: its live values, and its button that adds to the cart.
 
+import { THUMBNAIL_WIDTHS } from "../../../generated/constants.js";
 import { announce } from "../../lib/announce.js";
 import { setAttribute, setText } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
 import { interpolate, ngettext } from "../../lib/i18n.js";
 import { cartForm } from "../cart/cart_form.js";
-import { showLiveValues } from "../items/live_values.js";
+import { findOffer, showLiveValues } from "../items/live_values.js";
 import { showPreorderDate } from "../items/preorders.js";
+import { image } from "../picture.js";
+import { itemUrl } from "../router.js";
 import { itemIds } from "../server_page.js";
 
 /** Adopt the card of one product. */
@@ -19,6 +22,18 @@ export function productCard(shop, element) {
   const form = element.querySelector("form");
   const buying = form && cartForm(shop, form, id, () => link.textContent);
   showPreorderDate(element, element.dataset.preorder);
+  let shownId = id;
+
+  /** Give the card the title, links and picture of the variant whose price it shows. */
+  function showVariant(item) {
+    setText(link, item.title ?? item.group ?? item.name);
+    if (item.id === shownId) return;
+    shownId = item.id;
+    for (const each of element.querySelectorAll(".item-name a, .item-buy a"))
+      each.href = itemUrl(item.id) + each.search;
+    const picture = element.querySelector(".item-picture :is(.picture, .tile)");
+    if (item.picture) picture?.replaceWith(image(item.picture, group, THUMBNAIL_WIDTHS.medium));
+  }
 
   return {
     element,
@@ -38,8 +53,7 @@ export function productCard(shop, element) {
       setAttribute(inCart, "hidden", cartQuantity === 0);
       const variants = inventory.forSale(ids);
       if (variants !== null) {
-        const shown = variants.find((item) => item.id === id) ?? variants[0];
-        if (shown) setText(link, shown.title ?? shown.group ?? shown.name);
+        if (variants.length > 0) showVariant(findOffer(element, variants).cheapest);
         const newStock = showLiveValues(element, variants);
         if (newStock && (cartQuantity > 0 || element.matches(":focus-within")))
           announce(`${link.textContent}: ${newStock}.`);

@@ -59,14 +59,19 @@ export function lowStockText(stock) {
   });
 }
 
-/** Show the lowest price of the variants in stock, or of all if they are sold out. */
-function showOffer(container, variants) {
+/** Return the cheapest variant in stock, or of all if they are sold out, and whether prices vary. */
+export function findOffer(container, variants) {
   const inStock = variants.filter((item) => item.stock > 0);
   const offered = inStock.length > 0 ? inStock : variants;
   // Among equal prices, keep the server's choice, because net contents may differ.
   const first = offered.find(({ id }) => id === container.dataset.item) ?? offered[0];
   const cheapest = offered.reduce((a, b) => (b.price < a.price ? b : a), first);
   const varies = offered.some((item) => item.price !== cheapest.price);
+  return { cheapest, varies };
+}
+
+function showOffer(container, variants) {
+  const { cheapest, varies } = findOffer(container, variants);
   showPrice(container.querySelector(".item-price"), cheapest, varies);
   showUnitPrice(container.querySelector(".unit-price"), cheapest);
 }
