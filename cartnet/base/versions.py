@@ -315,4 +315,4 @@ MATCHED_PAYMENTS: Final = Capability(V12)
 """A replaced order's late payment is compared with the payments of its successors."""
 
 OPEN_EXCHANGES: Final = Capability(V12)
-"""The free order of an unsettled exchange counts as open, and cannot be erased."""
+"""The free order of an unsettled exchange cannot be erased, or shipped by apps."""

@@ -16,6 +16,7 @@ import msgspec
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import padded
+from cartnet.shop.orders.exchanges import held_sql
 from cartnet.shop.orders.rules import INDEX_MAX
 from cartnet.shop.orders.search.conditions import sql_conditions
 from cartnet.shop.orders.search.criteria import OrderFilter
@@ -74,7 +75,7 @@ def list_keys(tables: Tables, args: OrderKeysArgs) -> OrderKeys:
     if (among := _find_open_orders(tables, args)) is not None:
         found = read_keys(tables, args, among) if among else {}
         return slice_keys(sorted(found.values()), args)
-    where, values = _condition(args, group.version(tables))
+    where, values = _condition(tables, args)
     counted = walked = "orders WHERE"
     if period := _period(args):
         values = [*period, *values]
@@ -172,7 +173,7 @@ def scan_keys(
 def _select_keys(
     tables: Tables, args: OrderKeysArgs, scope: str, bounds: Sequence[int]
 ) -> dict[int, Key]:
-    where, values = _condition(args, group.version(tables))
+    where, values = _condition(tables, args, scope, bounds)
     period = _period(args)
     # CASE keeps the database from using any index but that of the scope.
     tables.cursor.execute(
@@ -212,13 +213,16 @@ def _period(args: OrderKeysArgs) -> tuple[int, ...]:
     return since or 0, INDEX_MAX if until is None else until
 
 
-def _condition(args: OrderKeysArgs, version: int) -> tuple[str, list[Any]]:
+def _condition(
+    tables: Tables, args: OrderKeysArgs, scope: str = "", bounds: Sequence[int] = ()
+) -> tuple[str, list[Any]]:
     criteria = msgspec.convert(args, OrderFilter, from_attributes=True)
-    conditions, values = sql_conditions(criteria, version)
+    conditions, values = sql_conditions(tables, criteria)
     # Only placed orders have numbers, and the index of numbers alone can count them.
     conditions[conditions.index("placed_at IS NOT NULL")] = "number IS NOT NULL"
+    held_exchanges = held_sql(tables, scope, bounds) if args.statuses else "FALSE"
     for test, listed in (
-        (f"{status_sql(version)} IN", args.statuses),
+        (f"{status_sql(group.version(tables), held_exchanges)} IN", args.statuses),
         ("number NOT IN", args.exclude),
     ):
         if listed:

@@ -512,7 +512,8 @@ SHIP_ORDER: Final = Call(
     "Mark an order as shipped, and add a tracking number. It is safe to repeat"
     " without an idempotency key. The call refuses an order that is unpaid, cancelled"
     " or returned. It also refuses an unshipped order that is disputed, wholly"
-    " refunded, paid in Stripe's test mode, or put on hold by someone else",
+    " refunded, paid in Stripe's test mode, an unsettled exchange, or put on hold by"
+    " someone else",
     PlacedOrder,
     http="POST /orders/{id=order}/ship",
     errors=("not_found", "conflict", "too_large"),

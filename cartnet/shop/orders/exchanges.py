@@ -13,16 +13,18 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from msgspec.structs import replace
 
 from cartnet.base import versions
+from cartnet.replication.objects import group
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.orders import events
 from cartnet.shop.orders.copies import find_copies
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.results import ExchangeProblem
+from cartnet.shop.orders.statuses import is_held_exchange
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Iterable, Iterator, Sequence
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.results import Order
@@ -31,7 +33,7 @@ if TYPE_CHECKING:
 SETTLED_KEY: Final = "exchange_settled"
 """The key of a free order's metadata that holds the reason of an accepted problem."""
 
-_MAY_HAVE_PROBLEM: Final = """log_index IN (
+_MAY_HAVE_PROBLEM: Final = """
   SELECT free.log_index FROM orders AS free
   JOIN orders AS paid ON paid.log_index = free.copied_from
   WHERE free.copied_from IS NOT NULL AND free.is_follow_up = 1
@@ -39,13 +41,35 @@ _MAY_HAVE_PROBLEM: Final = """log_index IN (
     ELSE free.refunds > 0 OR free.delivery = 'returned' OR paid.refunds > 0
       OR paid.status = 'cancelled' OR paid.is_follow_up = 1
       OR paid.log_index IN (SELECT order_index FROM disputes WHERE status = 'lost')
-    END)"""
+    END"""
+
+_MAY_BE_HELD: Final = f"""{_MAY_HAVE_PROBLEM} AND free.status IS NULL
+  AND COALESCE(free.delivery, 'packed') = 'packed' AND free.placed_at IS NOT NULL"""
 
 
 def candidates_sql(version: int) -> str:
     """Return a cheap SQL condition that every free order with a problem meets."""
     has_exchanges = versions.LISTED_COPIES.is_available(version)
-    return _MAY_HAVE_PROBLEM if has_exchanges else "FALSE"
+    return f"log_index IN ({_MAY_HAVE_PROBLEM})" if has_exchanges else "FALSE"
+
+
+def held_sql(tables: Tables, scope: str = "", bounds: Sequence[int] = ()) -> str:
+    """Find the unshipped exchanges on hold, and return an SQL condition for them.
+
+    :param scope: Limits the log indexes to examine, such as ``BETWEEN ? AND ?``.
+    :param bounds: The parameters of ``scope``.
+    """
+    if not versions.LISTED_COPIES.is_available(group.version(tables)):
+        return "FALSE"
+    query = f"{_MAY_BE_HELD} AND free.log_index {scope}" if scope else _MAY_BE_HELD
+    tables.cursor.execute(query, bounds)
+    held = [
+        str(index)
+        for (index,) in tables.cursor.fetchall()
+        if (row := tables.get(OrderRow, index)) is not None
+        if is_held_exchange(with_problem(tables, row, to_response(tables, row)))
+    ]
+    return f"log_index IN ({', '.join(held)})" if held else "FALSE"
 
 
 def with_problem(tables: Tables, row: OrderRow, order: Order) -> Order:

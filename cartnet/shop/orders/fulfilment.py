@@ -21,6 +21,7 @@ from cartnet.shop.orders import deadlines
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.copies import check_not_replaced, successors_of
 from cartnet.shop.orders.events import history, record, tracking_numbers
+from cartnet.shop.orders.exchanges import with_problem
 from cartnet.shop.orders.references import normalise_tracking
 from cartnet.shop.orders.statuses import status_of
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
@@ -79,6 +80,11 @@ DEADLINE_OUT_OF_RANGE: Final = stored_rejection(
 ON_HOLD: Final = stored_rejection(
     "conflict",
     "This order must not be shipped: its payment is disputed, refunded or only a test.",
+)
+EXCHANGE_ON_HOLD: Final = CommandRejected(
+    "conflict",
+    "This exchange or its original order has been refunded. Check it on the operator's"
+    " page.",
 )
 TRACKING_REMOVED: Final = stored_rejection(
     "conflict",
@@ -158,8 +164,12 @@ def ship(
         return UNPAID if order.status == "unpaid" else CANCELLED
     if others := [each for each in order.holders if each != command.caller]:
         return _held_by(others)
-    if status_of(orders.to_response(tables, replace(order, held_by=None))) == "on-hold":
+    view = orders.to_response(tables, replace(order, held_by=None))
+    if status_of(view, holds_exchanges=False) == "on-hold":
         return ON_HOLD
+    holds_exchanges = versions.OPEN_EXCHANGES.is_available(group.version(tables))
+    if holds_exchanges and status_of(with_problem(tables, order, view)) == "on-hold":
+        return EXCHANGE_ON_HOLD
     events = history(tables, order)
     is_known = _names_parcel(command, tracking_numbers(events))
     is_new = command.tracking is not None and not is_known

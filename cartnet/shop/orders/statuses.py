@@ -41,6 +41,7 @@ WHEN delivery = 'shipped' THEN 'completed'
 WHEN total > 0
     AND total <= (SELECT SUM(amount) FROM refunds WHERE order_index = orders.log_index)
   OR log_index IN (SELECT order_index FROM disputes WHERE status <> 'won')
+  OR {{held_exchanges}}
   OR EXISTS (SELECT 1 FROM payments AS p WHERE p.log_index = orders.log_index AND (
     is_refunding = 1 OR {IS_TEST_PAYMENT}))
 THEN 'on-hold' ELSE 'processing' END"""  # noqa: S608 (made of constants)
@@ -66,14 +67,28 @@ Each query reads a table or a partial index that holds no finished orders.
 """
 
 
-def status_sql(version: int) -> str:
-    """Return the SQL expression for an order's status, in a format version's tables."""
+def status_sql(version: int, held_exchanges: str = "FALSE") -> str:
+    """Return the SQL expression for an order's status, in a format version's tables.
+
+    :param held_exchanges: The condition that ``exchanges.held_sql`` has returned.
+    """
     can_be_held = versions.APP_HOLDS.is_available(version)
-    return _STATUS_SQL.replace("{held}", _HELD_SQL if can_be_held else "")
+    held = _HELD_SQL if can_be_held else ""
+    return _STATUS_SQL.format(held=held, held_exchanges=held_exchanges)
 
 
-def status_of(order: Order) -> Status:
-    """Return an order's status. State machines use it to decide what may be shipped."""
+def is_held_exchange(order: Order) -> bool:
+    """Return whether an order is an exchange that is unsettled, or wholly refunded."""
+    if not (order.staff_entry and order.staff_entry.returned):
+        return False
+    return order.exchange_problem is not None or not order.unrefunded_units()
+
+
+def status_of(order: Order, *, holds_exchanges: bool = True) -> Status:
+    """Return an order's status. State machines use it to decide what may be shipped.
+
+    :param holds_exchanges: False to ignore :func:`is_held_exchange`.
+    """
     total, method = order.total or 0, order.payment_method
     if order.status == "cancelled" or order.delivery == "returned":
         paid = [r for r in order.refunds if r.status == "done" and not r.not_owed]
@@ -92,5 +107,6 @@ def status_of(order: Order) -> Status:
         or any(dispute.status != "won" for dispute in order.disputes)
         or order.refunding
         or (order.payment is not None and order.payment.test)
+        or (holds_exchanges and is_held_exchange(order))
     )
     return "on-hold" if is_held else "processing"

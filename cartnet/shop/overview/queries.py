@@ -13,11 +13,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.orders.responses import stored_currency
-from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE, on_hold_sql
+from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE, find_held, on_hold_sql
 from cartnet.shop.orders.statuses import IS_TEST_PAYMENT
 from cartnet.shop.orders.tables import PAYMENT_METHOD, OrderRow
 from cartnet.shop.overview.results import OrderListCounts, SalesPart, Subtotal
-from cartnet.shop.refunds.shipping_hold import held_orders
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -76,14 +75,14 @@ def count_orders(tables: Tables) -> OrderListCounts:
         )
         return int(tables.cursor.fetchone()[0])
 
-    version = group.version(tables)
-    has_packed_index = version >= versions.V11
+    held = find_held(tables)
+    has_packed_index = group.version(tables) >= versions.V11
     return OrderListCounts(
-        to_pack=count(f"{_TO_PACK} AND log_index NOT IN ({held_orders(version)})"),
+        to_pack=count(f"{_TO_PACK} AND log_index NOT IN ({held})"),
         unpaid=count(_UNPAID),
         refunds_due=count(_REFUND_DUE),
         packed=count(_PACKED) if has_packed_index else None,
-        on_hold=count(f"orders WHERE placed_at IS NOT NULL AND {on_hold_sql(version)}"),
+        on_hold=count(f"orders WHERE placed_at IS NOT NULL AND {on_hold_sql(held)}"),
     )
 
 

@@ -77,12 +77,13 @@ def list_holders(holders: Iterable[str]) -> str:
 def reason_not_to_ship(order: Order) -> str | None:
     """Return a sentence that says why an order must not get a parcel, if that is so."""
     method = order.shipping_method
+    status = status_of(order, holds_exchanges=False)
     is_unsettled = order.exchange_problem and order.delivery != "shipped"
     for applies, reason in (
         (order.delivery == "returned", "The order has been returned."),
         (order.status != "placed", f"The order is {order.status}."),
         (order.held_by, f"The order was put on hold by {list_holders(order.held_by)}."),
-        (status_of(order) == "on-hold", "The payment is disputed, refunded or a test."),
+        (status == "on-hold", "The payment is disputed, refunded or a test."),
         (not order.unrefunded_units(), "All of the order's items are refunded."),
         (is_unsettled, "It is an exchange for items that have been refunded."),
         (method and method.pickup, "The customer collects the order."),

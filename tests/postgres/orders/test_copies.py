@@ -167,6 +167,12 @@ class CopyTests(DatabaseTestCase):
             page = await other("find_orders", exchange_problem=True)
             return [each["id"] for each in page["orders"]]
 
+        await staff("refund_order", order=free, lines=units)
+        counts = await other("get_order_counts")
+        self.assertEqual((counts["to_pack"], counts["on_hold"]), (0, 1))
+        with self.assertRaises(ApiError) as refused:
+            await other("ship_order", order=free)
+        self.assertEqual(refused.exception.code, "conflict")
         await staff("cancel_order", order=free)
         self.assertEqual(await unsettled(), [free])
         await staff("refund_order", order=order, lines=units)

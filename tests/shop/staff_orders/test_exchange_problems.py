@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from cartnet.base import versions
 from cartnet.shop.orders.search import finder
+from tests.shop.books.bookshop import Bookshop
 from tests.shop.refusals import code_of
 from tests.shop.staff_orders.entries import MUG, cancel, enter, link, reread
 
@@ -171,3 +173,48 @@ def test_erasure_waits_until_the_exchange_is_settled(shop):
 
     shop.refund(original, lines=[MUG])
     assert shop.staff("erase_order", order=free["id"])["erased"] == 1
+
+
+def work_lists(shop):
+    """Return the ids of the orders to pack and on hold, once the counts agree."""
+    to_pack = shop.staff("find_orders", status="placed", delivery="open")["orders"]
+    on_hold = shop.staff("find_orders", on_hold=True)["orders"]
+    counts = shop.staff("get_order_counts")
+    assert (counts["to_pack"], counts["on_hold"]) == (len(to_pack), len(on_hold))
+    return [each["id"] for each in to_pack], [each["id"] for each in on_hold]
+
+
+def test_unsettled_exchange_is_on_hold_until_staff_accept_it(shop):
+    original = sell(shop)
+    free = exchange(shop, original)["id"]
+    shop.refund(original, amount=100)
+    assert work_lists(shop) == ([free], [])
+
+    shop.refund(original, amount=original["total"] - 100)
+    assert code_of(shop.staff, "ship_order", order=free) == "conflict"
+    assert work_lists(shop) == ([], [free])
+
+    meta = [["exchange_settled", '"original_refunded"']]
+    shop.staff("annotate_order", order=free, meta=meta)
+    assert work_lists(shop) == ([free], [])
+    assert shop.staff("ship_order", order=free)["delivery"] == "shipped"
+
+
+def test_refunded_free_order_stays_on_hold_once_it_is_settled(shop):
+    original = sell(shop)
+    free = exchange(shop, original)
+
+    shop.refund(free, lines=[CUP])
+    shop.refund(original, lines=[MUG])
+
+    assert (problems(shop), work_lists(shop)) == ({}, ([], [free["id"]]))
+    assert code_of(shop.staff, "ship_order", order=free["id"]) == "conflict"
+
+
+def test_shard_of_an_older_version_still_ships_a_refunded_free_order():
+    shop = Bookshop(version=versions.V11)
+    free = exchange(shop, sell(shop), new=MUG)
+    shop.refund(free, lines=[MUG])
+
+    assert shop.staff("ship_order", order=free["id"])["delivery"] == "shipped"
+    shop.stop()

@@ -102,7 +102,8 @@ async function findHeldOrders() {
  * Create a warning about the orders that an app holds, and a calm row for the pre-orders.
  * @param {Api.Response<"GET", "/orders/search">} page
  */
-function heldRows({ orders, next }) {
+function heldRows({ orders: all, next }) {
+  const orders = all.filter((order) => !order.exchange_problem); // Those have their own row.
   const waiting = orders.filter((order) => order.held_by?.every(isPreorderHold)).length;
   const held = orders.length - waiting;
   const atLeast = next ? "At least " : "";

@@ -6,6 +6,7 @@ import re
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base import versions
+from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import padded
 from cartnet.shop.orders import contacts, exchanges
 from cartnet.shop.orders.contacts import buyer_email, fold_email, fold_term, normalise
@@ -62,12 +63,15 @@ _MENTIONS: Final = "found_by LIKE ? ESCAPE '~'"
 _DOCUMENT_NUMBER: Final = re.compile(r"[a-z0-9#/._-]*[0-9]")
 
 
-def sql_conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list[Any]]:
+def sql_conditions(
+    tables: Tables, criteria: OrderFilter
+) -> tuple[list[str], list[Any]]:
     """Return a search's conditions on the table ``orders``, and their parameters.
 
     They ignore ``before``, ``exact`` and ``buyer``, and find a phone number only as it
     was written. With ``exchange_problem``, they also select some orders without one.
     """
+    version = group.version(tables)
     conditions = ["placed_at IS NOT NULL"]
     values: list[Any] = []
     match criteria.status:
@@ -87,9 +91,9 @@ def sql_conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list
     is_to_pack = (criteria.status, criteria.delivery) == ("placed", "open")
     if is_to_pack and not criteria.on_hold:
         # This search lists the orders to pack, so leave out those on hold.
-        conditions.append(f"log_index NOT IN ({held_orders(version)})")
+        conditions.append(f"log_index NOT IN ({find_held(tables)})")
     if criteria.on_hold:
-        conditions.append(on_hold_sql(version))
+        conditions.append(on_hold_sql(find_held(tables)))
     if criteria.user is not None:
         conditions.append("username = ?")
         values.append(criteria.user)
@@ -131,9 +135,15 @@ def sql_conditions(criteria: OrderFilter, version: int) -> tuple[list[str], list
     return conditions, values
 
 
-def on_hold_sql(version: int) -> str:
-    """Return the SQL condition for the unshipped orders that are on hold."""
-    return f"{_IS_UNSHIPPED} AND log_index IN ({held_orders(version)})"
+def find_held(tables: Tables) -> str:
+    """Return an SQL query for the orders that are on hold for any reason."""
+    free = f"SELECT log_index FROM orders WHERE {exchanges.held_sql(tables)}"  # noqa: S608 (only integers)
+    return f"{held_orders(group.version(tables))} UNION ALL {free}"
+
+
+def on_hold_sql(held: str) -> str:
+    """Return the SQL condition for the unshipped orders among :func:`find_held`'s."""
+    return f"{_IS_UNSHIPPED} AND log_index IN ({held})"
 
 
 def join(operator: str, conditions: list[Sql]) -> Sql:

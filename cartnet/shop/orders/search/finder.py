@@ -86,7 +86,7 @@ def find_rows(
     before = orders.INDEX_MAX, 0
     if criteria.before is not None:
         before = OrderPosition.parse(criteria.before).bound_in(own_id)
-    clauses, values = sql_conditions(replace(criteria, text=None), version)
+    clauses, values = sql_conditions(tables, replace(criteria, text=None))
     filters = " AND ".join(clauses), values
     scope, end = [filters], None
     if criteria.status == "pending":

@@ -52,10 +52,18 @@ function statusLabel(order) {
   }
   if (order.held_by && !order.refunding) return holdLabel(order);
   if (order.refunding) return ["On hold", ""];
-  if (delivery === "open" && isDisputed(order)) return ["On hold", "warn"];
+  if (delivery === "open" && (isDisputed(order) || isHeldExchange(order)))
+    return ["On hold", "warn"];
   if (delivery === "shipped" && order.staff_entry?.handed_over) return ["Handed over", "ok"];
   const [label, tone] = DELIVERY_LABELS[delivery];
   return [(isPickup(order) && PICKUP_LABELS[delivery]) || label, tone];
+}
+
+/** Return whether an order is an exchange that is unsettled, or wholly refunded. */
+function isHeldExchange({ staff_entry: entry, exchange_problem: problem, lines, refunds = [] }) {
+  if (!entry?.returned) return false;
+  const count = (units) => units.reduce((sum, { quantity }) => sum + quantity, 0);
+  return Boolean(problem) || count(refunds.flatMap((each) => each.lines)) === count(lines);
 }
 
 /** Return whether a holder in `held_by` stands for a pre-ordered item, and not for an app. */

@@ -1,0 +1,32 @@
+"""The free order of an exchange, as apps see it."""
+
+from __future__ import annotations
+
+from tests.web.woocommerce.orders_fixture import OrdersTestCase
+
+MUGS = [{"item": "mug", "quantity": 1}]
+
+
+class ExchangeTests(OrdersTestCase):
+    def listed(self, statuses):
+        return [each["id"] for each in self.wc("GET", f"orders?status={statuses}").json]
+
+    def test_unsettled_exchange_is_on_hold(self):
+        original = f"/orders/{self.stored(3)['id']}"
+        units = {"returned": MUGS, "lines": MUGS}
+        quote = self.staff("POST", f"{original}/exchange-quote", units).json
+        headers = {"Authorization": f"Bearer {self._session}", "Idempotency-Key": "k1"}
+        connection = self.console.connect()
+        connection.send("POST", "/api/v1/orders", quote["arguments"], **headers)
+        self.console.clock.pump([0.1] * 20)
+        created = connection.read_response()
+        self.assertEqual(created.status, 201, created.body)
+        self.assertEqual(self.listed("processing"), [4, 2])
+
+        self.staff("POST", f"{original}/cancel", {})
+
+        self.assertEqual(self.listed("processing"), [2])
+        self.assertEqual(self.listed("on-hold,completed"), [4, 1])
+        self.assertEqual(self.wc("GET", "orders/4").json["status"], "on-hold")
+        self.assertEqual(self.write(4, meta_data=[{"key": "a", "value": 1}]), "on-hold")
+        self.assertEqual(self.write(4, status="completed"), 409)
