@@ -48,8 +48,11 @@ def find_target(tables: Tables, address: str) -> RedirectTarget:
     _require_data(tables)
     requested, previous = address, None
     targets: list[str] = []
+    are_stored: list[bool] = []
     while (item := find_item(tables, address)) is None:
-        row = find_row(tables, address) or _find_renamed(tables, address)
+        stored = find_row(tables, address)
+        are_stored.append(stored is not None)
+        row = stored or _find_renamed(tables, address)
         if row is None:
             break
         # The redirect matches its own target, so it only corrects the letter case or a
@@ -59,6 +62,10 @@ def find_target(tables: Tables, address: str) -> RedirectTarget:
                 UNKNOWN.raise_()
             break
         if len(targets) == REDIRECT_CHAIN_MAX:
+            # A stored redirect can lead to a category's former name, which is in use
+            # again. A browser cannot loop, because that name gets no redirect.
+            if are_stored[0] and not all(are_stored):
+                break
             UNKNOWN.raise_()
         address, previous = row.target, row
         targets.append(address)

@@ -250,6 +250,7 @@ def test_owners_redirect_wins_and_cannot_loop(shop):
     redirect("/categories/Men/Hats", "/offers")
     redirect("/categories/Gents", "/categories/Men")
     assert (target(shop, "Men/Hats"), target(shop, "Men")) == ("/offers", "not_found")
+    assert target(shop, "Gents") == "/categories/Men"
 
 
 def test_call_returns_the_same_job_for_the_same_key(market):
