@@ -162,7 +162,7 @@ class DocumentMailJob(QueueJob):
         if not to.email or to.unmailed == mail.document:
             return
         if self._send_mail is None:
-            raise MailRejected("cartnet.ini has no [mail] section", permanent=True)
+            raise MailRejected("the shop has no mail server", permanent=True)
         pdf = await renderer.render(document) if can_make_pdfs() else None
         message = document_mail(self._settings, to, document, pdf, mail.queued_at)
         # The message id includes the document's number, because after a restore the

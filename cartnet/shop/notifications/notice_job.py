@@ -7,6 +7,8 @@ from functools import partial
 from hashlib import sha256
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+import msgspec
+from msgspec.structs import replace
 from twisted.internet.defer import CancelledError
 from typing_extensions import override
 
@@ -19,6 +21,8 @@ from cartnet.shop.machines.owner_notices import OwnerNoticeRow, RemoveOwnerNotic
 from cartnet.shop.notifications.calls import LIST_SHARD_NOTICES, REMOVE_SHARD_NOTICES
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.sending.mail_retries import after_failure
+from cartnet.shop.orders.calls import GET_ORDER
+from cartnet.shop.orders.shard_ids import ShardIds
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -53,6 +57,7 @@ class NoticeJob(QueueJob):
     def __init__(self, context: JobContext, owner: Owner | None) -> None:
         super().__init__(context)
         self._owner = owner
+        self._ids = ShardIds(context.shards, context.shard_map)
 
     @override
     async def run(self) -> None:
@@ -117,6 +122,20 @@ class NoticeJob(QueueJob):
                 await pause(self._clock, due_at - now)
         return True
 
+    async def _with_order_number(
+        self, notice: OwnerNoticeRow, deadline: float
+    ) -> OwnerNoticeRow:
+        """Add the order's number to a notice of a payment, if its shard responds."""
+        if notice.kind != "unmatched_payment":
+            return notice
+        details = msgspec.json.decode(notice.details)
+        with suppress(ApiError):
+            shard = await self._ids.of_order(details["order"], deadline)
+            call = GET_ORDER(order=details["order"])
+            order = await send(shard.call, call, resend=True, deadline=deadline)
+            details["number"] = str(order.number or "")
+        return replace(notice, details=msgspec.json.encode(details).decode())
+
     async def _try_to_send(
         self, owner: Owner, notices: list[OwnerNoticeRow], is_brief: bool
     ) -> MailRejected | Undelivered | None:
@@ -124,7 +143,9 @@ class NoticeJob(QueueJob):
         from cartnet.shop.notifications.mails.notice_mail import notice_mail
 
         digest = sha256(repr(notices).encode()).hexdigest()[:24]
+        deadline = self._clock.seconds() + self._request_timeout
         try:
+            notices = [await self._with_order_number(n, deadline) for n in notices]
             await owner.send(
                 notice_mail(self._settings, owner.address, notices, is_brief=is_brief),
                 f"notice.{digest}",

@@ -36,7 +36,7 @@ time since the task was first due.
 GIVE_UP_SECONDS: Final = 5 * 24 * 3600
 """A mail is given up if it is still deferred after this long (RFC 5321, 4.5.4.1)."""
 
-_NO_MAIL: Final = "cartnet.ini has no [mail] section"
+_NO_MAIL: Final = "the shop has no mail server"
 
 T = TypeVar("T")
 

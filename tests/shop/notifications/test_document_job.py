@@ -183,7 +183,7 @@ def test_a_shop_without_a_mail_server_lists_the_mail_as_failed(shop):
     shop.sell()
     (mail,) = shop.undelivered()
     assert (mail["why"], mail["retry_at"]) == (
-        "cartnet.ini has no [mail] section",
+        "the shop has no mail server",
         None,
     )
 

@@ -76,7 +76,7 @@ def test_removed_mail_server_is_reported(shop):
     shop.job = shop.make_job(None)
     shop.withdraw()
     shop.work()
-    assert "[mail]" in shop.listed()[0]["mail_problem"]
+    assert "no mail server" in shop.listed()[0]["mail_problem"]
 
 
 def test_slow_mail_delays_no_other_and_is_sent_once_across_an_outage(shop):

@@ -100,10 +100,11 @@ def _describe_payment(shop: SettingsCache, details: _Details) -> Iterator[str]:
     currency = Currency(shop.current.currency, shop.current.decimals)
     if (code := details["currency"]) and code != currency.code:
         currency = Currency(code, iso_decimals(code))
+    number = details.get("number")
+    order = f"order {number}" if number else f"the order {_quote(details['order'])}"
     yield (
-        f"{format_money(int(details['amount']), currency)} arrived for the order"
-        f" {_quote(details['order'])}, with the reference"
-        f" {_quote(details['reference'])}."
+        f"{format_money(int(details['amount']), currency)} arrived for {order},"
+        f" with the reference {_quote(details['reference'])}."
         f" {_UNMATCHED_REASONS.get(details['reason'], '')}"
     )
 
