@@ -398,6 +398,53 @@ def test_a_second_exchange_is_not_a_repeated_copy(visit, shop):
     expect(page.get_by_text("has been copied before")).to_have_count(0)
 
 
+@pytest.mark.parametrize(("earlier", "warnings"), [("HAT", 1), ("BLUE", 0)])
+def test_a_repeated_uneven_exchange_warns(visit, shop, earlier, warnings):
+    original = ship(shop)
+    copy_order(shop, original, lines=[{"item": earlier, "quantity": 1}])
+
+    page = visit(original)
+    confirm(pick(page, "Felt hat"), "Continue")
+    page.get_by_role("link", name="enter the new order without a refund").click()
+
+    expect(card(page, "Products")).to_contain_text("Felt hat")
+    expect(page.get_by_text("has been copied before")).to_have_count(warnings)
+
+
+def test_erasing_a_counter_sale_points_to_its_exchange(visit, shop):
+    original = sell_at_counter(shop)
+    free = exchange_by_api(shop, original)
+    page = visit(original)
+
+    page.get_by_role("button", name="Erase data").click()
+
+    modal = dialog(page, "Erase the data")
+    expect(modal).to_contain_text("Erase the related orders too")
+    expect(modal.get_by_role("link", name=f"order {free['number']}")).to_be_visible()
+
+
+def test_a_doubtful_late_transfer_is_not_listed_as_a_second_refund(visit, shop):
+    call, original = shop.operator.call, place(shop)
+    call("cancel_order", {"order": original["id"]})
+    successor = copy_order(shop, original)
+    paid = {"amount": original["total"], "reference": "typed"}
+    call("confirm_payment", {**paid, "order": successor["id"]})
+    token = call("create_token", {"name": "statements", "rights": ["payments"]})
+    page = visit(original)
+    assert page.request.post(
+        f"/api/v1/orders/{original['id']}/payment",
+        data={**paid, "reference": "TX 1"},
+        headers={"Authorization": f"Bearer {token['token']}"},
+    ).ok
+    call("cancel_order", {"order": successor["id"]})
+
+    page.goto("/operator#orders?show=pay-back")
+
+    rows = page.get_by_role("row").filter(has_text="Check payment")
+    expect(rows).to_have_count(1)
+    expect(rows).not_to_contain_text("Refund due")
+
+
 def test_a_discount_without_a_code(visit, shop):
     page = visit(sell_at_counter(shop))
     expect(page.get_by_role("row", name="Discount \N{MINUS SIGN}€5.00")).to_be_visible()

@@ -46,6 +46,9 @@ export class OrderCopy {
     );
     const ids = given.lines.map((line) => line.item);
     const items = await getItems(ids, lines.context.seesHidden);
+    // An exchange has other products, so it can only repeat a copy that has one of them.
+    const plain = copy.copies.filter(({ returned }) => !returned);
+    const earlier = other ? await filterByItems(plain, ids) : plain;
     const missing = other ? [] : [...copy.missing];
     for (const { item, quantity, price, discount, texts } of given.lines) {
       const isSame = (/** @type {Api.ShownLine} */ line) => line.item === item;
@@ -61,8 +64,6 @@ export class OrderCopy {
     this.name = `order ${orderName(order)}`;
     this.total = other ? undefined : formatMoney(copy.original_total, order);
     if (terms.mayCharge) lines.list.after(button("Set all prices to 0", () => this.#makeFree()));
-    // An exchange has other products, so it neither repeats an order nor is repeated by a copy.
-    const earlier = other ? [] : copy.copies.filter(({ returned }) => !returned);
     if (earlier.length > 0) this.element.append(copiesNotice(earlier));
     if (copy.refunded && !other) this.element.append(this.#refundedNotice(copy, order));
     const gone = `No longer available: ${formatList(missing.map(({ name }) => `“${name}”`))}.`;
@@ -142,6 +143,12 @@ export class OrderCopy {
 
 function button(/** @type {string} */ label, /** @type {() => void} */ onclick) {
   return h("div", {}, h("button", { class: "button small", onclick }, label));
+}
+
+/** Resolve to the copies that contain any of the items `ids`. */
+async function filterByItems(/** @type {Api.ListedCopy[]} */ copies, /** @type {string[]} */ ids) {
+  const orders = await Promise.all(copies.map(({ id }) => getOrder(id)));
+  return copies.filter((_, index) => orders[index].lines.some(({ item }) => ids.includes(item)));
 }
 
 function copiesNotice(/** @type {Api.ListedCopy[]} */ copies) {

@@ -4,8 +4,10 @@
 import { GUEST_PREFIX } from "../../../generated/constants.js";
 import { api } from "../../lib/api.js";
 import { toast } from "../../lib/toast.js";
+import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { buttonPair, loadData, saveData } from "./guest_data.js";
+import { copiesNotice } from "./order_copies.js";
 import { isGuest, orderName } from "./order_labels.js";
 
 /**
@@ -40,6 +42,7 @@ export function orderDataButtons(order, account, onErased) {
         "This cannot be undone. Names, addresses, the phone number, notes and personal texts are " +
         "removed from this order, but not from the customer's other orders. Invoices and " +
         "withdrawals keep the customer's details for as long as you must keep them.",
+      notice: relatedOrdersWarning(order),
       confirmLabel: "Erase data",
       danger: true,
       cancelLabel: "Keep data",
@@ -50,4 +53,11 @@ export function orderDataButtons(order, account, onErased) {
       },
     });
   return buttonPair(download, erase);
+}
+
+/** Point to an order's original and copies, which no search finds if the buyer gave no name. */
+function relatedOrdersWarning(/** @type {Api.Order} */ order) {
+  const links = copiesNotice(order);
+  const text = "They can have the same details and personal texts. Erase each on its own page.";
+  return links && [warningNotice("Erase the related orders too", text), links];
 }

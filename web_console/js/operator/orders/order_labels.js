@@ -225,7 +225,7 @@ export function listOrders(orders) {
 function refundBadge(order) {
   const { status, total, refunds = [] } = order;
   const isOwed = refunds.length > 0 ? refunds.some((r) => isToBePaid(order, r)) : owesRefund(order);
-  if (isOwed) return badge("Refund due", "bad");
+  if (isOwed) return badge(doubtfulMatch(order) ? "Check payment" : "Refund due", "bad");
   if (order.refunding) return badge("Refund pending");
   const held = refunds.find((r) => r.status === "due" || isStuck(r));
   if (held) return badge(...refundLabel(order, held));
