@@ -53,8 +53,9 @@ _TYPES: Final = {
 }
 
 _OPTION_LINES: Final = (
+    # This index covers all rows, since the planner ignores a partial one's statistics.
     "INDEX search_option_lines ON search_items"
-    " USING gin (string_to_array(options, chr(10))) WHERE options <> ''"
+    " USING gin (string_to_array(options, chr(10)))"
 )
 _UPGRADES: Final = {
     **UPGRADES,

@@ -1,59 +1,49 @@
 """Compare first pages with and without filters: ``python -m tests.benchmark.filters``.
 
-Each product has five sizes in two colours. The items are written straight to an index,
-and the searches run on it one at a time, without the rest of a shop. A filtered page
-includes its list of option values, as in the storefront. An unfiltered one does not.
+Each product has five sizes in two colours. The pages are requested from a running shop,
+one at a time. Before each request, a variant's stock changes, which outdates all cached
+pages. In the rows marked "sold out", the variant sells out or returns, so that the shop
+must also collect the list's option values again.
 """
 
 from __future__ import annotations
 
 import argparse
-import sqlite3
+import csv
 import time
-from collections.abc import Callable, Iterator
+from collections import defaultdict
+from collections.abc import Iterator
 from contextlib import closing
-from functools import partial
-from itertools import islice, product
+from http.client import HTTPConnection
+from itertools import product
 from pathlib import Path
 from random import Random
 from statistics import median
-from tempfile import TemporaryDirectory
 from typing import Any, Final
+from urllib.parse import urlencode
 
-import psycopg
-from msgspec.structs import replace
-from twisted.internet.task import react
-from twisted.logger import Logger
-
-from cartnet.config.shop import Terms
-from cartnet.postgres.search_index import DatabaseIndex
-from cartnet.replication.storage.database import ThreadedDisk
-from cartnet.shop.catalogue.results import Item
-from cartnet.shop.search import bulk, finder
-from cartnet.shop.search.calls import FindItemsArgs
-from cartnet.shop.search.schema import (
-    TABLES,
-    Index,
-    Sql,
-    read_state,
-    run_all,
-    write_state,
-)
-from cartnet.shop.search.sqlite_index import SqliteIndex
+from cartnet.base.categories import category_url
+from cartnet.web.pages.urls import OFFERS_PATH
 from tests.benchmark import processes
-from tests.postgres import server as postgresql
-from tests.postgres.shop import DatabaseShop
+from tests.benchmark.catalogue import (
+    is_merged,
+    is_searchable,
+    wait_for,
+    wait_until_calm,
+)
+from tests.benchmark.layouts import LAYOUTS
+from tests.system.clusters import ProcessCluster
 
 SIZES: Final = ("XS", "S", "M", "L", "XL")
 COLOURS: Final = ("Blue", "Red", "Green", "Black", "White", "Grey")
 LISTS: Final = {
-    "all, by name": FindItemsArgs(limit=24),
-    "all, by price": FindItemsArgs(limit=24, sort="price"),
-    "half, by name": FindItemsArgs(limit=24, category="Men"),
-    "half, dearest first": FindItemsArgs(limit=24, category="Men", sort="-price"),
-    "small category": FindItemsArgs(limit=24, category="Men > Range 2"),
-    "offers": FindItemsArgs(limit=24, reduced=True),
-    "common word": FindItemsArgs(limit=24, text="shirt"),
+    "all": "/?",
+    "all, by price": "/?sort=price&",
+    "half": f"{category_url(['Men'])}?",
+    "half, dearest first": f"{category_url(['Men'])}?sort=-price&",
+    "small category": f"{category_url(['Men', 'Range 2'])}?",
+    "offers": f"{OFFERS_PATH}?",
+    "common word": "/search?q=shirt&",
 }
 FILTERS: Final = {
     "one size": ("Size:M",),
@@ -61,98 +51,96 @@ FILTERS: Final = {
     "rare pair": ("Size:M", "Colour:Gold"),
     "20 unknown": tuple(f"Colour:Shade{number}" for number in range(20)),
 }
+COLUMNS: Final = ("filters off", "cached", "unfiltered", *FILTERS)
 
 
-def make_items(count: int, has_one_price: bool) -> Iterator[Item]:
+def make_rows(count: int, has_one_price: bool) -> Iterator[dict[str, object]]:
     random = Random(count)
     for number in range(count // 10):
         name = f"{random.choice(['Shirt', 'Coat', 'Cap'])} {number}"
-        price = random.randrange(1_000, 20_000, 100)
+        price = random.randrange(10, 200)
         colours = random.sample(COLOURS, 2) if number % 200 else ["Gold", "Red"]
         for at, (size, colour) in enumerate(product(SIZES, colours)):
-            yield Item(
-                f"i{number}-{at}",
-                name,
-                2_000 if has_one_price else price + 100 * SIZES.index(size),
-                random.randrange(5),
-                f"{'Women' if number % 2 else 'Men'} > Range {number % 50}",
-                picture=f"{colour}.png" if size == "S" else None,
-                group=name,
-                option=f"{colour}, {size}",
-                options={"Colour": colour, "Size": size},
-                compare_at_price=None if number % 10 else 30_000,
-            )
+            yield {
+                "id": f"i{number}-{at}",
+                "name": name,
+                "price": f"{20 if has_one_price else price + SIZES.index(size)}.00",
+                "stock": random.randrange(5),
+                "category": f"{'Women' if number % 2 else 'Men'} > Range {number % 50}",
+                "picture": f"/{colour}.png" if size == "S" else "",
+                "group": name,
+                "option": f"{colour}, {size}",
+                "options": f"Colour: {colour} | Size: {size}",
+                "compare_at_price": "" if number % 10 else "300.00",
+            }
 
 
-def build(items: Iterator[Item], sql: Sql) -> None:
-    state = read_state(sql)
-    run_all(bulk.PREPARE, sql)
-    while batch := list(islice(items, 10_000)):
-        sql.index_texts({}, bulk.append(sql, state, batch, {}))
-    run_all(bulk.FINISH, sql)
-    write_state(sql, state)
+def fill(cluster: ProcessCluster, rows: list[dict[str, object]]) -> None:
+    with Path(cluster.folder, "catalogue.csv").open("w", newline="") as file:
+        writer = csv.DictWriter(file, rows[0])
+        writer.writeheader()
+        writer.writerows(rows)
+    done = cluster.tool("import-catalog", "catalogue.csv", "--replace")
+    assert not done.returncode, done.stderr
+    with cluster.operator() as operator:
+        wait_for(lambda: is_searchable(operator, len(rows)) and is_merged(operator))
+    wait_until_calm(cluster)
 
 
-def copy_tables(path: Path, url: str) -> None:
-    """Copy SQLite's rows to PostgreSQL, which is faster than indexing the items."""
-    with closing(sqlite3.connect(path)) as source, psycopg.connect(url) as target:
-        for table in TABLES.keys() - {"search_state"}:
-            with target.cursor().copy(f"COPY it.{table} FROM STDIN") as copy:
-                for row in source.execute(f"SELECT * FROM {table}"):
-                    copy.write_row(row)
+class PageTimer:
+    """Times the pages of one shop."""
+
+    def __init__(self, port: int, operator: Any) -> None:
+        self._port = port
+        self._operator = operator
+
+    def time_round(self, url: str, *, sells_out: bool) -> Iterator[tuple[str, float]]:
+        """Yield each of ``COLUMNS`` with its time in milliseconds."""
+        self._offer_filters()
+        self._outdate_pages(sells_out)
+        yield "filters off", self._time(url)
+        self._offer_filters("Size", "Colour")
+        self._time(url)
+        yield "cached", self._time(url)
+        for title, options in {"unfiltered": (), **FILTERS}.items():
+            self._outdate_pages(sells_out)
+            yield title, self._time(url + urlencode({"options": options}, doseq=True))
+
+    def _offer_filters(self, *names: str) -> None:
+        version = self._operator.call("get_settings")["version"]
+        change = {"expected_version": version, "filter_options": names}
+        self._operator.call("change_settings", change)
+
+    def _outdate_pages(self, sells_out: bool) -> None:
+        for stock in (0 if sells_out else 1, 2):
+            self._operator.call("change_item", {"item": "i0-0", "stock": stock})
+            self._operator.call("find_items", {"limit": 1})  # Waits for the index.
+
+    def _time(self, url: str) -> float:
+        with closing(HTTPConnection("127.0.0.1", self._port)) as connection:
+            began = time.perf_counter()
+            # A reload makes the web server ask whether its pages are current.
+            connection.request("GET", url, headers={"Cache-Control": "max-age=0"})
+            response = connection.getresponse()
+            response.read()
+            assert response.status == 200, (url, response.status)
+            return 1_000 * (time.perf_counter() - began)
 
 
-async def measure(index: Index, system: str, clock: Callable[[], float]) -> None:
-    async def time_job(job: Callable[..., object], args: FindItemsArgs) -> float:
-        took = []
-        for _ in range(3):
-            began = clock()
-            await index.read(partial(job, args=args))
-            took.append(1_000 * (clock() - began))
-        return median(took)
-
-    titles = ["unfiltered", "values alone", *FILTERS, "target"]
-    print(f"\n| {system}, median ms | {' | '.join(titles)} | |")
-    print(f"| --- |{' --: |' * len(titles)} --- |")
-    for title, args in LISTS.items():
-        plain = await time_job(finder.find, args)
-        values = await time_job(finder.find_options, args)
-        searches = [replace(args, in_stock=True, options=o) for o in FILTERS.values()]
-        filtered = [values + await time_job(finder.find, each) for each in searches]
-        target = max(2 * plain, 100)
-        cells = " | ".join(f"{ms:.0f}" for ms in (plain, values, *filtered, target))
-        verdict = "met" if max(filtered) <= target else "missed"
-        print(f"| {title} | {cells} | {verdict} |", flush=True)
-
-
-async def on_postgresql(path: Path) -> None:
-    with postgresql.running() as server:
-        url = server.database("shop")
-        shop = DatabaseShop(url, Terms(payment_seconds=3_600))
-        await shop.open()
-        index = DatabaseIndex(shop.pool, "it", Logger())
-        await index.open()
-        copy_tables(path, url)
-        server.sql("VACUUM ANALYZE", "shop")
-        await measure(index, "PostgreSQL", time.perf_counter)
-        shop.pool.stop()
-
-
-async def run(reactor: Any, options: argparse.Namespace) -> None:
-    print(f"{processes.describe_machine()}\n{options.items:,} items", flush=True)
-    clock = time.process_time if options.cpu_time else time.perf_counter
-    with TemporaryDirectory() as folder:
-        path = Path(folder, "it0.search.db")
-        index = SqliteIndex(ThreadedDisk(reactor), path)
-        await index.open()
-        await index.draft.create()
-        items = make_items(options.items, options.one_price)
-        await index.draft.write(partial(build, items))
-        await index.draft.install()
-        await measure(index, "replicas", clock)
-        if options.on_postgresql:
-            await on_postgresql(path)
-        await index.discard()
+def measure(timer: PageTimer, layout: str, repeats: int) -> None:
+    print(f"\n| {layout}, median ms | {' | '.join(COLUMNS)} | target | |")
+    print(f"| --- |{' --: |' * (len(COLUMNS) + 1)} --- |")
+    for sells_out, (title, url) in product((False, True), LISTS.items()):
+        times = defaultdict(list)
+        for _ in range(repeats):
+            for column, took in timer.time_round(url, sells_out=sells_out):
+                times[column].append(took)
+        medians = {column: median(times[column]) for column in COLUMNS}
+        target = max(2 * medians["unfiltered"], 100)
+        cells = " | ".join(f"{ms:.0f}" for ms in (*medians.values(), target))
+        verdict = "met" if all(medians[f] <= target for f in FILTERS) else "missed"
+        label = f"{title}, sold out" if sells_out else title
+        print(f"| {label} | {cells} | {verdict} |", flush=True)
 
 
 def main() -> None:
@@ -161,10 +149,19 @@ def main() -> None:
     )
     option = parser.add_argument
     option("--items", type=int, default=100_000)
+    option(
+        "--layouts", nargs="+", choices=LAYOUTS, default=["one-server", "postgresql"]
+    )
+    option("--repeats", type=int, default=5)
     option("--one-price", action="store_true", help="the worst case for sorting")
-    option("--on-postgresql", action="store_true", help="also measure on PostgreSQL")
-    option("--cpu-time", action="store_true", help="for replicas, on a busy machine")
-    react(run, [parser.parse_args()])
+    options = parser.parse_args()
+    print(f"{processes.describe_machine()}\n{options.items:,} items", flush=True)
+    for layout in options.layouts:
+        with LAYOUTS[layout]() as cluster:
+            fill(cluster, list(make_rows(options.items, options.one_price)))
+            with cluster.operator() as operator:
+                timer = PageTimer(cluster.console_port, operator)
+                measure(timer, layout, options.repeats)
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ Read in this order::
     bulk.py          writes a whole catalogue to an empty index
     ranking.py       the classes of relevance, and the conditions on texts
     finder.py        finds a page of products
+    option_cache.py  remembers the options by which each list can be filtered
     forgiving.py     searches for other words if the typed ones find nothing
     readings.py      lists the possible interpretations of a typed word
     languages.py     stop words, stems and plurals

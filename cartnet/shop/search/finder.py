@@ -81,18 +81,8 @@ def find(sql: Sql, args: FindItemsArgs, *, coarse: bool = False) -> Hits:
 
 
 def find_options(sql: Sql, args: FindItemsArgs) -> options.FoundOptions:
-    """Return the options of the variants in stock that a search can be narrowed to."""
-    variants = FindItemsArgs(
-        text=args.text,
-        category=args.category,
-        group=args.group,
-        reduced=args.reduced,
-        forgiving=args.forgiving,
-        language=args.language,
-        in_stock=True,
-        ungrouped=True,
-    )
-    return options.merge_labels(_Finder(sql, variants, coarse=False).count_labels())
+    """Return the options of the variants that a search matches."""
+    return options.merge_labels(_Finder(sql, args, coarse=False).count_labels())
 
 
 class _Finder:
@@ -249,7 +239,8 @@ class _Finder:
 
     def _candidates(self, rank: Rank) -> tuple[str, str]:
         """Return tables and a join condition for the items that may match."""
-        texts = self._options.texts
+        # Reduced items have an index, and are usually rarer than a size or a colour.
+        texts = [] if self._args.reduced else self._options.texts
         if not (self._words or self._category or texts):
             return "search_items i", "TRUE"
         query, values = self._matcher.candidates(rank, self._category, *texts)
@@ -321,11 +312,15 @@ class _Finder:
         A query with ``DISTINCT`` is tried last, because it makes PostgreSQL read every
         matching item before it applies the limit.
         """
-        for count in (3 * limit // 2, 12 * limit):
+        count, count_max = 3 * limit // 2, 12 * limit
+        while True:
             numbers = self._numbers(f"SELECT i.product AS number {items} LIMIT {count}")
             products = list(dict.fromkeys(numbers))
             if len(numbers) < count or len(products) >= limit:
                 return products[:limit]
+            if count == count_max:
+                break
+            count = min(_estimate_needed(count, len(products), limit), count_max)
         query = f"SELECT DISTINCT i.product AS number {items} LIMIT {limit}"
         return self._numbers(query)
 
@@ -423,7 +418,7 @@ class _Finder:
         # If many products match, testing them in sort order fills a page soonest.
         hits, is_done = test("TRUE", _TESTED_FIRST)
         if hits and not is_done:
-            needed = 3 * _TESTED_FIRST * limit // (2 * len(hits))
+            needed = _estimate_needed(_TESTED_FIRST, len(hits), limit)
             if needed <= _TESTED_MAX:
                 hits, is_done = test("TRUE", needed)
         if is_done:
@@ -448,11 +443,11 @@ class _Finder:
 
         :param condition: Restricts the products to the parameter ``numbers``.
         """
-        is_falling = self._order == "-price"
-        beyond, direction = ("<=", "DESC") if is_falling else (">=", "ASC")
+        beyond, direction = self._direction
         if self._after:
             self._values["value"] = self._after.value
-        items = self._items(f"i.price {beyond} :value" if self._after else "TRUE")
+        items = self._items(f"i.price {beyond}= :value" if self._after else "TRUE")
+        items += " AND i.options <> ''"  # Only these are in the index of prices.
         count = 2 * limit
         while True:
             prices = self._numbers(
@@ -462,6 +457,8 @@ class _Finder:
             if not prices:
                 return []
             low, high = min(prices), max(prices)
+            if low == high and (hits := self._page_at_price(low, condition, limit)):
+                return hits
             numbers = self._numbers(
                 f"SELECT DISTINCT i.product AS number {items}"
                 f" AND i.price BETWEEN {low} AND {high}"
@@ -473,6 +470,34 @@ class _Finder:
                 return hits
             count *= 4
 
+    def _page_at_price(self, price: int, condition: str, limit: int) -> list[Hit]:
+        """Return a full page of products at the next price, or nothing if they are few.
+
+        Products of equal price are sorted by key. If most have that price, testing them
+        in this order is much faster than sorting all.
+        """
+        beyond, direction = self._direction
+        start, count = "TRUE", _TESTED_FIRST
+        if self._after and self._after.value == price:
+            self._values["key"] = self._after.key
+            start = f"product_key {beyond} :key"
+        while count <= _TESTED_MAX:
+            numbers = self._numbers(
+                f"SELECT number FROM search_products WHERE list = 0 AND {start}"
+                f" ORDER BY product_key {direction} LIMIT {count}"
+            )
+            hits = self._select(Rank.ANY_MATCH, condition, limit, numbers=numbers)
+            hits = [hit for hit in hits if hit.cursor.value == price]
+            if len(hits) == limit:
+                return hits
+            count = _estimate_needed(count, len(hits), limit)
+        return []
+
+    @property
+    def _direction(self) -> tuple[str, str]:
+        """The SQL operator for "later in the list", and the keyword for sorting."""
+        return ("<", "DESC") if self._order == "-price" else (">", "ASC")
+
     @property
     def _sort_column(self) -> str:
         if self._sorts_by_match:
@@ -482,7 +507,7 @@ class _Finder:
     def _sorted(self, rank: Rank, condition: str, limit: int) -> str:
         """Return the clauses that select the first products after the cursor."""
         column, after = self._sort_column, self._after
-        beyond, direction = ("<", "DESC") if self._order == "-price" else (">", "ASC")
+        beyond, direction = self._direction
         if after and not after.position and rank is self._first_rank:
             self._values |= {"value": after.value, "key": after.key}
             beyond += "=" if self._lists_variants else ""
@@ -625,6 +650,11 @@ class _Finder:
             siblings[product][item] = lines
         for product, lines in unpictured:
             groups[product].pictured = options.choose_similar(lines, siblings[product])
+
+
+def _estimate_needed(tested: int, found: int, wanted: int) -> int:
+    """Estimate how many rows hold ``wanted`` results, with a margin of one half."""
+    return 3 * tested * wanted // (2 * max(found, 1))
 
 
 def _add_variant_ids(groups: dict[int, Hit], rows: list[tuple[int, str]]) -> None:

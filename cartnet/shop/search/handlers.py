@@ -24,6 +24,7 @@ from cartnet.shop.catalogue.rules import to_response
 from cartnet.shop.search import calls, finder, listings
 from cartnet.shop.search.forgiving import search, search_plainly
 from cartnet.shop.search.indexer import Indexer
+from cartnet.shop.search.option_cache import OptionCache
 from cartnet.shop.search.options import FoundOptions
 from cartnet.shop.search.results import (
     Categories,
@@ -66,6 +67,7 @@ class SearchHandlers(Listener):
     def __init__(self, dispatcher: Dispatcher, index: Index) -> None:
         self._dispatcher = dispatcher
         self._slots = IterativeSemaphore(SEARCHES_RUNNING_MAX)
+        self._option_cache = OptionCache()
         self.indexer = Indexer(
             index, dispatcher.store, dispatcher.environment.clock, dispatcher.logger
         )
@@ -155,7 +157,7 @@ class SearchHandlers(Listener):
         self, context: RequestContext, args: calls.FindItemsArgs
     ) -> FoundOptions:
         """List a search's options. Reaching the limit on work does not fail it."""
-        job = partial(finder.find_options, args=args)
+        job = partial(self._option_cache.find, args=args)
         try:
             return (await self._query(context, job))[0]
         except ApiError as error:
@@ -178,7 +180,7 @@ class SearchHandlers(Listener):
                 page, _, searched_for = await self._search(context, args)
         options = FoundOptions()
         if args.with_options:
-            searched = replace(args, text=searched_for or args.text, after=None)
+            searched = replace(args, text=searched_for or args.text)
             options = await self._find_options(context, searched)
         hits, has_more, total, has_positions = page
         ids = [item for hit in hits for item in (hit.item, hit.pictured) if item]

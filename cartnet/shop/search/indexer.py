@@ -77,6 +77,7 @@ whole catalogue. If more differ, a new index is built in bulk.
 
 _BUSY_PAUSE_SECONDS: Final = 0.25
 _REST_SECONDS_MAX: Final = 0.05
+_REPAIR_PAUSE_SECONDS_PER_ITEM: Final = 0.003
 
 T = TypeVar("T")
 
@@ -123,7 +124,7 @@ class Indexer:
         self._is_due = self._is_stepping = self._is_stopped = False
         self._running: Deferred[None] | None = None
         self._timer: IDelayedCall | None = None
-        self._rests_until = self._collects_until = 0.0
+        self._rests_until = self._collects_until = self._repairs_after = 0.0
         # The revision that each waiting query needs.
         self._waiters: dict[Deferred[None], int] = {}
 
@@ -300,9 +301,8 @@ class Indexer:
             return self._state
         self._collects_until = self._clock.seconds() + INDEX_STOCK_DELAY_SECONDS
         before = await self._index.read(read_state)
-        if self._index.draft is None and before.pass_after is None:
-            # An older process that shares the index writes items without their options.
-            self._needs_pass |= not before.has_options
+        if self._index.draft is None:
+            self._plan_repair(before)
         query = partial(_read_step, before, self._needs_pass, self._builder is None)
         step = await self._store.read(require_initialised(query), stale=True)
         if step.state.pass_after == "" and self._index.draft is None:
@@ -328,6 +328,20 @@ class Indexer:
         if state.is_ready and not before.is_ready:
             self._logger.info("the search index is ready")
         return state
+
+    def _plan_repair(self, state: State) -> None:
+        """Ask for a pass if an older process has written items without their options.
+
+        It does that with every order during an upgrade, so passes have a pause between
+        them that grows with the catalogue.
+        """
+        now = self._clock.seconds()
+        if state.pass_after is not None:
+            self._repairs_after = now + state.items * _REPAIR_PAUSE_SECONDS_PER_ITEM
+        elif not state.has_options and now >= self._repairs_after:
+            self._needs_pass = True
+        # Look again later, even if the catalogue does not change.
+        self._is_due |= not state.has_options
 
     async def _open(self) -> None:
         """Open the index, and allow queries without waiting for a slow first update."""

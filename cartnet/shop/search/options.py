@@ -60,8 +60,7 @@ class OptionMatcher:
         for each in filters:
             name, _, value = each.partition(":")
             wanted[fold_option(name)].append(fold_option(value))
-        # This condition lets the planner use the partial indexes.
-        self.conditions = ["i.options <> ''"] if wanted else []
+        self.conditions: list[str] = []
         self.values: dict[str, str] = {}
         self.texts: list[list[Text]] = []
         for name, values in wanted.items():

@@ -176,6 +176,8 @@ def update(
     :param descriptions: None if only the items' stock has changed.
     :return: the number of items that differed in more than their stock.
     """
+    if state.rewritten_at is None:
+        state.rewritten_at = state.revision
     changes = _compare(sql, items, descriptions)
     if not changes:
         return 0
@@ -203,6 +205,7 @@ def update(
     _replace_items(sql, state, moved, products)
     before, after = _update_sums(sql, changes, products)
     if moved:
+        state.rewritten_at = state.revision
         state.products += len({key[0] for key in after})
         state.products -= len({key[0] for key in before})
         replaced = {products[key]: (key, names[key]) for key in _product_keys(moved)}

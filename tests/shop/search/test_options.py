@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from itertools import product
+from unittest.mock import Mock
 
 import pytest
 
@@ -97,6 +98,48 @@ def test_unusual_filters(market):
         with pytest.raises(ApiError, match="options") as caught:
             find(market, *filters)
         assert caught.value.code == "bad_request"
+
+
+def test_values_are_collected_again_only_if_they_may_have_changed(market, monkeypatch):
+    collect = Mock(wraps=finder.find_options)
+    monkeypatch.setattr(finder, "find_options", collect)
+    session = market.log_in("s1", "ann")
+    put(market, "Shirt-Blue-S", category="Men")
+    put(market, "Shirt-Blue-M", stock=2)
+
+    def sizes(*filters, **args):
+        page = find(market, *filters, with_options=True, **args)
+        return page["option_values"][1]["values"]
+
+    def buy():
+        market.ask("add_to_cart", session, item="Shirt-Blue-M", quantity=1)
+        market.ask("checkout", session)
+
+    for _ in range(10):  # Each replica has its own cache.
+        assert sizes() == ["S", "M"]
+    collect.reset_mock()
+    buy()
+    assert sizes("Size:S", sort="price") == ["S", "M"]
+    collect.assert_not_called()
+    assert sizes(category="Men") == ["S"]
+    buy()
+    assert sizes() == ["S"]
+
+
+@pytest.mark.parametrize("sort", ["price", "-price"])
+def test_products_of_one_price_are_paged_in_order(market, monkeypatch, sort):
+    for number in range(20):
+        size, price = "M" if number % 3 else "S", 2_000 + (number % 7 == 0)
+        put(market, f"Shirt{number}-Blue-{size}", price)
+    expected = find(market, "Size:M", sort=sort)["items"]
+    monkeypatch.setattr(finder, "RESULTS_COUNTED_MAX", 1)
+    monkeypatch.setattr(finder, "_TESTED_FIRST", 3)
+
+    pages = [find(market, "Size:M", sort=sort, limit=2)]
+    while after := pages[-1]["next"]:
+        pages.append(find(market, "Size:M", sort=sort, limit=2, after=after))
+
+    assert [card for page in pages for card in page["items"]] == expected
 
 
 def test_a_page_is_served_if_its_values_take_too_long(market, monkeypatch):

@@ -1,0 +1,56 @@
+"""Remembers the options by which each list of products can be filtered.
+
+Collecting a list's options costs more than finding a page of it, and they are the same
+for all its pages, sort orders and filters.
+"""
+
+from __future__ import annotations
+
+from collections import OrderedDict
+from typing import TYPE_CHECKING, Final
+
+from cartnet.shop.search import finder
+from cartnet.shop.search.calls import FindItemsArgs
+from cartnet.shop.search.schema import read_state
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable
+
+    from cartnet.shop.search.options import FoundOptions
+    from cartnet.shop.search.schema import Sql
+
+_LISTS_MAX: Final = 200
+
+
+class OptionCache:
+    """The options of the lists that were requested last.
+
+    An entry's key includes the state of the index, so no entry is ever out of date.
+    Only the thread that reads the index may use the cache.
+    """
+
+    def __init__(self) -> None:
+        self._entries: OrderedDict[Hashable, FoundOptions] = OrderedDict()
+
+    def find(self, sql: Sql, args: FindItemsArgs) -> FoundOptions:
+        """Return the options of a search's variants in stock, ignoring its filters."""
+        variants = FindItemsArgs(
+            text=args.text,
+            category=args.category,
+            group=args.group,
+            reduced=args.reduced,
+            forgiving=args.forgiving,
+            language=args.language,
+            in_stock=True,
+            ungrouped=True,
+        )
+        state = read_state(sql)
+        if state.rewritten_at is None or state.pass_after is not None:
+            # Rows may change although the catalogue's revision does not.
+            return finder.find_options(sql, variants)
+        key = (variants, state.history, state.rewritten_at, state.row_format)
+        found = self._entries.pop(key, None) or finder.find_options(sql, variants)
+        self._entries[key] = found
+        if len(self._entries) > _LISTS_MAX:
+            self._entries.popitem(last=False)
+        return found
