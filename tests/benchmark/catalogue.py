@@ -78,6 +78,12 @@ def write_catalogue(path: Path, count: int, pictures: Sequence[str] = ()) -> Non
             rows.writerow([f"i{number}", name, price, 1_000_000, *details])
 
 
+def import_catalogue(cluster: ProcessCluster, path: Path) -> None:
+    """Replace a shop's catalogue, without the time limit that tests give a command."""
+    command = [sys.executable, "-m", "cartnet", "import-catalog", path, "--replace"]
+    subprocess.run(command, cwd=cluster.folder, check=True, capture_output=True)
+
+
 def wait_for(condition: Callable[[], bool]) -> None:
     """Wait without a time limit, because the duration is the result."""
     while not condition():
@@ -124,9 +130,8 @@ def measure_import(shop: BenchmarkShop, cluster: ProcessCluster) -> Iterator[Fig
         return sum(status(cluster, f"{group}0")["term"] for group in ("lb", "it"))
 
     def run_import() -> list[float]:
-        command = [sys.executable, "-m", "cartnet", "import-catalog", path, "--replace"]
         began = time.perf_counter()
-        subprocess.run(command, cwd=cluster.folder, check=True, capture_output=True)
+        import_catalogue(cluster, path)
         ends = [time.perf_counter()]
         with cluster.operator() as operator:
             wait_for(lambda: is_searchable(operator, count))

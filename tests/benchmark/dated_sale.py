@@ -20,6 +20,7 @@ from typing import Final
 
 from tests.benchmark import processes
 from tests.benchmark.catalogue import (
+    import_catalogue,
     is_merged,
     is_searchable,
     wait_for,
@@ -45,8 +46,7 @@ STABLE_POLLS: Final = 20
 def fill(cluster: ProcessCluster, count: int) -> None:
     path = cluster.folder / "catalogue.csv"
     write_catalogue(path, count)
-    done = cluster.tool("import-catalog", path.name, "--replace")
-    assert not done.returncode, done.stderr
+    import_catalogue(cluster, path)
     with cluster.operator() as operator:
         for item in (
             {"item": LAST, "price": 100_000},

@@ -16,7 +16,6 @@ from collections.abc import Iterator
 from contextlib import closing
 from http.client import HTTPConnection
 from itertools import product
-from pathlib import Path
 from random import Random
 from statistics import median
 from typing import Any, Final
@@ -26,6 +25,7 @@ from cartnet.base.categories import category_url
 from cartnet.web.pages.urls import OFFERS_PATH
 from tests.benchmark import processes
 from tests.benchmark.catalogue import (
+    import_catalogue,
     is_merged,
     is_searchable,
     wait_for,
@@ -76,12 +76,12 @@ def make_rows(count: int, has_one_price: bool) -> Iterator[dict[str, object]]:
 
 
 def fill(cluster: ProcessCluster, rows: list[dict[str, object]]) -> None:
-    with Path(cluster.folder, "catalogue.csv").open("w", newline="") as file:
+    path = cluster.folder / "catalogue.csv"
+    with path.open("w", newline="") as file:
         writer = csv.DictWriter(file, rows[0])
         writer.writeheader()
         writer.writerows(rows)
-    done = cluster.tool("import-catalog", "catalogue.csv", "--replace")
-    assert not done.returncode, done.stderr
+    import_catalogue(cluster, path)
     with cluster.operator() as operator:
         wait_for(lambda: is_searchable(operator, len(rows)) and is_merged(operator))
     wait_until_calm(cluster)
@@ -122,8 +122,9 @@ class PageTimer:
             # A reload makes the web server ask whether its pages are current.
             connection.request("GET", url, headers={"Cache-Control": "max-age=0"})
             response = connection.getresponse()
-            response.read()
+            page = response.read()
             assert response.status == 200, (url, response.status)
+            assert b"/items/" in page or "Gold" in url or "Shade" in url, url
             return 1_000 * (time.perf_counter() - began)
 
 

@@ -41,6 +41,9 @@ _TESTED_FIRST: Final = 200
 _TESTED_MAX: Final = 2_000
 """The most products that a search tests one by one before it uses another plan."""
 
+_FEW_REDUCED: Final = 20_000
+"""Up to this many reduced items are all tested against the filters of the offers."""
+
 
 class Hit(msgspec.Struct):
     """One result, before its item is read from the catalogue.
@@ -239,13 +242,20 @@ class _Finder:
 
     def _candidates(self, rank: Rank) -> tuple[str, str]:
         """Return tables and a join condition for the items that may match."""
-        # Reduced items have an index, and are usually rarer than a size or a colour.
-        texts = [] if self._args.reduced else self._options.texts
+        texts = self._options.texts
+        if texts and self._args.reduced and self._are_few_reduced():
+            texts = []  # Their own index is faster than that of a common size.
         if not (self._words or self._category or texts):
             return "search_items i", "TRUE"
         query, values = self._matcher.candidates(rank, self._category, *texts)
         self._values |= values
         return f"({query}) AS c CROSS JOIN search_items i", "i.number = c.number"
+
+    def _are_few_reduced(self) -> bool:
+        return not self._rows(
+            "SELECT 1 FROM search_items WHERE reduced = 1"
+            f" LIMIT 1 OFFSET {_FEW_REDUCED}"
+        )
 
     def _all_items(self) -> str:
         """Return ``FROM`` and ``WHERE`` clauses for all matching items."""
@@ -471,7 +481,7 @@ class _Finder:
             count *= 4
 
     def _page_at_price(self, price: int, condition: str, limit: int) -> list[Hit]:
-        """Return a full page of products at the next price, or nothing if they are few.
+        """Return a full page of products at ``price``, or nothing if they are few.
 
         Products of equal price are sorted by key. If most have that price, testing them
         in this order is much faster than sorting all.
@@ -490,6 +500,8 @@ class _Finder:
             hits = [hit for hit in hits if hit.cursor.value == price]
             if len(hits) == limit:
                 return hits
+            if len(numbers) < count:
+                break
             count = _estimate_needed(count, len(hits), limit)
         return []
 
@@ -653,7 +665,7 @@ class _Finder:
 
 
 def _estimate_needed(tested: int, found: int, wanted: int) -> int:
-    """Estimate how many rows hold ``wanted`` results, with a margin of one half."""
+    """Estimate how many rows must be tested for ``wanted`` results, and add 50%."""
     return 3 * tested * wanted // (2 * max(found, 1))
 
 

@@ -25,12 +25,13 @@ _LISTS_MAX: Final = 200
 class OptionCache:
     """The options of the lists that were requested last.
 
-    An entry's key includes the state of the index, so no entry is ever out of date.
+    An entry's key includes the state of the index, so a change takes effect at once.
     Only the thread that reads the index may use the cache.
     """
 
     def __init__(self) -> None:
         self._entries: OrderedDict[Hashable, FoundOptions] = OrderedDict()
+        self._revision = 0
 
     def find(self, sql: Sql, args: FindItemsArgs) -> FoundOptions:
         """Return the options of a search's variants in stock, ignoring its filters."""
@@ -45,6 +46,9 @@ class OptionCache:
             ungrouped=True,
         )
         state = read_state(sql)
+        if state.revision < self._revision:
+            self._entries.clear()  # PostgreSQL has lost commits, and reuses revisions.
+        self._revision = state.revision
         if state.rewritten_at is None or state.pass_after is not None:
             # Rows may change although the catalogue's revision does not.
             return finder.find_options(sql, variants)

@@ -147,7 +147,7 @@ class State(msgspec.Struct):
         current pass. Only PostgreSQL needs it. Releases up to 0.8.0 drop it likewise.
     :ivar has_options: Whether the columns of the options are right, or will be after
         the current pass. Releases up to 0.10.0 drop this field whenever they write.
-    :ivar rewritten_at: The revision since which only numbers of units have changed,
+    :ivar rewritten_at: The revision since which only stock levels have changed,
         without any item selling out or returning. None if an older release wrote last.
     """
 
