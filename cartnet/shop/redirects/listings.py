@@ -24,8 +24,8 @@ from typing import Final
 from urllib.parse import unquote
 
 from cartnet.base.categories import category_levels, category_url
+from cartnet.base.folding import fold
 from cartnet.shop.redirects.paths import LANGUAGE, handles_in, path_of
-from cartnet.shop.search.text import fold
 
 _LISTING: Final = re.compile(
     rf"{LANGUAGE}/(?:collections(?P<collection>/[^/]+)?(?:/[^/]+)?"  # And a tag.

@@ -17,13 +17,14 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from msgspec.structs import replace
 
+from cartnet.base.folding import fold
 from cartnet.shop.search import finder
 from cartnet.shop.search.languages import NEGATIONS, Language
 from cartnet.shop.search.patterns import Pattern, Position
 from cartnet.shop.search.readings import Reading, Word, split_words
 from cartnet.shop.search.samples import has_match, take_sample
 from cartnet.shop.search.schema import VISIBLE
-from cartnet.shop.search.text import find_spelling, fold, search_words
+from cartnet.shop.search.text import find_spelling, search_words
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

@@ -6,7 +6,7 @@ import unicodedata
 from collections.abc import Callable
 from typing import Final
 
-from cartnet.shop.search.text import fold
+from cartnet.base.folding import fold
 
 _FORM_LETTERS_MIN: Final = 3
 

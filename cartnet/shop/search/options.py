@@ -12,15 +12,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
+from cartnet.base.folding import FOLDED_OPTION_CHARACTERS, fold_option
 from cartnet.shop.search.patterns import split_at_boundaries
 from cartnet.shop.search.results import OptionValues
 from cartnet.shop.search.schema import Text
-from cartnet.shop.search.text import (
-    FOLDED_OPTION_CHARACTERS,
-    fold_option,
-    is_size,
-    option_key,
-)
+from cartnet.shop.search.text import is_size, option_key
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping

@@ -5,10 +5,11 @@ from __future__ import annotations
 from enum import IntEnum
 from typing import TYPE_CHECKING, Any, Final
 
+from cartnet.base.folding import fold
 from cartnet.shop.search.languages import Language
 from cartnet.shop.search.patterns import BOUNDARY, split_at_boundaries, word_expression
 from cartnet.shop.search.schema import Text
-from cartnet.shop.search.text import fold, search_words
+from cartnet.shop.search.text import search_words
 
 if TYPE_CHECKING:
     from cartnet.shop.search.calls import FindItemsArgs

@@ -11,8 +11,8 @@ import unicodedata
 from itertools import groupby
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from cartnet.base.folding import fold
 from cartnet.shop.search.patterns import Pattern, Position
-from cartnet.shop.search.text import fold
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

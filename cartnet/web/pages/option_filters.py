@@ -6,9 +6,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import msgspec
 
+from cartnet.base.folding import fold_option
 from cartnet.base.i18n import _
 from cartnet.shop.search.calls import OPTION_FILTERS_MAX, OptionFilter
-from cartnet.shop.search.text import fold_option, option_key
+from cartnet.shop.search.text import option_key
 from cartnet.web.pages.urls import OPTIONS_SEPARATOR
 
 if TYPE_CHECKING:

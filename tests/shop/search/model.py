@@ -9,8 +9,9 @@ from random import Random
 from string import punctuation
 from typing import Any
 
+from cartnet.base.folding import fold
 from cartnet.shop.search.languages import Language
-from cartnet.shop.search.text import fold, name_key, option_key
+from cartnet.shop.search.text import name_key, option_key
 
 Item = dict[str, Any]
 
