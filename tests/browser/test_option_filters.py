@@ -119,3 +119,13 @@ def test_card_moves_on_from_a_sold_out_variant(browsers: Browsers, shop: ShopHel
     assert links == ["/items/XL-D?choose&keep=Farbe"] * 2
     shown = "image => image.decode().then(() => image.currentSrc)"
     assert pictures["XL-D"] in card.locator("img").evaluate(shown)
+
+
+def test_card_keeps_the_variant_whose_sku_was_searched(browsers, shop):
+    page = browsers.page()
+    page.goto("/search?q=XL-S")
+    shop.operator.call("change_item", {"item": "XL-S", "title": "Bluse"})
+
+    link = page.locator("#items .item-name a")
+    expect(link).to_have_text("Bluse")
+    assert link.get_attribute("href").startswith("/items/XL-S")

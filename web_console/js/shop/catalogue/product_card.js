@@ -24,7 +24,7 @@ export function productCard(shop, element) {
   showPreorderDate(element, element.dataset.preorder);
   let shownId = id;
 
-  /** Give the card the title, links and picture of the variant whose price it shows. */
+  /** Give the card the title, links and picture of a variant. */
   function showVariant(item) {
     setText(link, item.title ?? item.group ?? item.name);
     if (item.id === shownId) return;
@@ -53,7 +53,9 @@ export function productCard(shop, element) {
       setAttribute(inCart, "hidden", cartQuantity === 0);
       const variants = inventory.forSale(ids);
       if (variants !== null) {
-        if (variants.length > 0) showVariant(findOffer(element, variants).cheapest);
+        // A search for a SKU shows that variant, even if another one is cheaper.
+        const own = variants.find((item) => item.id === id && item.stock > 0);
+        if (variants.length > 0) showVariant(own ?? findOffer(element, variants).cheapest);
         const newStock = showLiveValues(element, variants);
         if (newStock && (cartQuantity > 0 || element.matches(":focus-within")))
           announce(`${link.textContent}: ${newStock}.`);
