@@ -19,6 +19,13 @@ def test_every_mutant_has_a_plan() -> None:
     assert {plan.profile for plan in PLANS.values()} == PROFILES.keys()
 
 
+@pytest.mark.standard
+def test_every_mutant_finds_what_it_replaces() -> None:
+    for each in MUTANTS.values():
+        with each.applied():
+            pass
+
+
 @pytest.mark.parametrize(
     "name",
     [

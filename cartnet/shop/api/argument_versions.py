@@ -59,8 +59,13 @@ class Argument(NamedTuple):
     since: int
     values: dict[object, int]
 
+    @property
+    def newest(self) -> int:
+        """The highest version in the marks of the field and of its values."""
+        return max([self.since, *self.values.values()])
+
     def is_used(self, value: object) -> bool:
-        """Return whether a JSON value asks for more than leaving the field out does."""
+        """Return whether giving a JSON value differs from omitting the field."""
         is_empty = value in _EMPTY and self.default in _EMPTY
         return not is_empty and value != self.default
 
@@ -78,13 +83,9 @@ class ArgumentVersions:
     """
 
     def __init__(self, arguments: type) -> None:
-        marked = [
-            (version, each)
-            for each in list_arguments(arguments)
-            if (version := max([each.since, *each.values.values()])) >= FIRST_DERIVED
-        ]
-        self._marked = [each for _, each in marked]
-        self.newest = max((version for version, _ in marked), default=0)
+        every = list_arguments(arguments)
+        self._marked = [each for each in every if each.newest >= FIRST_DERIVED]
+        self.newest = max((each.newest for each in self._marked), default=0)
 
     def required_version(self, args: object) -> int:
         """Return the format version that a request's arguments need, or 0.
@@ -93,20 +94,20 @@ class ArgumentVersions:
         """
         given = _as_json(args) if self._marked else None
         needed = [
-            argument.version_for(holder[argument.path[-1]])
+            argument.version_for(parent[argument.path[-1]])
             for argument in self._marked
-            for holder in _find_holders(given, argument.path)
+            for parent in _find_parents(given, argument.path)
         ]
         return max((each for each in needed if each >= FIRST_DERIVED), default=0)
 
     def drop_unused(self, args: object, version: int) -> Any:
-        """Return the arguments as JSON, less the unused ones that a version lacks."""
+        """Return JSON arguments without the unused ones newer than ``version``."""
         given = _as_json(args)
         for argument in self._marked:
             name = argument.path[-1]
-            for holder in _find_holders(given, argument.path):
-                if argument.since > version and not argument.is_used(holder[name]):
-                    del holder[name]
+            for parent in _find_parents(given, argument.path):
+                if argument.since > version and not argument.is_used(parent[name]):
+                    del parent[name]
         return given
 
 
@@ -114,17 +115,17 @@ def _as_json(args: object) -> Any:
     return msgspec.json.decode(msgspec.json.encode(args))
 
 
-def _find_holders(value: object, path: tuple[str, ...]) -> Iterator[dict[str, Any]]:
+def _find_parents(value: object, path: tuple[str, ...]) -> Iterator[dict[str, Any]]:
     """Yield each JSON object within ``value`` that has the last key of ``path``."""
     if isinstance(value, list):
         for element in value:
-            yield from _find_holders(element, path)
+            yield from _find_parents(element, path)
     elif isinstance(value, dict):
         key, rest = path[0], path[1:]
         if key == _ANY_KEY:
-            yield from _find_holders(list(value.values()), rest)
+            yield from _find_parents(list(value.values()), rest)
         elif key in value:
-            yield from _find_holders(value[key], rest) if rest else [value]
+            yield from _find_parents(value[key], rest) if rest else [value]
 
 
 def list_arguments(hint: Any) -> Iterator[Argument]:
@@ -132,13 +133,13 @@ def list_arguments(hint: Any) -> Iterator[Argument]:
     if isinstance(hint, type) and issubclass(hint, msgspec.Struct):
         yield from _list_fields(hint)
     elif get_origin(hint) is dict:
-        yield from _within(_ANY_KEY, get_args(hint)[1])
+        yield from _list_nested(_ANY_KEY, get_args(hint)[1])
     else:
         for part in get_args(hint):
             yield from list_arguments(part)
 
 
-def _within(key: str, hint: Any) -> Iterator[Argument]:
+def _list_nested(key: str, hint: Any) -> Iterator[Argument]:
     return (each._replace(path=(key, *each.path)) for each in list_arguments(hint))
 
 
@@ -155,10 +156,8 @@ def _list_fields(struct: type[msgspec.Struct]) -> list[Argument]:
         values = dict(_literal_versions(hint))
         # A field with literal values is as old as the oldest of them.
         since = min(values.values(), default=_marked_version(hint))
-        found += [
-            Argument((name,), struct, default, since, values),
-            *_within(name, hint),
-        ]
+        found.append(Argument((name,), struct, default, since, values))
+        found += _list_nested(name, hint)
     return found
 
 

@@ -30,9 +30,7 @@ def list_of(count_max: int, noun: str, count_min: int = 1) -> Meta:
 
 
 @cache  # Evaluating annotations is slow, and every process reads those of every call.
-def struct_fields(
-    struct: type[msgspec.Struct],
-) -> tuple[FieldInfo, ...]:
+def struct_fields(struct: type[msgspec.Struct]) -> tuple[FieldInfo, ...]:
     """Return a struct's fields, with their annotations evaluated."""
     return msgspec.structs.fields(struct)
 

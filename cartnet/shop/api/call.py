@@ -118,8 +118,8 @@ class Call(Generic[A, R, P]):
         field is a function that returns the version to require, or 0.
     :ivar audit: How the audit log records the call, or None if it does not. The default
         for a command by staff is ``staff``.
-    :ivar is_audited: Selects by their arguments the requests that ``audit`` applies to.
-        By default, it applies to all.
+    :ivar is_audited: Decides from a request's arguments whether ``audit`` applies to
+        it. By default, it applies to every request.
     :ivar is_export: Whether it only reads, although it is audited and is not a GET.
     :ivar count_nested_keys: See :class:`~cartnet.shop.api.decoder.ArgumentDecoder`.
     """

@@ -206,7 +206,7 @@ class Dispatcher:
         return handler(context)
 
     def _without_newer_arguments(self, call: Call[A, Any], args: A) -> A:
-        """Keep arguments that an older follower could not decode out of the log."""
+        """Drop the arguments that older followers lack, or raise if one is in use."""
         if call.argument_versions.required_version(args) > self.store.version:
             raise self._still_upgrading()
         older = call.argument_versions.drop_unused(args, self.store.version)

@@ -80,9 +80,9 @@ def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments
 
 
 def downgrade_arguments(version: int, call: str, args: Any) -> Any:
-    """Drop what a peer at an older ``version`` lacks, and the call can do without.
+    """Adapt a request's arguments to a peer at an older format ``version``.
 
-    That is the omittable and the unused arguments, and the caller's kind.
+    Drop the caller's kind, and any omittable or unused argument, that the peer lacks.
     """
     is_old = not versions.CALLER_KINDS.is_available(version)
     if is_old and isinstance(args, dict) and args.get("by"):

@@ -95,7 +95,7 @@ from cartnet.shop.picture_copies import machine as picture_copies_machine
 from cartnet.shop.pictures import calls as pictures_calls
 from cartnet.shop.preorders import calls as preorders_calls
 from cartnet.shop.preorders import delays as preorder_delays
-from cartnet.shop.preorders.listing import PreorderListing
+from cartnet.shop.preorders.list_route import PreorderListRoute
 from cartnet.shop.preorders.routes import PreorderRoutes
 from cartnet.shop.pricing import calls as pricing_calls
 from cartnet.shop.pricing import machine as pricing_machine
@@ -410,7 +410,7 @@ FEATURES: Final = (
         preorders_calls.CALLS,
         shard=preorder_delays.SHARD,
         in_router=lambda r: (
-            PreorderListing(r.routes, r.tracker.cache, r.environment),
+            PreorderListRoute(r.routes, r.tracker.cache, r.environment),
             PreorderRoutes(r.routes, r.settings, r.environment),
         ),
     ),

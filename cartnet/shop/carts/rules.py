@@ -193,7 +193,8 @@ def erase_texts(tables: Tables, username: str) -> None:
     """Remove all personal texts from a cart, even a frozen one, and keep its lines."""
     cart = find(tables, username)
     if any(line.texts for line in cart.lines):
-        version = cart.version + (cart.version != ABANDONED_VERSION)
+        is_abandoned = cart.version == ABANDONED_VERSION
+        version = ABANDONED_VERSION if is_abandoned else cart.version + 1
         lines = tuple([replace(line, texts=None) for line in cart.lines])
         tables.put(replace(cart, version=version, lines=lines))
 

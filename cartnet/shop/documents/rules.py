@@ -43,7 +43,7 @@ def keeps_books(inventory: Tables) -> bool:
 
 
 def invoices_in_advance(shard: Tables) -> bool:
-    """Return whether all of a shard's writers know invoices for advance payments."""
+    """Return whether every process that writes to a shard has advance invoices."""
     return versions.ADVANCE_INVOICES.is_available(group.writers_version(shard))
 
 

@@ -123,7 +123,7 @@ def _correct_contact(
 def _correct_texts(
     order: OrderRow, given: Sequence[CorrectedLine]
 ) -> OrderRow | CommandRejected:
-    """Replace the texts of some lines. The items' own rules bind only customers."""
+    """Replace some lines' texts, without checking the items' ``text_field``."""
     lines = {line.item: line for line in order.lines}
     for each in given:
         if (line := lines.get(each.item)) is None:

@@ -97,13 +97,13 @@ def _original_of(tables: Tables, free: OrderRow) -> OrderRow:
     return original
 
 
-def _count(lines: Iterable[RequestedLine | RefundedLine]) -> Counter[str]:
+def _units_by_item(lines: Iterable[RequestedLine | RefundedLine]) -> Counter[str]:
     return Counter({line.item: line.quantity for line in lines})
 
 
 def _returned_for(order: Order) -> Counter[str]:
-    """Return the units for which an order is an exchange, if it is one."""
-    return _count(order.staff_entry.returned if order.staff_entry else ())
+    """Return the units that came back for a free order; none for any other order."""
+    return _units_by_item(order.staff_entry.returned if order.staff_entry else ())
 
 
 def _is_undone(free: Order) -> bool:
@@ -119,8 +119,8 @@ def _is_paid_back(order: Order) -> bool:
     return order.status == "cancelled" or 0 < (order.total or 0) <= max(refunded, lost)
 
 
-class _Step(NamedTuple):
-    """An event after which the shop owes units, or has made up for them.
+class _DebtChange(NamedTuple):
+    """An order event that makes the shop owe units, or that settles owed units.
 
     :ivar undone_id: The id of the free order that the event undid, so that the units
         are owed. It is None for a refund or a new exchange.
@@ -143,10 +143,9 @@ class _Exchanges:
             if copy.is_follow_up and copy.placed_at is not None
             if _returned_for(order := to_response(tables, copy))
         ]
+        unrefunded = self._original.unrefunded_units()
         # The units that are neither refunded nor exchanged. Negative if some are both.
-        self._kept = Counter(
-            {ln.item: n for ln, n in self._original.unrefunded_units()}
-        )
+        self._kept = Counter({line.item: units for line, units in unrefunded})
         for _, free in self._free:
             if not _is_undone(free):
                 self._kept.subtract(_returned_for(free))
@@ -172,7 +171,7 @@ class _Exchanges:
         return problems
 
     def _is_purchase_undone(self) -> bool:
-        """Return whether the original is paid back, or any order that it came from."""
+        """Return whether the original, or an order it was exchanged for, is repaid."""
         row, order = self._row, self._original
         while not _is_paid_back(order):
             if not (returned := _returned_for(order)):
@@ -184,33 +183,36 @@ class _Exchanges:
         return True
 
     def _find_owed_units(self) -> dict[str, Counter[str]]:
-        """Return the units that nothing has made up for, by undone free order.
+        """Return the units that the shop still owes, by the id of an undone free order.
 
-        An earlier refund counts as one of other units, as long as there are any.
+        Later refunds and exchanges settle the oldest debts first. An earlier refund is
+        assumed to be for other units, so it only caps a debt at the units still kept.
         """
         if not any(_is_undone(free) for _, free in self._free):
             return {}
         owed: dict[str, Counter[str]] = {}
-        for _, units, undone_id in sorted(self._list_steps(), key=lambda it: it.event):
+        changes = sorted(self._list_debt_changes(), key=lambda each: each.event)
+        for _, units, undone_id in changes:
             if undone_id is not None:
                 owed[undone_id] = units
                 continue
             rest = units
-            for name, debt in owed.items():
-                owed[name], rest = debt - rest, rest - debt
-        return {name: units & self._kept for name, units in owed.items()}
+            for order_id, debt in owed.items():
+                # Subtracting counters stops at zero.
+                owed[order_id], rest = debt - rest, rest - debt
+        return {order_id: debt & self._kept for order_id, debt in owed.items()}
 
-    def _list_steps(self) -> Iterator[_Step]:
+    def _list_debt_changes(self) -> Iterator[_DebtChange]:
         history = events.history(self._tables, self._row)
-        refunds = {each.id: _count(each.lines) for each in self._original.refunds}
+        refunds = {it.id: _units_by_item(it.lines) for it in self._original.refunds}
         for event, change in zip(history, self._original.changes or (), strict=False):
             if change.refund in refunds:
-                yield _Step(event.number, refunds.pop(change.refund))
+                yield _DebtChange(event.number, refunds.pop(change.refund))
         for row, free in self._free:
             own = self._tables.select(OrderEventRow, events.BY_ORDER, row.log_index)
-            yield _Step(own[0].number, _returned_for(free))
+            yield _DebtChange(own[0].number, _returned_for(free))
             if _is_undone(free):
                 ends = [e for e in own if e.what in ("cancelled", "returned")]
                 refunded = [e for e in own if e.what == "refund_done"]
                 end = ends[0] if ends else (refunded or own)[-1]
-                yield _Step(end.number, _returned_for(free), free.id)
+                yield _DebtChange(end.number, _returned_for(free), free.id)

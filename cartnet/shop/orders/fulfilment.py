@@ -363,8 +363,8 @@ def confirm_payment(
 def _has_moved(tables: Tables, order: OrderRow, payment: PaymentRow) -> bool:
     """Return whether a successor has an order's first payment, or is promised it.
 
-    A payment that was itself declared as another one is never matched, so a retry of
-    that call does not count as a further payment.
+    A payment recorded with ``another_payment`` is never matched with a successor, so
+    repeating that call is not mistaken for a further payment.
     """
     if not versions.MATCHED_PAYMENTS.is_available(group.version(tables)):
         return False
@@ -377,7 +377,7 @@ def _has_moved(tables: Tables, order: OrderRow, payment: PaymentRow) -> bool:
 def _confirming_event(
     tables: Tables, order: OrderRow, payment: PaymentRow
 ) -> OrderEventRow:
-    """Return a payment's event, or that of the move which its reference has caused."""
+    """Return a payment's event or, if it was moved automatically, the move's event."""
     event = tables.get(OrderEventRow, payment.event)
     assert event is not None, "events are never deleted"
     if payment.matched_by == "reference":

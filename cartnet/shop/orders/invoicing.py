@@ -207,10 +207,9 @@ def _new_invoice(
     """Build an invoice, with the date of any awaited goods that are paid in advance."""
     invoice = _invoice(order, view, document_id, at)
     announced = {each.item: each.preorder_date for each in view.changes or ()}
-    awaited = (
-        announced.get(ln.item, ln.preorder_date) for ln in view.lines if ln.waiting
-    )
-    dates = list(filter(None, awaited))
+    waiting = [line for line in view.lines if line.waiting]
+    latest = [announced.get(line.item, line.preorder_date) for line in waiting]
+    dates = [each for each in latest if each]
     is_prepaid = view.payment is not None or order.status == "unpaid"
     if dates and is_prepaid and documents.invoices_in_advance(tables):
         return replace(invoice, expected_on=max(dates))

@@ -48,7 +48,7 @@ THEN 'on-hold' ELSE 'processing' END"""  # noqa: S608 (made of constants)
 
 _HELD_SQL: Final = f"""WHEN held_by IS NOT NULL AND (status IS NULL
   OR REPLACE('\n' || held_by, '\n{PREORDER_HOLDER}', '') LIKE '%\n%') THEN 'on-hold'"""
-"""The case of a hold. An unpaid order needs a holder that is not a pre-ordered item."""
+"""The WHEN clause for held orders. A pre-order's hold does not count while unpaid."""
 
 _UNPAID: Final = "SELECT log_index FROM holds"
 _UNSHIPPED: Final = (
@@ -94,8 +94,8 @@ def status_of(order: Order, *, holds_exchanges: bool = True) -> Status:
         paid = [r for r in order.refunds if r.status == "done" and not r.not_owed]
         return "refunded" if 0 < total <= sum(r.amount for r in paid) else "cancelled"
     # Apps book an order that is on hold as a sale, which an unpaid pre-order is not.
-    is_held_by_caller = any(not h.startswith(PREORDER_HOLDER) for h in order.held_by)
-    if is_held_by_caller or (order.held_by and order.status != "unpaid"):
+    has_other_holder = any(not h.startswith(PREORDER_HOLDER) for h in order.held_by)
+    if has_other_holder or (order.held_by and order.status != "unpaid"):
         return "on-hold"
     if order.status == "unpaid":
         is_transfer = method is not None and method.id == "bank_transfer"

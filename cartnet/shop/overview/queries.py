@@ -111,7 +111,7 @@ def sum_sales(
     knows_tests = versions.TEST_PAYMENTS.is_available(group.version(tables))
     has_entries = versions.STAFF_ORDERS.is_available(group.version(tables))
     sql = _SALES.format(
-        is_test=IS_TEST_PAYMENT if knows_tests else "1 = 0",
+        is_test=IS_TEST_PAYMENT if knows_tests else "FALSE",
         staff_entry="staff_entry" if has_entries else "NULL",
     )
     tables.cursor.execute(

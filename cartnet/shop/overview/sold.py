@@ -1,4 +1,4 @@
-"""The rule for the orders that count among the best sellers and in exports of sales."""
+"""Decides which orders count for the best sellers and for exports of sales."""
 
 from __future__ import annotations
 

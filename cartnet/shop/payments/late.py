@@ -27,20 +27,20 @@ if TYPE_CHECKING:
 def match_with_successor(
     tables: Tables, order: OrderRow, payment: PaymentRow, reporter: str
 ) -> PaymentRow:
-    """Note on a cancelled order's new payment which successor may already have it.
+    """Return a late payment, marked with any successor that was paid the same amount.
 
-    If the reference proves that, the payment is also promised to the successor.
+    If the references match too, the payment is also promised to that successor.
     """
     if payment.provider or order.refunds:
         return payment  # It could not be moved.
     found = _successors_paid_with(tables, order, payment.amount)
     successors = sorted(found, key=lambda each: each.log_index, reverse=True)
-    if not successors or not versions.MATCHED_PAYMENTS.is_available(
-        group.writers_version(tables)
-    ):
+    if not successors:
+        return payment
+    if not versions.MATCHED_PAYMENTS.is_available(group.writers_version(tables)):
         return payment
     for successor in successors:
-        if _is_same_reference(tables, successor, payment.reference, reporter):
+        if _reference_proves_match(tables, successor, payment.reference, reporter):
             return replace(
                 payment,
                 moves_to=successor.log_index,
@@ -71,12 +71,12 @@ def _successors_paid_with(
             yield row
 
 
-def _is_same_reference(
+def _reference_proves_match(
     tables: Tables, successor: OrderRow, reference: str, reporter: str
 ) -> bool:
-    """Return whether someone else has typed a reference for a successor's payment.
+    """Return whether a successor's payment has this reference, from another person.
 
-    The reporter's own proves nothing: some programs give all payments the same one.
+    Two from ``reporter`` prove nothing: some programs give all payments the same one.
     """
     order = to_response(tables, successor)
     entry, payment = order.staff_entry, order.payment

@@ -165,12 +165,11 @@ class PaymentRoutes:
         except ApiError as refusal:
             if refusal.code in ("conflict", "not_found"):
                 args = context.args
-                is_another = (refusal.details or {}).get("reason") == "payment_moved"
-                await self._record(
-                    Payment(
-                        args.order, args.reference, args.amount, is_another=is_another
-                    )
+                has_moved = refusal.details.get("reason") == "payment_moved"
+                payment = Payment(
+                    args.order, args.reference, args.amount, is_another=has_moved
                 )
+                await self._record(payment)
             raise
 
     async def _record(self, payment: Payment) -> None:

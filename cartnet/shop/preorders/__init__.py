@@ -7,6 +7,6 @@ The hold itself is part of ``orders``. Read in this order::
     queries.py     finds a shard's waiting orders
     totals.py      adds up a shard's waiting and unpacked units
     reads.py       a balancer's reads of the shards and the inventory
-    listing.py     the route that lists all shards' waiting orders
+    list_route.py  the route that lists all shards' waiting orders
     routes.py      the routes that release those orders, or announce a delay
 """

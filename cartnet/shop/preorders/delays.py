@@ -36,15 +36,15 @@ class AnnounceDelay(Command, frozen=True, tag="announce_delay"):
     note: str | None = None
 
 
-def is_news(
+def needs_notice(
     order: OrderRow, delays: Sequence[OrderEventRow], item: str, date: str
 ) -> bool:
-    """Return whether an order waits for an item, and its customer lacks its date.
+    """Return whether an order waits for an item, and was not yet told ``date``.
 
-    The customer knows the item's latest promised or announced date. A date that was
-    announced for another item since then is no news either, because the order ships as
-    a whole. Variants that are delayed together therefore cause one mail. Such a date
-    becomes news again once the customer has been told an earlier one.
+    The customer knows the date that was last promised or announced for the item. An
+    order ships as a whole, so dates announced for its other items since then count too,
+    and variants that are delayed together cause one mail. Another item's date stops
+    counting once the customer has been told an earlier one.
 
     :param delays: The order's events of the kind ``delayed``, oldest first.
     """
@@ -71,7 +71,7 @@ def _announce(tables: Tables, index: int, now: int, command: AnnounceDelay) -> N
     if order is None or not is_reachable(order):
         return
     delays = [each for each in events.history(tables, order) if each.what == DELAYED]
-    if is_news(order, delays, command.item, command.preorder_date):
+    if needs_notice(order, delays, command.item, command.preorder_date):
         events.record(
             tables,
             now,

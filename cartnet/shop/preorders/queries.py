@@ -18,7 +18,7 @@ from cartnet.shop.orders.tables import (
     OrderEventRow,
     OrderRow,
 )
-from cartnet.shop.preorders.delays import is_news, is_reachable
+from cartnet.shop.preorders.delays import is_reachable, needs_notice
 from cartnet.shop.refunds import history
 from cartnet.shop.refunds.tables import RefundRow
 
@@ -81,7 +81,7 @@ class WaitingPart(msgspec.Struct, omit_defaults=True):
     unreachable: list[str] = []
 
 
-def waits_for(item: str) -> str:
+def waits_for_sql(item: str) -> str:
     """Return ``OrderRow.waits_for`` as SQL, given an SQL expression for the item."""
     # LIKE would ignore case, and would take an id's "%" and "_" for wildcards.
     holders = "('\n' || held_by || '\n')"
@@ -104,9 +104,9 @@ def find_waiting(tables: Tables, item: str | None, after: int) -> WaitingPart:
     if item is not None:
         part.unsettled = find_unsettled(tables, item)
     rows = tables.select(OrderRow, _HELD, after, item, PREORDERS_PER_PAGE_MAX)
-    details = _Details(tables, rows)
+    histories = _Histories(tables, rows)
     for count, order in enumerate(rows, 1):
-        part.orders += details.describe(order, item)
+        part.orders += histories.describe(order, item)
         if max(count, len(part.orders)) >= PREORDERS_PER_PAGE_MAX:
             part.next = order.log_index
             break
@@ -114,15 +114,15 @@ def find_waiting(tables: Tables, item: str | None, after: int) -> WaitingPart:
 
 
 def find_uninformed(tables: Tables, item: str, date: str, after: int) -> WaitingPart:
-    """Return the next orders that wait for ``item``, and do not know its ``date``."""
+    """Return the next orders that wait for ``item``, and were not told ``date``."""
     part = WaitingPart([], find_unsettled(tables, item))
     rows = tables.select(OrderRow, _HELD, after, item, PREORDERS_PER_PAGE_MAX)
-    details = _Details(tables, rows)
+    histories = _Histories(tables, rows)
     for order in rows:
-        if not is_news(order, details.delays[order.log_index], item, date):
+        if not needs_notice(order, histories.delays[order.log_index], item, date):
             continue
         if is_reachable(order):
-            part.orders += details.describe(order, item)
+            part.orders += histories.describe(order, item)
         else:
             part.unreachable.append(order.order_id)
     if len(rows) == PREORDERS_PER_PAGE_MAX:
@@ -138,29 +138,27 @@ def find_page(tables: Tables, item: str, after: int) -> WaitingPart:
     if not versions.PREORDERS.is_available(group.version(tables)):
         return WaitingPart([], [])
     condition = (
-        f"held_by IS NOT NULL AND {HELD_NUMBER} > ? AND {waits_for('?')}"
+        f"held_by IS NOT NULL AND {HELD_NUMBER} > ? AND {waits_for_sql('?')}"
         f" ORDER BY {HELD_NUMBER} LIMIT ?"
     )
     rows = tables.select(OrderRow, condition, after, item, PREORDERS_PER_PAGE_MAX + 1)
-    details = _Details(tables, rows)
-    return WaitingPart([it for row in rows for it in details.describe(row, item)], [])
+    histories = _Histories(tables, rows)
+    orders = [each for row in rows for each in histories.describe(row, item)]
+    return WaitingPart(orders, unsettled=[])
 
 
-class _Details:
+class _Histories:
     """The refunds and the announced delays of some orders, read in two queries."""
 
     def __init__(self, tables: Tables, orders: list[OrderRow]) -> None:
-        self._refunds = _by_order(
-            tables, RefundRow, history.BY_ORDER, [it for it in orders if it.refunds]
-        )
-        self.delays = _by_order(
-            tables,
-            OrderEventRow,
-            f"what = '{DELAYED}' AND {events.BY_ORDER}",
-            [it for it in orders if it.changes],
-        )
+        refunded = [order for order in orders if order.refunds]
+        changed = [order for order in orders if order.changes]
+        is_delay = f"what = '{DELAYED}' AND {events.BY_ORDER}"
+        self._refunds = _select_by_order(tables, RefundRow, history.BY_ORDER, refunded)
+        self.delays = _select_by_order(tables, OrderEventRow, is_delay, changed)
 
     def describe(self, order: OrderRow, item: str | None) -> Iterator[WaitingOrder]:
+        """Yield an entry for each awaited line, or only for that of ``item``."""
         contact = contacts.decode_stored(order.contact)
         refunds, delays = self._refunds[order.log_index], self.delays[order.log_index]
         left = history.refundable(order, refunds).units if refunds else {}
@@ -180,7 +178,7 @@ class _Details:
                 )
 
 
-def _by_order(
+def _select_by_order(
     tables: Tables, kind: type[R], of_one_order: str, orders: list[OrderRow]
 ) -> defaultdict[int, list[R]]:
     """Select the rows of several orders, given the SQL condition for those of one."""

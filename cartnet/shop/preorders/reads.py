@@ -51,7 +51,7 @@ async def read_waiting(shard: Client, item: str | None, deadline: float) -> Wait
 async def read_uninformed(
     shard: Client, item: str, date: str, deadline: float
 ) -> WaitingPart:
-    """Read all of a shard's waiting orders that do not know an item's date."""
+    """Read all of a shard's waiting orders that were not told an item's date."""
     call = partial(calls.FIND_UNINFORMED_ORDERS, item, date)
     return await _read_parts(shard, call, deadline)
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
@@ -22,7 +22,6 @@ from cartnet.shop.preorders.reads import (
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine, Iterable
-    from typing import Any
 
     from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
@@ -59,22 +58,20 @@ class PreorderRoutes:
     ) -> ReleasedPreorders:
         staff = await self._routes.require_right(context)
         by = str(self._forwarder.identify(context.request, staff.user))
-        args, deadline = context.args, context.deadline
-        release = partial(RELEASE_ORDER, holder=PREORDER_HOLDER + args.item, by=by)
+        args, item, deadline = context.args, context.args.item, context.deadline
+        release = partial(RELEASE_ORDER, holder=PREORDER_HOLDER + item, by=by)
         if args.on_hand is not None:
-            return await self._release_filled(
-                args.item, args.on_hand, release, deadline
-            )
-        require_no_date = partial(self._require_no_date, args.item, deadline)
+            return await self._release_oldest(item, args.on_hand, release, deadline)
+        require_no_date = partial(self._require_no_date, item, deadline)
         await require_no_date()
-        read = partial(read_waiting, item=args.item, deadline=deadline)
-        changed = await _finish_all(
+        read = partial(read_waiting, item=item, deadline=deadline)
+        changed = await _gather_changes(
             self._change_all(shard, read, require_no_date, release, deadline)
             for shard in await self._forwarder.shards.all(deadline)
         )
         return ReleasedPreorders(sum([len(each.orders) for each in changed]))
 
-    async def _release_filled(
+    async def _release_oldest(
         self, item: str, on_hand: int, release: CallFor, deadline: float
     ) -> ReleasedPreorders:
         """Release the oldest placed orders for which there are units on the shelf.
@@ -94,7 +91,7 @@ class PreorderRoutes:
             raise ApiError("unavailable", message)
         waiting = [order for part in parts for order in part.orders]
         filled = _fill_oldest(waiting, on_hand - reserved)
-        await _finish_all(
+        await _gather_changes(
             self._send_each(
                 shard, [it for it in part.orders if it.id in filled], release, deadline
             )
@@ -121,7 +118,7 @@ class PreorderRoutes:
             return calls.ANNOUNCE_DELAY(order, item, date, staff.user, note)
 
         read = partial(read_uninformed, item=item, date=date, deadline=deadline)
-        changed = await _finish_all(
+        changed = await _gather_changes(
             self._change_all(shard, read, require_same_date, announce, deadline)
             for shard in await self._forwarder.shards.all(deadline)
         )
@@ -203,7 +200,7 @@ async def _count_reserved(shards: list[Client], item: str, deadline: float) -> i
 
 
 def _fill_oldest(waiting: list[WaitingOrder], units: int) -> set[str]:
-    """Return the ids of the oldest placed orders that some units fill completely."""
+    """Allot units to placed orders, oldest first, skipping any that need too many."""
     filled = set()
     for order in sorted(waiting, key=lambda each: each.number):
         if order.status == "placed" and order.units <= units:
@@ -212,7 +209,8 @@ def _fill_oldest(waiting: list[WaitingOrder], units: int) -> set[str]:
     return filled
 
 
-async def _finish_all(steps: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
+async def _gather_changes(steps: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
+    """Run steps that change orders, and report any failure as ``timeout``."""
     try:
         return await gather(steps)
     except ApiError:

@@ -8,7 +8,7 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
-from cartnet.shop.preorders.queries import find_unsettled, waits_for
+from cartnet.shop.preorders.queries import find_unsettled, waits_for_sql
 from cartnet.shop.refunds.results import Credit
 
 if TYPE_CHECKING:
@@ -18,8 +18,8 @@ _ITEMS_AT_ONCE: Final = 500
 
 # Each of these selects some orders `o` with their lines `l`. CROSS JOIN makes SQLite
 # start with the table on its left, of which an index finds only the open orders.
-_WAITING: Final = f"""orders o CROSS JOIN order_lines l
-  WHERE held_by IS NOT NULL AND l.log_index = o.log_index AND {waits_for("l.item")}"""
+_WAITING: Final = f"""orders o CROSS JOIN order_lines l WHERE held_by IS NOT NULL
+  AND l.log_index = o.log_index AND {waits_for_sql("l.item")}"""
 
 # "+ 0" keeps it from using the index of all orders by time.
 _PLACED: Final = """orders o CROSS JOIN order_lines l
@@ -50,7 +50,7 @@ class Total(msgspec.Struct):
 class ShardTotals(msgspec.Struct):
     """A shard's totals for one item, or for a range of items.
 
-    :ivar waiting: Totals of the orders that wait for an item, which add up by item.
+    :ivar waiting: Totals of the waiting orders. One item can have several.
     :ivar unpacked: Totals of the requested item's orders that are neither cancelled,
         packed nor shipped. It is null without an item, or if the shard cannot tell.
     :ivar unsettled: Whether a checkout or restock of that item is in progress.
@@ -68,19 +68,20 @@ def add_up(tables: Tables, item: str | None, after: str) -> ShardTotals:
     if not versions.PREORDERS.is_available(group.version(tables)):
         return ShardTotals([])
     if item is None:
-        waiting = _totals(tables, f"{_WAITING} AND l.item > ?", after)
+        waiting = _sum_lines(tables, f"{_WAITING} AND l.item > ?", after)
         is_full = len(waiting) == _ITEMS_AT_ONCE
         return ShardTotals(waiting, next=waiting[-1].item if is_full else None)
     waiting, placed, unpaid = (
-        _totals(tables, f"{lines} AND l.item = ?", item)
+        _sum_lines(tables, f"{lines} AND l.item = ?", item)
         for lines in (_WAITING, _PLACED, _UNPAID)
     )
     return ShardTotals(waiting, placed + unpaid, bool(find_unsettled(tables, item)))
 
 
-def _totals(tables: Tables, lines: str, value: str) -> list[Total]:
+def _sum_lines(tables: Tables, lines: str, value: str) -> list[Total]:
+    """Add up by item the SQL selection ``lines``, whose parameter is ``value``."""
     tables.cursor.execute(
-        "SELECT l.item, MAX(l.name), SUM(l.quantity), COUNT(*), SUM(o.log_index)"  # noqa: S608
+        "SELECT l.item, MAX(l.name), SUM(l.quantity), COUNT(*), SUM(o.log_index)"  # noqa: S608 (made of constants)
         f" FROM {lines} GROUP BY l.item ORDER BY l.item LIMIT ?",
         (value, _ITEMS_AT_ONCE),
     )
@@ -90,7 +91,7 @@ def _totals(tables: Tables, lines: str, value: str) -> list[Total]:
     }
     # A refund's units are stored as JSON, which the engines read in different ways.
     tables.cursor.execute(
-        "SELECT refunded.item, credit FROM"  # noqa: S608
+        "SELECT refunded.item, credit FROM"  # noqa: S608 (made of constants)
         f" (SELECT o.log_index, l.item FROM {lines} AND o.refunds > 0) refunded"
         " CROSS JOIN refunds WHERE order_index = refunded.log_index",
         (value,),

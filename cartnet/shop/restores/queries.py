@@ -27,12 +27,16 @@ _UNSHIPPED: Final = (
 def list_orders(tables: Tables, _: object = None) -> ShardOrders:
     review = rules.latest(tables)
     last = review.last_order if review else 0
-    conditions = _UNPAID, _UNSHIPPED, HAS_REFUND_DUE
-    return ShardOrders(*[_list(tables, each, last) for each in conditions])
+    return ShardOrders(
+        _list(tables, _UNPAID, last),
+        _list(tables, _UNSHIPPED, last),
+        _list(tables, HAS_REFUND_DUE, last, shows_refunds=True),
+    )
 
 
-def _list(tables: Tables, condition: str, last_order: int) -> OrdersToReview:
-    shows_refunds = condition == HAS_REFUND_DUE
+def _list(
+    tables: Tables, condition: str, last_order: int, *, shows_refunds: bool = False
+) -> OrdersToReview:
     condition += " AND log_index <= ?"
     newest = f"{condition} ORDER BY log_index DESC LIMIT ?"
     rows = tables.select(OrderRow, newest, last_order, REVIEW_ORDERS_LISTED_MAX)

@@ -97,7 +97,7 @@ class Routes:
     async def is_staff(self, context: RequestContext) -> bool:
         """Return whether the caller makes a call as staff, and not as a customer.
 
-        :raises ApiError: if the caller may not make the call at all.
+        :raises ApiError: if the session is invalid, or lacks a staff call's right.
         """
         session, call = context.request.session, context.call
         if call.access == "staff":

@@ -14,7 +14,6 @@ from msgspec.structs import replace
 
 from cartnet.base.categories import CATEGORY_SEPARATOR, category_path
 from cartnet.shop.search import cursors, options
-from cartnet.shop.search.calls import FindItemsArgs
 from cartnet.shop.search.cursors import Cursor
 from cartnet.shop.search.ranking import COARSE_RANKS, Rank, TextMatcher
 from cartnet.shop.search.schema import (
@@ -27,6 +26,7 @@ from cartnet.shop.search.text import name_key
 from cartnet.shop.search.updates import group_key, list_number
 
 if TYPE_CHECKING:
+    from cartnet.shop.search.calls import FindItemsArgs
     from cartnet.shop.search.schema import Sql
 
 RESULTS_COUNTED_MAX: Final = 1_000
@@ -42,7 +42,7 @@ _TESTED_MAX: Final = 2_000
 """The most products that a search tests one by one before it uses another plan."""
 
 _FEW_REDUCED: Final = 20_000
-"""Up to this many reduced items are all tested against the filters of the offers."""
+"""The most reduced items that a search tests one by one against its option filters."""
 
 
 class Hit(msgspec.Struct):
@@ -106,7 +106,7 @@ class _Finder:
         self._options = options.OptionMatcher(sql, args.options)
         # Whether in_stock and reduced apply to each variant, or else to its product.
         self._tests_variants = self._lists_variants or bool(args.options)
-        self._sorts_by_match = (
+        self._sorts_by_variant_price = (
             bool(args.options) and "price" in self._order and not self._lists_variants
         )
         self._after = cursors.decode(args.after, args.order) if args.after else None
@@ -244,7 +244,7 @@ class _Finder:
         """Return tables and a join condition for the items that may match."""
         texts = self._options.texts
         if texts and self._args.reduced and self._are_few_reduced():
-            texts = []  # Their own index is faster than that of a common size.
+            texts = []  # The index of reduced items beats that of a common size.
         if not (self._words or self._category or texts):
             return "search_items i", "TRUE"
         query, values = self._matcher.candidates(rank, self._category, *texts)
@@ -412,8 +412,8 @@ class _Finder:
         listed = f"p.number IN :numbers AND {condition}"
         if self._matches is not None:
             return self._select(rank, listed, limit, numbers=self._matches)
-        if self._sorts_by_match:
-            return self._page_by_match(listed, limit)
+        if self._sorts_by_variant_price:
+            return self._page_by_variant_price(listed, limit)
         if self._args.group or not self._has_item_filter:
             return self._select(rank, condition, limit)
 
@@ -445,7 +445,7 @@ class _Finder:
                 return hits
         return self._select(rank, f"{candidates} AND {condition}", limit)
 
-    def _page_by_match(self, condition: str, limit: int) -> list[Hit]:
+    def _page_by_variant_price(self, condition: str, limit: int) -> list[Hit]:
         """Return the next products, sorted by the price of their matching variant.
 
         No index has that order. So only the products with a match in a range of prices
@@ -512,7 +512,7 @@ class _Finder:
 
     @property
     def _sort_column(self) -> str:
-        if self._sorts_by_match:
+        if self._sorts_by_variant_price:
             return self._best_match("i.price")
         return "p.price" if "price" in self._order else "p.name_key"
 

@@ -156,7 +156,7 @@ class SearchHandlers(Listener):
     async def _find_options(
         self, context: RequestContext, args: calls.FindItemsArgs
     ) -> FoundOptions:
-        """List a search's options. Reaching the limit on work does not fail it."""
+        """Return a search's options, or none if that exceeds the limit on work."""
         job = partial(self._option_cache.find, args=args)
         try:
             return (await self._query(context, job))[0]

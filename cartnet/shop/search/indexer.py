@@ -332,8 +332,8 @@ class Indexer:
     def _plan_repair(self, state: State) -> None:
         """Ask for a pass if an older process has written items without their options.
 
-        It does that with every order during an upgrade, so passes have a pause between
-        them that grows with the catalogue.
+        During an upgrade, an older process does so with every order. Passes therefore
+        have a pause between them, which grows with the catalogue.
         """
         now = self._clock.seconds()
         if state.pass_after is not None:

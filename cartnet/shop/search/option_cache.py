@@ -34,8 +34,8 @@ class OptionCache:
         self._revision = 0
 
     def find(self, sql: Sql, args: FindItemsArgs) -> FoundOptions:
-        """Return the options of a search's variants in stock, ignoring its filters."""
-        variants = FindItemsArgs(
+        """Return the options of a search's variants in stock, ignoring ``options``."""
+        query = FindItemsArgs(
             text=args.text,
             category=args.category,
             group=args.group,
@@ -51,9 +51,9 @@ class OptionCache:
         self._revision = state.revision
         if state.rewritten_at is None or state.pass_after is not None:
             # Rows may change although the catalogue's revision does not.
-            return finder.find_options(sql, variants)
-        key = (variants, state.history, state.rewritten_at, state.row_format)
-        found = self._entries.pop(key, None) or finder.find_options(sql, variants)
+            return finder.find_options(sql, query)
+        key = (query, state.history, state.rewritten_at, state.row_format)
+        found = self._entries.pop(key, None) or finder.find_options(sql, query)
         self._entries[key] = found
         if len(self._entries) > _LISTS_MAX:
             self._entries.popitem(last=False)

@@ -140,7 +140,7 @@ class ReleaseGate:
         self._minimum = max(self._minimum, version)
 
     async def require_newest(self, deadline: float) -> None:
-        """Act like :meth:`require` for this release, even on a shard that is new."""
+        """Discover any new shards, and then shut out every older release."""
         await self._shards.all(deadline)
         await self.require(versions.NEWEST, deadline)
 
@@ -213,11 +213,15 @@ class ReleaseGate:
 def _required_version(context: RequestContext) -> int:
     """Return the format version that every process needs for a request, or 0."""
     call, rule = context.call, context.call.shuts_out_older
-    needed = [rule(context.args) if callable(rule) else call.since if rule else 0]
-    if call.is_staff_write:
-        needed.append(call.since if call.since >= FIRST_DERIVED else 0)
-        needed.append(call.argument_versions.required_version(context.args))
-    return max(needed)
+    needed = 0
+    if callable(rule):
+        needed = rule(context.args)
+    elif rule:
+        needed = call.since
+    if not call.is_staff_write:
+        return needed
+    for_call = call.since if call.since >= FIRST_DERIVED else 0
+    return max(needed, for_call, call.argument_versions.required_version(context.args))
 
 
 def _are_all_silent(outcomes: list[msgspec.Raw | ApiError]) -> bool:

@@ -43,7 +43,7 @@ def _discount_on(line: ShownLine, units: int) -> int:
 
 
 def _repeat_text(line: ShownLine, units: int) -> Texts:
-    """Give some units the text of a line, if all the line's units have the same one."""
+    """Return a line's text for ``units`` units, or nothing if its units differ."""
     first = line.texts[0]
     return (LineText(first.text, units),) if first.quantity == line.quantity else ()
 
@@ -106,7 +106,7 @@ class Drafter:
         return line
 
     def _with_refunds(self, copy: OrderCopy, kept: Sequence[ShownLine]) -> OrderCopy:
-        """Add the units that were refunded before any cancellation to a draft."""
+        """Note in a draft which units were refunded before any cancellation."""
         changes = self.original.changes or ()
         ids = {c.refund for c in takewhile(lambda c: c.what != "cancelled", changes)}
         gone: Counter[str] = Counter()
@@ -163,8 +163,12 @@ class Drafter:
 
     def _sold_value(self, units: Sequence[RequestedLine]) -> int:
         ordered = {line.item: line for line in self.original.lines}
-        pairs = [(ordered[each.item], each.quantity) for each in units]
-        return sum([(ln.price or 0) * n - _discount_on(ln, n) for ln, n in pairs])
+        value = 0
+        for each in units:
+            line = ordered[each.item]
+            value += (line.price or 0) * each.quantity
+            value -= _discount_on(line, each.quantity)
+        return value
 
     def _lacks_text(self, line: dict[str, Any]) -> bool:
         field = self.items[line["item"]].text_field

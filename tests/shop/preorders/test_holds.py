@@ -6,7 +6,7 @@ import pytest
 
 from cartnet.shop.customers.deletion import OPEN_ORDER_SECONDS_MAX, open_orders
 from cartnet.shop.orders import fulfilment
-from cartnet.shop.preorders import listing, queries, routes
+from cartnet.shop.preorders import list_route, queries, routes
 from tests.shop.market import TIMEOUT
 from tests.shop.preorders.workshop import DATE, refusal
 
@@ -63,7 +63,7 @@ def test_each_item_has_its_own_hold(shop, monkeypatch):
 
 
 def test_list_is_paged(shop, monkeypatch):
-    for module in queries, listing:
+    for module in queries, list_route:
         monkeypatch.setattr(module, "PREORDERS_PER_PAGE_MAX", 2)
     ids = [shop.buy(each, vase=2) for each in (shop.ann, shop.bob, shop.ann, shop.ann)]
     first = shop.staff("list_preorders", item="vase")
@@ -81,7 +81,7 @@ def test_overdue_item_is_listed_without_orders(shop):
 
 
 def test_full_list_starts_with_the_orders_that_need_the_owner(shop, monkeypatch):
-    monkeypatch.setattr(listing, "PREORDERS_PER_PAGE_MAX", 2)
+    monkeypatch.setattr(list_route, "PREORDERS_PER_PAGE_MAX", 2)
     for item in "unsold1", "unsold2", "withdrawn":
         shop.put(item, preorder_date="2000-01-01")
     shop.put("wreath", preorder_date="2000-01-02")

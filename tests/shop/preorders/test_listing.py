@@ -6,13 +6,13 @@ import pytest
 from twisted.internet.task import deferLater
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.preorders import calls, listing, queries, totals
+from cartnet.shop.preorders import calls, list_route, queries, totals
 from tests.shop.preorders.workshop import DATE
 
 
 @pytest.fixture
 def small_pages(monkeypatch):
-    for module in queries, listing:
+    for module in queries, list_route:
         monkeypatch.setattr(module, "PREORDERS_PER_PAGE_MAX", 2)
 
 

@@ -32,10 +32,10 @@ def ignore_promise(replace: Replace, module: Any, name: str) -> None:
 
 @mutant("M440", "a pending successor does not keep out a second one")
 def _(replace: Replace) -> None:
-    def find_rows(*args: Any) -> Any:
+    def find_copies(*args: Any) -> Any:
         return [row for row in original(*args) if row.placed_at is not None]
 
-    original = replace(copies, "_find_rows", find_rows)
+    original = replace(copies, "find_copies", find_copies)
 
 
 @mutant("M441", "only an order's own successors keep it from being replaced")

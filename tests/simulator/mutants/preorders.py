@@ -9,7 +9,7 @@ from msgspec.structs import replace as changed
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.catalogue import bulk_changes
 from cartnet.shop.orders import app_holds, fulfilment
-from cartnet.shop.preorders import listing, routes
+from cartnet.shop.preorders import list_route, routes
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
@@ -36,10 +36,10 @@ def _(replace: Replace) -> None:
 
 @mutant("M463", "the list of pre-orders lacks the newest order")
 def _(replace: Replace) -> None:
-    async def read_page(*args: Any) -> Any:
-        return (await original(*args))[:-1]
+    async def read_page(*args: Any, **named: Any) -> Any:
+        return (await original(*args, **named))[:-1]
 
-    original = replace(listing, "read_page", read_page)
+    original = replace(list_route, "read_page", read_page)
 
 
 @mutant("M464", "a cart trims personal texts")
@@ -57,11 +57,11 @@ def _(replace: Replace) -> None:
 
 @mutant("M466", "the expected units are one too few, so an arrival oversells")
 def _(replace: Replace) -> None:
-    async def count(*args: Any) -> Any:
+    async def find_totals(*args: Any) -> Any:
         found = await original(*args)
         return changed(found, expected=found.expected and found.expected - 1)
 
-    original = replace(listing.PreorderListing, "_count", count)
+    original = replace(list_route.PreorderListRoute, "_find_totals", find_totals)
 
 
 @mutant("M467", "a waiting pre-order can be packed")
@@ -77,7 +77,7 @@ def _(replace: Replace) -> None:
 
 @mutant("M490", "the units on hand leave out the open orders, so an arrival oversells")
 def _(replace: Replace) -> None:
-    async def read_totals(*args: Any) -> Any:
-        return changed(await original(*args), unpacked=[])
+    async def read_totals(*args: Any, **named: Any) -> Any:
+        return changed(await original(*args, **named), unpacked=[])
 
-    original = replace(listing, "read_totals", read_totals)
+    original = replace(list_route, "read_totals", read_totals)

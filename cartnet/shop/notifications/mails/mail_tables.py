@@ -17,9 +17,10 @@ if TYPE_CHECKING:
     from cartnet.shop.refunds.results import Refund
 
 
-class LineNotes(NamedTuple):
+class MailContext(NamedTuple):
     """The facts about a mail that decide the notes below an order's lines.
 
+    :ivar with_texts: Whether the mail may quote personal texts.
     :ivar today: The mail's date in the shop's time zone, such as ``2026-12-31``.
     :ivar is_first: Whether it is the first mail about the order.
     """
@@ -29,14 +30,14 @@ class LineNotes(NamedTuple):
     is_first: bool
 
 
-def order_rows(order: Order, currency: Currency, notes: LineNotes) -> list[Row]:
+def order_rows(order: Order, currency: Currency, mail: MailContext) -> list[Row]:
     """Return the rows of the table that itemises an order's total in a mail."""
     lines = [
         Row(
             _line_label(line.quantity, line.name or line.item),
             format_money(line.quantity * (line.price or 0), currency),
             item=line.item,
-            notes=[*_notes(order, line, notes)],
+            notes=[*_notes(order, line, mail)],
         )
         for line in order.lines
     ]
@@ -55,7 +56,7 @@ def order_rows(order: Order, currency: Currency, notes: LineNotes) -> list[Row]:
     return [*lines, *rows, *taxes, total]
 
 
-def unrefunded_lines(order: Order, notes: LineNotes) -> list[str]:
+def unrefunded_lines(order: Order, mail: MailContext) -> list[str]:
     """Return the quantity, name and notes of each line, without the refunded units."""
     lines = []
     for line, units in order.unrefunded_units():
@@ -63,24 +64,24 @@ def unrefunded_lines(order: Order, notes: LineNotes) -> list[str]:
         # A refund does not say which of a line's texts it was for.
         is_uniform = all(each.quantity == line.quantity for each in line.texts)
         is_known = is_uniform or units == line.quantity
-        known = notes if is_known else notes._replace(with_texts=False)
-        lines += [indent(note, "    ") for note in _notes(order, line, known)]
+        context = mail if is_known else mail._replace(with_texts=False)
+        lines += [indent(note, "    ") for note in _notes(order, line, context)]
     return lines
 
 
-def _notes(order: Order, line: ShownLine, notes: LineNotes) -> Iterator[str]:
+def _notes(order: Order, line: ShownLine, mail: MailContext) -> Iterator[str]:
     """Yield the date of a pre-order that is still awaited, and the personal texts."""
     if line.preorder_date and line.waiting and order.status != "cancelled":
-        if line.preorder_date < notes.today:
+        if line.preorder_date < mail.today:
             text = _("Pre-order: delayed, was expected on %(date)s")
-        elif notes.is_first:
+        elif mail.is_first:
             text = _("Pre-order: expected on %(date)s")
         else:  # The owner may have changed the item's date since.
             text = _("Pre-order: originally expected on %(date)s")
         yield text % {"date": format_date(date.fromisoformat(line.preorder_date))}
-    if line.texts and not notes.with_texts:
+    if line.texts and not mail.with_texts:
         yield _("Your personal text is saved with the order.")
-    for each in line.texts if notes.with_texts else ():
+    for each in line.texts if mail.with_texts else ():
         note = _("Personal text: %(text)s") % {"text": isolate_bidi(each.text)}
         is_for_all = each.quantity == line.quantity
         yield note if is_for_all else f"{each.quantity} \N{MULTIPLICATION SIGN} {note}"

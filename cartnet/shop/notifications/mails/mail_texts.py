@@ -38,7 +38,7 @@ from cartnet.shop.notifications.mails.mail_parts import (
     shop_link,
 )
 from cartnet.shop.notifications.mails.mail_tables import (
-    LineNotes,
+    MailContext,
     order_rows,
     refund_rows,
     unrefunded_lines,
@@ -631,17 +631,18 @@ def _order_summary(shop: SettingsCache, order: Order, *, with_texts: bool) -> Bl
     kind, status = latest_change(order)
     is_about_goods = status != "cancelled" and not kind.startswith("refund")
     today = date_at(change_time(order), shop.current.timezone)
-    notes = LineNotes(with_texts, today, _is_first_mail(shop, order))
+    mail = MailContext(with_texts, today, _is_first_mail(shop, order))
     if is_about_goods and any(refund.lines for refund in order.refunds):
-        return "\n".join([caption, *unrefunded_lines(order, notes)])
-    return Table(order_rows(order, _currency(shop, order), notes), caption)
+        return "\n".join([caption, *unrefunded_lines(order, mail)])
+    return Table(order_rows(order, _currency(shop, order), mail), caption)
 
 
 def _is_first_mail(shop: SettingsCache, order: Order) -> bool:
-    """Return whether an order is new, or was paid for without a mail that asked to."""
+    """Return whether the latest change causes the customer's first mail."""
     kinds = [each.what for each in order.changes or () if each.what not in _SILENT]
     if kinds not in (["paid"], ["clearing"]):
         return not kinds
+    # The mail about a payment is the first, unless a request to pay preceded it.
     unpaid = replace(order, pay_by=order.placed_at, payment_action=None)
     return _payment_request(shop, unpaid) is None
 

@@ -228,15 +228,10 @@ def notice_mail(
     """
     name = notices[0].kind
     kind = _KINDS.get(name, _Kind(name, None))  # A newer release may have queued it.
-    if (
-        name == "payment_details"
-        and not is_brief
-        and all(
-            _changes_only_mail_texts(msgspec.json.decode(each.details))
-            for each in notices
-        )
-    ):
-        kind = kind._replace(title="The text of customers' emails has changed")
+    if name == "payment_details" and not is_brief:
+        details = [msgspec.json.decode(each.details) for each in notices]
+        if all(map(_changes_only_mail_texts, details)):
+            kind = kind._replace(title="The text of customers' emails has changed")
     blocks: list[Block] = []
     for notice in notices:
         first = f"{kind.title}. The details could not be mailed."

@@ -44,7 +44,7 @@ class Mailer:
     async def send(self, message: MailMessage, message_id: str) -> None:
         """Make one attempt to send a message.
 
-        If its HTML fails, only its text is sent, and a problem is listed.
+        If the HTML template fails, send only the text, and report a setup problem.
 
         :param message_id: the same for every attempt, so that mail clients recognise a
             duplicate.

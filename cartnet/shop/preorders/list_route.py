@@ -29,11 +29,11 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-_NEXT_PAGE_SECONDS: Final = 10.0
-_NEXT_PAGES_MAX: Final = 32
+_CACHE_SECONDS: Final = 10.0
+_CACHED_TOTALS_MAX: Final = 32
 
 
-class PreorderListing:
+class PreorderListRoute:
     """Adds up the shards' waiting orders, and merges their pages.
 
     Adding up visits every open order. To keep a whole listing linear, a page that is
@@ -48,8 +48,8 @@ class PreorderListing:
         self._forwarder = routes.forwarder
         self._catalogue = catalogue
         self._environment = environment
-        # The totals for each expected `item` and `after`, and when they expire.
-        self._next_pages: dict[tuple[str, int], tuple[Preorders, float]] = {}
+        # Totals and their expiry time, by the `item` and `after` of the next page.
+        self._cached_totals: dict[tuple[str, int], tuple[Preorders, float]] = {}
         routes.add(calls.LIST_PREORDERS, self._list)
 
     async def _list(
@@ -60,13 +60,10 @@ class PreorderListing:
         shards = await self._forwarder.shards.all(deadline)
         if item is None:
             return (await self._read_shop(shards, None, deadline))[0]
-        clock = self._environment.clock
-        missing: list[str] = []
-        totals, pages = await gather_pair(
+        read = partial(read_page, item=item, after=after)
+        totals, (pages, missing) = await gather_pair(
             self._find_totals(shards, item, after, deadline),
-            self._ask_shards(
-                shards, partial(read_page, item=item, after=after), missing, deadline
-            ),
+            self._ask_shards(shards, read, deadline),
         )
         missing = sorted({*totals.missing_shards, *missing})
         orders = sorted([it for page in pages for it in page], key=lambda it: it.number)
@@ -74,55 +71,54 @@ class PreorderListing:
         if len(orders) > PREORDERS_PER_PAGE_MAX:
             result.next = orders[PREORDERS_PER_PAGE_MAX - 1].number
         if after:
-            result.expected_on_hand = None  # Never base an arrival on repeated totals.
+            result.expected_on_hand = None  # Staff must not set stock from a cache.
         if missing:
             result.missing_shards = missing
             result.expected = result.expected_on_hand = None
         elif result.next is not None:
-            if len(self._next_pages) >= _NEXT_PAGES_MAX:
-                del self._next_pages[next(iter(self._next_pages))]
-            expires_at = clock.seconds() + _NEXT_PAGE_SECONDS
-            self._next_pages[item, result.next] = totals, expires_at
+            if len(self._cached_totals) >= _CACHED_TOTALS_MAX:
+                del self._cached_totals[next(iter(self._cached_totals))]
+            expires_at = self._environment.clock.seconds() + _CACHE_SECONDS
+            self._cached_totals[item, result.next] = totals, expires_at
         return result
 
     async def _find_totals(
         self, shards: list[Client], item: str, after: int, deadline: float
     ) -> Preorders:
-        """Return an item's totals, without its orders. They may be the last page's."""
-        totals, expires_at = self._next_pages.pop((item, after), (None, 0.0))
+        """Take an item's totals out of the cache, or else read them."""
+        totals, expires_at = self._cached_totals.pop((item, after), (None, 0.0))
         if totals is not None and self._environment.clock.seconds() < expires_at:
             return totals
-        first = result, _ = await self._read_shop(shards, item, deadline)
+        result, parts = await self._read_shop(shards, item, deadline)
         if result.expected is not None:
             # No read spans the inventory and the shards, so two rounds have to agree.
-            second = result, _ = await self._read_shop(shards, item, deadline)
-            if second != first:
+            first_round = result, parts
+            result, parts = await self._read_shop(shards, item, deadline)
+            if (result, parts) != first_round:
                 result.unsettled = True
                 result.expected = result.expected_on_hand = None
         return result
 
     async def _read_shop(
-        self, clients: list[Client], item: str | None, deadline: float
+        self, shards: list[Client], item: str | None, deadline: float
     ) -> tuple[Preorders, list[ShardTotals]]:
         """Return the shop's totals, and the shards' totals from which they come."""
-        missing: list[str] = []
         inventory, read = self._forwarder.inventory, partial(read_totals, item=item)
         due = [item] if item else self._due_ids()
         first_due = due[:PREORDERS_PER_PAGE_MAX]
-        shards, items = await gather_pair(
-            self._ask_shards(clients, read, missing, deadline),
+        (parts, missing), items = await gather_pair(
+            self._ask_shards(shards, read, deadline),
             read_items(inventory, first_due, deadline),
         )
-        waiting = [total for shard in shards for total in shard.waiting]
+        waiting = [total for part in parts for total in part.waiting]
         ids = {each.item for each in waiting}.union(first_due)
-        items += await read_items(
-            inventory, sorted(ids.difference(first_due)), deadline
-        )
+        others = sorted(ids.difference(first_due))
+        items += await read_items(inventory, others, deadline)
         awaited = _sum_by_item(waiting, items)
         listed = _most_urgent(awaited)
         result = Preorders(
             listed,
-            unsettled=any(shard.unsettled for shard in shards),
+            unsettled=any(part.unsettled for part in parts),
             missing_shards=missing,
             lost_shards=self._forwarder.shards.lost,
             truncated=len(listed) < len(awaited) or not ids.issuperset(due),
@@ -130,19 +126,16 @@ class PreorderListing:
         is_exact = item is not None and not (result.unsettled or missing)
         if is_exact and items and items[0].track_stock and items[0].preorder_date:
             result.expected = items[0].stock + sum([each.units for each in waiting])
-            if all(shard.unpacked is not None for shard in shards):
-                units = [it.units for shard in shards for it in shard.unpacked or ()]
+            if all(part.unpacked is not None for part in parts):
+                units = [it.units for part in parts for it in part.unpacked or ()]
                 result.expected_on_hand = items[0].stock + sum(units)
-        return result, shards
+        return result, parts
 
     async def _ask_shards(
-        self,
-        shards: list[Client],
-        read: Callable[..., Awaitable[T]],
-        missing: list[str],
-        deadline: float,
-    ) -> list[T]:
-        """Read each shard with ``read``, and add the silent ones to ``missing``."""
+        self, shards: list[Client], read: Callable[..., Awaitable[T]], deadline: float
+    ) -> tuple[list[T], list[str]]:
+        """Return the shards' results, and the names of the shards that failed."""
+        missing: list[str] = []
         # A silent shard must leave time for the reads that follow.
         halfway = (self._environment.clock.seconds() + deadline) / 2
 
@@ -153,7 +146,8 @@ class PreorderListing:
                 missing.append(shard.group.name)
                 return None
 
-        return [each for each in await gather(map(ask, shards)) if each is not None]
+        results = await gather(map(ask, shards))
+        return [each for each in results if each is not None], missing
 
     def _due_ids(self) -> list[str]:
         """Return the cached items whose date has come, even if nobody has ordered."""
