@@ -119,7 +119,7 @@ export class SalesOverview {
       // A shard runs one read at a time, so asking earlier could make the overview time out.
       const [takings, lowStock] = await Promise.all([
         loadTakings(isBusy ? 1 : this.#days),
-        withVariantNames(overview.low_stock),
+        loadLowStockRows(overview.low_stock),
       ]);
       if (isOutdated()) return;
       this.problem.replaceChildren();
@@ -178,8 +178,8 @@ async function loadTakings(days) {
   return days > 1 ? loadTakings(1) : null;
 }
 
-/** Resolve to the low stock with the items that are shown, each under its full name. */
-async function withVariantNames(lowStock) {
+/** Shorten the list of low stock to the rows that are shown, and fetch their variants' names. */
+async function loadLowStockRows(lowStock) {
   const shown = lowStock.items.slice(0, LOW_STOCK_ROWS);
   const ids = shown.map(({ id }) => id);
   const found = await attempt(() => getItems(ids, false));

@@ -10,6 +10,7 @@ import { getStockSummary } from "./items/item_api.js";
 import { SampleCatalogue } from "./products/sample_catalogue.js";
 import { icon } from "./widgets/icons.js";
 import { attempt } from "./widgets/requests.js";
+import { sendsMail } from "./widgets/shop.js";
 import { todoRow } from "./widgets/todo.js";
 
 /** The steps on the Settings page, by section, each as `[title, explanation, isDone(settings)]`. */
@@ -85,13 +86,10 @@ export class SetupChecklist {
     if (this.#isDismissed) return;
     // If this fails, the guide can wait for the next page load.
     await attempt(async () => {
-      const [settings, { receivers }] = await Promise.all([
-        api("GET", "/settings"),
-        api("GET", "/receivers"),
-      ]);
+      const [settings, hasMail] = await Promise.all([api("GET", "/settings"), sendsMail()]);
       if (settings.version < this.#settings?.version) return;
       this.#settings = settings;
-      this.#hasMail = receivers.some(({ name }) => name.startsWith("mail to "));
+      this.#hasMail = hasMail;
       this.draw();
     });
   }
@@ -128,10 +126,8 @@ export class SetupChecklist {
     if (!this.#hasMail) steps.push(mailStep());
     this.#isComplete = steps.length === 0;
     setText(this.#title, `Setup guide: ${plural(steps.length, "step")} left`);
-    setChildren(
-      this.#steps,
-      steps.map((step) => h("li", {}, step)),
-    );
+    const rows = steps.map((step) => h("li", {}, step));
+    setChildren(this.#steps, rows);
     if (this.#isComplete) this.element.replaceChildren();
     else this.element.append(this.#guide);
   }

@@ -24,7 +24,7 @@ export async function findBuyers({ text, before, limit = 20 }) {
   };
 }
 
-/** Rethrow a failure of `findBuyers`, unless an upgrade explains it. */
+/** Return null if `findBuyers` has failed because of an upgrade, and rethrow any other error. */
 export function nullInUpgrade(/** @type {import("../../lib/api.js").ApiError} */ error) {
   if (error.details?.upgrading || error.code === "not_found") return null;
   throw error;

@@ -14,7 +14,7 @@ export const TOKENS_LOADED = "tokens-loaded";
 /** @typedef {Api.Response<"GET", "/tokens">["tokens"][number]} Token */
 
 /**
- * Show a notice for each such token. Returns the function that stops watching.
+ * Show a notice for each token that expires soon. Returns the function that stops watching.
  *
  * @param {{ready: Promise<unknown>, formatDate(seconds: Token["ends_at"]): string}} shop
  */

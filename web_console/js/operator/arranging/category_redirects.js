@@ -52,12 +52,14 @@ export async function removeCategoryRedirect(/** @type {string} */ category) {
  */
 async function findEmptiedCategories(moves) {
   const ids = new Set(moves.map(([{ id }]) => id));
-  const areMoved = (/** @type {{ id: string }[]} */ items) => items.every(({ id }) => ids.has(id));
+  const areAllMoved = (/** @type {{ id: string }[]} */ items) =>
+    items.every(({ id }) => ids.has(id));
   const kept = new Set(moves.flatMap(([, after]) => categoriesOf(after)));
   const emptied = [];
   for (const category of new Set(moves.flatMap(([before]) => categoriesOf(before)))) {
     if (!category || kept.has(category)) continue;
-    if (areMoved(await findWhile({ category }, areMoved))) emptied.push(category);
+    const listed = await findWhile({ category }, areAllMoved);
+    if (areAllMoved(listed)) emptied.push(category);
   }
   return emptied;
 }

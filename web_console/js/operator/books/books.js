@@ -12,7 +12,7 @@ import { section } from "../widgets/sections.js";
 import { lossNotices, noSeriesNotice } from "./books_notices.js";
 import { PeriodPicker, periodIn } from "./books_period.js";
 import { journalTable, reportTable } from "./books_tables.js";
-import { uninvoicedNotice } from "./uninvoiced_orders.js";
+import { loadUninvoicedNotice } from "./uninvoiced_orders.js";
 
 // The report for a year of a large shop takes longer than other calls.
 const SHORT_REPORT_ROWS_MAX = 50;
@@ -62,7 +62,7 @@ export class Books {
       const [report, page, uninvoiced] = await Promise.all([
         api("GET", `/tax-report?${reportQuery}`, { timeout: REPORT_TIMEOUT_MS }),
         loadJournal(period),
-        uninvoicedNotice(this.account, () => this.opened(query)),
+        loadUninvoicedNotice(this.account, () => this.opened(query)),
       ]);
       if (period === this.#period) this.#show(report, page, period.until >= today, uninvoiced);
     } catch (error) {
@@ -116,10 +116,8 @@ export class Books {
         const query = new URLSearchParams({ ...this.#period, ...options() });
         toast(`${await downloadFile(`${path}?${query}`)} downloaded.`);
       });
-    const report = download("Tax report (CSV)", "/tax-report.csv", () => ({
-      ...csv(),
-      ...this.#split,
-    }));
+    const reportOptions = () => ({ ...csv(), ...this.#split });
+    const report = download("Tax report (CSV)", "/tax-report.csv", reportOptions);
     report.classList.add("primary");
     return section(
       "downloads",

@@ -14,12 +14,12 @@ import { attempt } from "../widgets/requests.js";
 const ORDERS_LISTED_MAX = 50;
 
 /**
- * Resolve to the notice, or to null if no such order is known.
+ * Resolve to a warning about the paid pre-orders without an invoice, or to null if none is found.
  *
  * @param {{ hasPermission(name: string): boolean }} account
  * @param {() => void} onIssued
  */
-export async function uninvoicedNotice(account, onIssued) {
+export async function loadUninvoicedNotice(account, onIssued) {
   if (!account.hasPermission("orders")) return null;
   // This fails during an upgrade or an outage, which must not hide the books.
   /** @type {Api.FoundOrders | undefined} */
@@ -36,21 +36,13 @@ export async function uninvoicedNotice(account, onIssued) {
     ),
   );
   const onclick = () => confirmIssue(orders, onIssued);
+  const issue = h("button", { type: "button", class: "button small", onclick }, "Issue invoices …");
   return warningNotice(
     "Paid pre-orders have no invoice",
     "They are missing from the tax report until you ship them, but VAT is usually due when an " +
       "advance payment arrives. Ask your accountant in which period to declare them." +
       (page?.next ? ` Only the newest ${orders.length} are listed.` : ""),
-    h(
-      "div",
-      { class: "stack-s" },
-      h("div", { class: "row-s" }, links),
-      h(
-        "div",
-        {},
-        h("button", { type: "button", class: "button small", onclick }, "Issue invoices …"),
-      ),
-    ),
+    h("div", { class: "stack-s" }, h("div", { class: "row-s" }, links), h("div", {}, issue)),
   );
 }
 

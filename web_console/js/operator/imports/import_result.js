@@ -11,6 +11,8 @@ const LARGE_IMPORT = 10_000; // The number of items from which search takes a wh
 /** Return whether a notice names a next step: to copy pictures, or to keep old addresses. */
 const isNextStep = ({ text }) => /copy-pictures|\bslugs\b/.test(text);
 
+const button = (label, onclick) => h("button", { type: "button", class: "button", onclick }, label);
+
 /**
  * Create the summary of a finished import.
  * @param sheets the previews of the sheets that were imported
@@ -42,16 +44,8 @@ export function importResult(report, sheets, onMore, onAnother) {
         (report.source === "WordPress" || sheets.some(({ fields }) => fields.includes("handle"))) &&
           h("a", { class: "button", href: "#redirects" }, "View redirects"),
         new MoreMenu([
-          h(
-            "button",
-            { type: "button", class: "button", onclick: onMore },
-            "Import more from this file",
-          ),
-          h(
-            "button",
-            { type: "button", class: "button", onclick: onAnother },
-            "Import another file",
-          ),
+          button("Import more from this file", onMore),
+          button("Import another file", onAnother),
         ]).element,
       ),
     ),

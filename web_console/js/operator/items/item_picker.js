@@ -3,8 +3,8 @@
 
 import { THUMBNAIL_WIDTHS } from "../../../generated/constants.js";
 import { h, icon } from "../../lib/dom.js";
-import { formatIsoDate } from "../../lib/format.js";
-import { findItems, pictureUrl } from "./item_api.js";
+import { formatInteger, formatIsoDate } from "../../lib/format.js";
+import { findItems, isTracked, pictureUrl } from "./item_api.js";
 import { variantName } from "./item_values.js";
 
 /** Fetch the first page of the items that match a text. */
@@ -26,9 +26,14 @@ export async function matchCode(/** @type {string} */ text, /** @type {boolean} 
   return { all, item: matches?.[0] };
 }
 
-/** Return the words for an item's stock. A pre-order's stock is what customers may still order. */
+/** Return the words that follow an item's stock, as in "5 in stock" or "5 left to order". */
 export function stockWords(/** @type {Pick<Api.Item, "preorder_date">} */ item) {
   return item.preorder_date ? "left to order" : "in stock";
+}
+
+/** Return an item's stock as a suffix such as " · 5 in stock", or "" if it is not tracked. */
+export function stockSuffix(/** @type {Api.Product} */ item) {
+  return isTracked(item) ? ` · ${formatInteger(item.stock)} ${stockWords(item)}` : "";
 }
 
 /** Create an element with an item's thumbnail, name and details, followed by `stock`. */

@@ -28,13 +28,10 @@ export async function confirmPrices(lines, { price, method, shop }) {
   absurd[0].price.input.focus(); // The dialog returns the focus there.
   return confirmDialog({
     title: "Is this price right?",
-    text: absurd.map(({ item, price }) =>
-      h(
-        "p",
-        {},
-        `${variantName(item)}: ${formatMoney(price.value)} instead of ${formatMoney(item.price)}`,
-      ),
-    ),
+    text: absurd.map(({ item, price }) => {
+      const prices = `${formatMoney(price.value)} instead of ${formatMoney(item.price)}`;
+      return h("p", {}, `${variantName(item)}: ${prices}`);
+    }),
     confirmLabel: "Charge this price",
     cancelLabel: "Correct it",
     danger: true,

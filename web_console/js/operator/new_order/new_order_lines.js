@@ -7,8 +7,13 @@ import { api } from "../../lib/api.js";
 import { h, icon, setText } from "../../lib/dom.js";
 import { formatAmount, formatInteger, formatMoney } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
-import { isTracked } from "../items/item_api.js";
-import { describeItem, findByText, matchCode, stockWords } from "../items/item_picker.js";
+import {
+  describeItem,
+  findByText,
+  matchCode,
+  stockSuffix,
+  stockWords,
+} from "../items/item_picker.js";
 import { variantName } from "../items/item_values.js";
 import { LineTexts } from "../personal_text/line_texts.js";
 import { combobox } from "../widgets/combobox.js";
@@ -32,13 +37,7 @@ export class OrderLines {
     this.search = combobox("Add a product", {
       placeholder: "Search or scan",
       search: (text) => findByText(text, context.seesHidden),
-      describe: (item) => [
-        describeItem(
-          item,
-          isTracked(item) && ` · ${formatInteger(item.stock)} ${stockWords(item)}`,
-        ),
-        formatMoney(item.price),
-      ],
+      describe: (item) => [describeItem(item, stockSuffix(item)), formatMoney(item.price)],
       pick: (item) => this.#pick(item),
       enter: (text) => {
         this.search.showValue("");

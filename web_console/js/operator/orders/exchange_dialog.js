@@ -6,8 +6,7 @@ import { ApiError, api } from "../../lib/api.js";
 import { openDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
 import { formatInteger, formatMoney, isolateText } from "../../lib/format.js";
-import { findItems, isTracked } from "../items/item_api.js";
-import { describeItem, matchCode, stockWords } from "../items/item_picker.js";
+import { describeItem, findByText, matchCode, stockSuffix } from "../items/item_picker.js";
 import { variantName } from "../items/item_values.js";
 import { createTextLabels, LineTexts, textList } from "../personal_text/line_texts.js";
 import { combobox } from "../widgets/combobox.js";
@@ -27,7 +26,7 @@ import { Refundable } from "./refund_amounts.js";
 
 /**
  * `refund` opens the refund dialog for some units, and calls `next` once they are refunded.
- * @typedef {{ shop: { info: Api.Response<"GET", "/shop"> },
+ * @typedef {{ shop: { info: Api.ShopInfo },
  *   account: { user: string, hasPermission(name: string): boolean },
  *   refund: (units: Api.RequestedLine[], next: () => void) => void }} Context
  */
@@ -42,7 +41,7 @@ import { Refundable } from "./refund_amounts.js";
 
 /**
  * @typedef {Pick<Api.ShownLine, "item" | "name">} NamedItem
- * @typedef {() => Api.LineText[]} ReturnedTexts
+ * @typedef {() => Api.LineText[]} ReturnedTexts reads the texts of the lines that are returned
  */
 
 /** A list of items, each with a field for its number of units. */
@@ -164,12 +163,16 @@ export function openExchangeDialog(order, context) {
   returned.lines[0].field.input.focus();
 }
 
-/** @param {Api.Order} order @param {Quote} quote @param {UnitList} returned @param {UnitList} wanted */
+/**
+ * Create the summary that compares the value of the returned units with that of the new ones.
+ * @param {Api.Order} order @param {Quote} quote @param {UnitList} returned @param {UnitList} wanted
+ */
 function summarise(order, quote, returned, wanted) {
   const today = quote.returned_value;
   const sold = quote.sold_value ?? today;
   const tax = order.prices_include_tax === false ? " plus tax" : "";
-  const paid = order.staff_entry?.returned
+  const isExchange = Boolean(order.staff_entry?.returned);
+  const origin = isExchange
     ? "The returned items came from an earlier exchange."
     : `The returned items were sold for ${formatMoney(sold, order)}${tax}.`;
   return h(
@@ -178,9 +181,12 @@ function summarise(order, quote, returned, wanted) {
     h("p", {}, `Returned: ${returned.text} · ${formatMoney(today)} today`),
     h("p", {}, `New: ${wanted.text} · ${formatMoney(quote.new_value)} today`),
     quote.arguments.lines.map((line) => textList(line, false)),
-    quote.is_even && sold !== today && !order.staff_entry?.returned
-      ? warningNotice(paid, "That is not today's price. The difference is not charged or refunded.")
-      : h("p", {}, paid),
+    quote.is_even && sold !== today && !isExchange
+      ? warningNotice(
+          origin,
+          "That is not today's price. The difference is not charged or refunded.",
+        )
+      : h("p", {}, origin),
   );
 }
 
@@ -190,17 +196,15 @@ function summarise(order, quote, returned, wanted) {
  */
 function productSearch(list, returnedTexts, { account }) {
   const all = account.hasPermission("catalogue");
-  const stock = (/** @type {Api.Product} */ item) =>
-    isTracked(item) ? ` · ${formatInteger(item.stock)} ${stockWords(item)}` : "";
   const pick = (/** @type {Api.Product} */ item) => {
-    const field = list.add({ item: item.id, name: variantName(item) }, stock(item));
+    const field = list.add({ item: item.id, name: variantName(item) }, stockSuffix(item));
     field.showValue((field.value ?? 0) + 1);
     if (item.text_field) list.askForTexts(item, returnedTexts);
   };
   const search = combobox("Add a product", {
     placeholder: "Name, SKU or barcode",
-    search: async (text) => (await findItems({ text: text || undefined, all })).items,
-    describe: (item) => [describeItem(item, stock(item)), formatMoney(item.price)],
+    search: (text) => findByText(text, all),
+    describe: (item) => [describeItem(item, stockSuffix(item)), formatMoney(item.price)],
     pick,
     enter: async (text) => {
       search.showValue("");

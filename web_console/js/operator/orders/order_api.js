@@ -48,7 +48,7 @@ async function findText(filters) {
   return text && text !== filters.text ? find({ ...filters, text }) : page;
 }
 
-/** Resolve to the number of entries that each filter lists, for the filters that mean work. */
+/** Resolve to the counts for the tabs of the order list, by filter name. Not every tab has one. */
 export async function countOrders(account) {
   const [counts, unmatched] = await Promise.all([
     api("GET", "/order-counts"),

@@ -1,6 +1,6 @@
 // @ts-check
-// The links between an order and its copies. A copy that replaces a cancelled order is its
-// successor, and one that is given for returned units is an exchange.
+// An order's copies: their links, and what they mean for cancelling, refunding and restocking it.
+// A copy may replace a cancelled order. One that is given for returned units is an exchange.
 
 import { h, icon, setChildren, setText } from "../../lib/dom.js";
 import { isolateText, plural } from "../../lib/format.js";
@@ -62,7 +62,8 @@ export function isInExchange(/** @type {Api.Order} */ order) {
 }
 
 /**
- * A disagreement between an exchange's two orders. `target` is the one to cancel or refund.
+ * An exchange in which only one of the two orders, `original` and its `free` copy, was cancelled or
+ * refunded. `target` is the other one, which staff still have to cancel or refund.
  * @typedef {Api.ExchangeProblem & Record<"free" | "original" | "target", RelatedOrder>} Problem
  */
 
@@ -80,49 +81,49 @@ export function exchangeProblems(order, original = { id: order.staff_entry?.copi
   });
 }
 
-/** Return "order 6" for an exchange's order. Only an original may lack its number. */
-export function exchangeName(/** @type {RelatedOrder} */ order) {
+/** Return a name such as "order 6", or "the original order" if only its id is known. */
+export function relatedOrderName(/** @type {RelatedOrder} */ order) {
   return order.number ? `order ${orderName(order)}` : "the original order";
 }
 
 /** @param {Problem} problem @param {HTMLElement | null} buttons */
 export function problemNotice({ reason, units, free, original }, buttons = null) {
-  const [given, paid] = [free, original].map(exchangeName);
+  const [freeName, originalName] = [free, original].map(relatedOrderName);
   const items = listUnits(units, original.lines);
   if (reason === "original_refunded") {
     const text =
-      `The customer gets ${given} for free, in exchange for ${items} of ${paid}. That purchase ` +
-      `has since been refunded or cancelled. Cancel ${given}, or have it sent back.`;
+      `The customer gets ${freeName} for free, in exchange for ${items} of ${originalName}. ` +
+      `That purchase has since been refunded or cancelled. Cancel ${freeName}, or have it sent back.`;
     return warningNotice("The customer gets both goods and a refund", text, buttons);
   }
   const text =
-    `The customer was to get ${given} in exchange for ${items} of ${paid}, but it was cancelled, ` +
-    "returned or refunded. Refund those items, unless the customer has kept them or has been " +
-    "refunded for them. Once the exchange is cancelled, you can also exchange them again.";
+    `The customer was to get ${freeName} in exchange for ${items} of ${originalName}, but it was ` +
+    "cancelled, returned or refunded. Refund those items, unless the customer has kept them or " +
+    "has been refunded for them. Once the exchange is cancelled, you can also exchange them again.";
   return warningNotice("The customer has neither goods nor a refund", text, buttons);
 }
 
 /**
- * Create the notices that name the other order of an exchange, before one is cancelled or refunded.
+ * Create the warnings about an order's exchanges, for the dialogs that cancel or refund it.
  * @param {Api.Order} order @param {RelatedOrder} [original]
  */
 export function exchangeNotices(order, original = { id: order.staff_entry?.copied_from ?? "" }) {
   const own = exchangeProblems(order, original).filter(({ target }) => target === order);
   if (own.length > 0) return own.map((problem) => problemNotice(problem));
   const view = (/** @type {RelatedOrder} */ other) =>
-    orderLink(other, `View ${exchangeName(other)}`);
+    orderLink(other, `View ${relatedOrderName(other)}`);
   const notices = exchangesOf(order)
     .filter(({ status }) => status !== "cancelled")
     .map((free) =>
       warningNotice(
-        `${listUnits(free.returned ?? [], order.lines)} went into an exchange: ${exchangeName(free)}`,
+        `${listUnits(free.returned ?? [], order.lines)} went into an exchange: ${relatedOrderName(free)}`,
         "That order is free. If the customer gets the money for these items back, you can cancel " +
           "it in the next step.",
         view(free),
       ),
     );
   if (!order.staff_entry?.returned) return notices;
-  const title = `This is a free exchange for ${exchangeName(original)}`;
+  const title = `This is a free exchange for ${relatedOrderName(original)}`;
   const text =
     "If the customer keeps nothing of this order, you can refund that one in the next step.";
   return [warningNotice(title, text, view(original)), ...notices];
@@ -142,13 +143,13 @@ export class UnsettledExchanges {
     /** @type {Api.Order[]} */
     const orders = page.orders;
     const links = orders.map((order) => orderLink(order, `Order ${orderName(order)}`));
-    const notice = todoRow({
+    const row = todoRow({
       title: `${page.next ? "More than " : ""}${plural(orders.length, "unsettled exchange")}`,
       text: "The customer has either both goods and a refund, or neither.",
       label: "View orders",
       details: h("div", { class: "row" }, links),
     });
-    setChildren(this.element, orders.length > 0 && notice);
+    setChildren(this.element, orders.length > 0 && row);
     this.element.hidden = orders.length === 0;
   }
 }
@@ -159,7 +160,7 @@ function countUnits(/** @type {Api.RequestedLine[]} */ units, /** @type {string}
 
 /** The checkbox that restocks an order's units. It starts unticked if that is likely to be wrong. */
 export class RestockField extends CheckboxField {
-  #isChosen = false;
+  #isTouched = false;
 
   /**
    * @param {string} label @param {Api.Order} order
@@ -167,47 +168,48 @@ export class RestockField extends CheckboxField {
    *   one counts, because cancelling does not take them out of stock again.
    */
   constructor(label, order, exchanges = exchangesOf(order)) {
-    super("restock", label, { hint: " " });
+    super("restock", label, { hint: " " }); // This creates the element that `suggestFor` fills.
     this.order = order;
     this.exchanges = exchanges;
     this.input.addEventListener("input", () => {
-      this.#isChosen = true;
+      this.#isTouched = true;
     });
-    /** @type {Api.RequestedLine[]} The units that are not refunded. */
-    this.left = new Refundable(order).lines
+    /** @type {Api.RequestedLine[]} */
+    this.unrefunded = new Refundable(order).lines
       .map(({ item, left }) => ({ item, quantity: left }))
       .filter(({ quantity }) => quantity > 0);
-    this.suggestFor(this.left);
+    this.suggestFor(this.unrefunded);
   }
 
-  /** Set the hint for some of the order's items, and the tick unless staff have chosen. */
+  /** Advise whether to restock `units`, and set the checkbox unless staff have changed it. */
   suggestFor(/** @type {Api.RequestedLine[]} */ units) {
-    const doubt = this.#findDoubt(units);
-    const hint = doubt
-      ? `This starts unticked because ${doubt}.`
+    const reason = this.#reasonNotToRestock(units);
+    const hint = reason
+      ? `This starts unticked because ${reason}.`
       : "Untick this if the items cannot be sold again.";
     setText(this.element.querySelector(".hint"), hint);
-    if (!this.#isChosen) this.showValue(!doubt);
+    if (!this.#isTouched) this.showValue(!reason);
   }
 
-  #findDoubt(/** @type {Api.RequestedLine[]} */ units) {
+  #reasonNotToRestock(/** @type {Api.RequestedLine[]} */ units) {
     const { order, exchanges } = this;
     const returned = exchanges.flatMap((each) => each.returned ?? []);
-    // After an exchange that was called off, it is probably the same units that come back.
-    const isCalledOff = exchanges.some(({ status }) => status === "cancelled");
+    // After a cancelled exchange, it is probably the same units that come back.
+    const wasCancelled = exchanges.some(({ status }) => status === "cancelled");
     const includesReturned = units.some(({ item, quantity }) => {
       const exchanged = countUnits(returned, item);
-      return exchanged > 0 && (isCalledOff || quantity > countUnits(this.left, item) - exchanged);
+      const kept = countUnits(this.unrefunded, item) - exchanged;
+      return exchanged > 0 && (wasCancelled || quantity > kept);
     });
     if (includesReturned) {
       const items = listUnits(returned, order.lines);
       return `${items} came back in an exchange (${listOrders(exchanges)}), and may be in stock already`;
     }
-    // The text of an order that is not packed yet has probably not been put on its item.
-    const isMade = (order.delivery ?? "open") !== "open";
+    // An item has probably not been personalised until its order is packed.
+    const wasPacked = (order.delivery ?? "open") !== "open";
     const personal = order.lines.find(
       ({ item, texts }) => texts && units.some((each) => each.item === item),
     );
-    return isMade && personal && `${isolateText(personal.name)} has a personal text`;
+    return wasPacked && personal && `${isolateText(personal.name)} has a personal text`;
   }
 }

@@ -116,14 +116,15 @@ async function correctTexts(order, account, done) {
     .map((line) => {
       const list = new LineTexts(line, { value: line.quantity });
       list.showValue(line.texts ?? [{ quantity: 1 }]);
-      return { line, list, shown: JSON.stringify(list.texts) };
+      return { line, list, initial: JSON.stringify(list.texts) };
     });
+  // The dialog treats all editors as one field, and focuses its `input` if `read` returns null.
   const read = () => {
     const invalid = editors.flatMap(({ list }) => list.fields).filter((f) => f.read() === null);
     field.input = invalid[0]?.input;
     if (field.input) return null;
     return editors
-      .filter(({ list, shown }) => JSON.stringify(list.texts) !== shown)
+      .filter(({ list, initial }) => JSON.stringify(list.texts) !== initial)
       .map(({ line, list }) => ({ item: line.item, texts: list.texts }));
   };
   const field = { name: "lines", input: editors[0]?.list.fields[0].input, read };

@@ -224,7 +224,7 @@ export class OrderDetail {
     return row;
   }
 
-  /** Create a row of small buttons for a card, or null if there are no steps. */
+  /** Create a row of buttons, which look like links by default, or null if there are no steps. */
   #stepButtons(steps, className = LINK_STYLE) {
     const buttons = steps.map((step) => this.#makeStep(step, className).element);
     return buttons.length > 0 ? h("div", { class: "row-s" }, buttons) : null;
@@ -325,7 +325,7 @@ export class OrderDetail {
                     left < quantity &&
                       order.status === "placed" &&
                       h("span", { class: "badge" }, `${quantity - left} refunded`),
-                    awaitedDate(lines[index]),
+                    preorderBadge(lines[index]),
                     textLabels.get(item),
                     textList(lines[index], left > 0 && left < quantity),
                   ),
@@ -533,8 +533,8 @@ export class OrderDetail {
   }
 }
 
-/** Create the badge with a waiting line's date. */
-function awaitedDate({ waiting, preorder_date: date }) {
+/** Create the badge with the promised date of a line that waits for its goods. */
+function preorderBadge({ waiting, preorder_date: date }) {
   if (!waiting) return null;
   const badge = h("span", { class: "badge" }, `Pre-order for ${formatIsoDate(date)}`);
   return h("p", { class: "order-awaited" }, badge);
@@ -619,7 +619,7 @@ export function card(name, title, ...children) {
   );
 }
 
-/** Return the ids of the orders that an order replaces or is an exchange for, at any remove. */
+/** Follow a replacement or an exchange back to the first order, and resolve to the ids on the way. */
 async function findEarlierIds(order) {
   const id = followedId(order);
   return id ? [id, ...(await findEarlierIds(await getOrder(id)))] : [];

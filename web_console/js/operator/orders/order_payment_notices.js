@@ -13,7 +13,7 @@ export function paymentNotices(order, shop) {
     delayNotice(order),
     refundingNotice(order),
     notOwedNotice(order),
-    matchNotice(order),
+    doublePaymentNotice(order),
     disputes.map((each) => disputeNotice(order, each, shop)),
   ];
 }
@@ -70,7 +70,7 @@ function notOwedNotice(order) {
   );
 }
 
-function matchNotice(order) {
+function doublePaymentNotice(order) {
   const number = doubtfulMatch(order);
   return (
     number &&

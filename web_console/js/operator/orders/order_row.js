@@ -8,7 +8,7 @@ import { displayName, isWithdrawn, orderName, statusBadges } from "./order_label
 const THUMBNAILS_MAX = 3;
 
 /** Create the badges that tell the packer what is special about an order. */
-function marks({ lines, staff_entry: entry, exchange_problem: problem }) {
+function packingBadges({ lines, staff_entry: entry, exchange_problem: problem }) {
   const labels = [
     lines.some(({ texts }) => texts) && "Personal text",
     entry?.returned && !problem && "Exchange", // Otherwise the status says "Unsettled exchange".
@@ -71,7 +71,12 @@ export class OrderRow {
       lines.map(({ quantity, name }) => `${quantity} × ${name}`).join("\n"),
     );
     setText(this.total, formatMoney(total, order));
-    setChildren(this.state, statusBadges(order), withdrawn && this.withdrawal, marks(order));
+    setChildren(
+      this.state,
+      statusBadges(order),
+      withdrawn && this.withdrawal,
+      packingBadges(order),
+    );
   }
 
   select(selected) {

@@ -19,7 +19,7 @@ export class OrderSelection {
 
   /**
    * @param withdrawals the panel of open withdrawals
-   * @param mainButton the page's main button, unless selected orders can be packed or shipped
+   * @param mainButton the page's primary button, which gives up that style to Pack or Ship
    * @param reload an async function that reloads the order list
    */
   constructor({ slips, withdrawals, account, mainButton }, reload) {

@@ -19,12 +19,12 @@ import { attempt } from "../widgets/requests.js";
 import { openExchangeDialog } from "./exchange_dialog.js";
 import { findOrders, getOrder, updateOrder } from "./order_api.js";
 import {
-  exchangeName,
   exchangeNotices,
   exchangeProblems,
   isInExchange,
   orderLink,
   RestockField,
+  relatedOrderName,
 } from "./order_copies.js";
 import {
   awaitedLine,
@@ -62,60 +62,69 @@ const PAYMENT_STEPS = [
 ];
 
 /**
- * Return the steps for an order's header: `buttons`, the most likely one first, and `more`.
+ * Return the steps for an order's header: its `buttons`, and `more` for its More menu.
  *
  * Each is `{ name, label, className, run }`. `run(done, options)` starts the step and passes the
  * updated order to `done`. Without a dialog, it throws any ApiError. The options are `key`, `shop`,
- * `account`, `withdrawn`, the order's `original` if it is loaded, and `reload`, which reloads the page.
+ * `account`, `withdrawn`, the order's `original` if it is loaded, and `reload`, to refresh the view.
  */
 export function mainSteps(order, account) {
+  const [arrival, ...laterArrivals] = account.hasPermission("catalogue") ? arrivalSteps(order) : [];
+  const awaited = bindSteps([...awaitedSteps(order), arrival], order, account);
+  if (awaited.length > 0 && !isDisputed(order) && !doubtfulMatch(order))
+    awaited[0].className = "primary";
+  const others = bindSteps([...laterArrivals, ...otherSteps(order)], order, account).filter(
+    ({ name }) => !awaited.some((step) => step.name === name),
+  );
+  const likely = others.filter((step) => isLikelyStep(order, step));
+  const buttons = [...awaited, ...likely].slice(0, BUTTONS_MAX);
+  return { buttons, more: [...awaited, ...others].filter((step) => !buttons.includes(step)) };
+}
+
+/** Return the definitions of the steps that an order waits for, the most urgent one first. */
+function awaitedSteps(order) {
   const { status, delivery = "open", refunds = [] } = order;
   const [pack, handOver] = isPickup(order) ? [READY, COLLECTED] : [PACK, SHIP];
   const steps = [];
   const owed = refunds.find((refund) => isToBePaid(order, refund) && !mayNotBeOwed(order, refund));
   if (owed || (owesRefund(order) && refunds.length === 0)) steps.push(confirmRefundStep(owed));
   if (status === "unpaid" && !order.clearing) steps.push(CONFIRM_PAYMENT);
-  const mayShip = status === "placed" && !isBlocked(order);
-  if (mayShip && delivery === "open") steps.push(pack, handOver);
-  if (mayShip && delivery === "packed") steps.push(handOver);
-  const isShipped = status === "placed" && delivery === "shipped";
-  if (isShipped && awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
-  const [arrival, ...laterArrivals] = account.hasPermission("catalogue") ? arrivalSteps(order) : [];
-  if (arrival) steps.push(arrival);
-  const urgent = bindSteps(steps, order, account);
-  if (urgent.length > 0 && !isDisputed(order) && !doubtfulMatch(order))
-    urgent[0].className = "primary";
-  const others = bindSteps([...laterArrivals, ...otherSteps(order)], order, account).filter(
-    ({ name }) => !urgent.some((step) => step.name === name),
-  );
-  const likely = isShipped ? ["exchange"] : mayShip ? ["print"] : [];
-  if (isShipped && !owesRefund(order)) likely.push("refund");
+  if (mayShip(order) && delivery === "open") steps.push(pack, handOver);
+  if (mayShip(order) && delivery === "packed") steps.push(handOver);
+  if (isShipped(order) && awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
+  return steps;
+}
+
+/** Return whether one of `otherSteps` is needed often enough to get a button of its own. */
+function isLikelyStep(order, { name }) {
+  if (name === "print") return mayShip(order) && !isShipped(order);
+  if (name === "exchange") return true;
+  if (name === "refund") return isShipped(order) && !owesRefund(order);
   const apps = (order.held_by ?? []).filter((holder) => !isPreorderHold(holder));
-  if (apps.length === 1) likely.push(`release-${apps[0]}`);
-  const candidates = [...urgent, ...others.filter(({ name }) => likely.includes(name))];
-  const buttons = candidates.slice(0, BUTTONS_MAX);
-  return { buttons, more: [...urgent, ...others].filter((step) => !buttons.includes(step)) };
+  return apps.length === 1 && name === `release-${apps[0]}`;
 }
 
 /** Return the definitions of the steps that are possible, but that the order does not wait for. */
 function otherSteps(order) {
   const { status, delivery, payment } = order;
-  const isShipped = status === "placed" && delivery === "shipped";
-  const isOwed = order.total > 0 || awaitsPaymentOnDelivery(order);
+  const isPayable = order.total > 0 || awaitsPaymentOnDelivery(order);
   return [
     ...(order.held_by ?? []).map((holder) => releaseStep(order, holder)),
-    status === "placed" && delivery === "packed" && !isBlocked(order) && UNPACK,
-    isShipped && !isPickup(order) && TRACKING,
+    mayShip(order) && delivery === "packed" && UNPACK,
+    isShipped(order) && !isPickup(order) && TRACKING,
     PRINT,
-    !payment && !order.clearing && isOwed && CONFIRM_PAYMENT,
+    !payment && !order.clearing && isPayable && CONFIRM_PAYMENT,
     order.changes?.some(({ what }) => what === "refund_moved") && ANOTHER_PAYMENT,
     status === "unpaid" && EXTEND,
     isRefundable(order) && REFUND,
-    isShipped && hasUnrefundedUnits(order) && EXCHANGE,
+    isShipped(order) && hasUnrefundedUnits(order) && EXCHANGE,
     COPY,
     status !== "cancelled" && cancelStep(order),
   ];
 }
+
+const mayShip = (order) => order.status === "placed" && !isBlocked(order);
+const isShipped = (order) => order.status === "placed" && order.delivery === "shipped";
 
 function hasUnrefundedUnits(order) {
   return new Refundable(order).lines.some(({ left }) => left > 0);
@@ -140,10 +149,10 @@ export function refundSteps(order, refund, account) {
   return bindSteps(steps, order, account);
 }
 
-/** Return the steps that end a problem of an exchange. See `mainSteps` for their form. */
+/** Return the steps that resolve an unsettled exchange. See `mainSteps` for their form. */
 export function problemSteps(order, problem, account) {
   const isRefund = problem.reason === "refund_missing";
-  const label = `${isRefund ? "Refund" : "Cancel"} ${exchangeName(problem.target)} …`;
+  const label = `${isRefund ? "Refund" : "Cancel"} ${relatedOrderName(problem.target)} …`;
   const settle = (_order, _done, options) => settleExchange(problem, options);
   const accept = (_order, _done, { reload }) => acceptProblem(problem, reload);
   const steps = [
@@ -228,7 +237,7 @@ const REFUND = [
   "refund",
   "Refund …",
   "",
-  (order, done, options) => refundUnits(order, thenSettle(order, done, options), options),
+  (order, done, options) => refundUnits(order, withSettlementOffer(order, done, options), options),
 ];
 const EXCHANGE = ["exchange", "Exchange …", "", exchange];
 const PRINT = ["print", "Print packing slip", "", () => print()];
@@ -248,12 +257,12 @@ function arrivalSteps({ lines }) {
     `arrival-${line.item}`,
     awaited.length === 1 ? "Record arrival …" : `Record arrival of ${line.name}\u00a0…`,
     "",
-    (_order, _done, { reload }) => recordArrival(line, reload),
+    (_order, _done, { reload }) => openArrivalOrRelease(line, reload),
   ]);
 }
 
 /** Open the arrival dialog. If the item is no longer a pre-order, offer to release its orders. */
-async function recordArrival({ item, name }, reload) {
+async function openArrivalOrRelease({ item, name }, reload) {
   const { preorder_date, track_stock } = (await getItems([item])).get(item) ?? {};
   const entry = { item, name, preorder_date, track_stock };
   if (preorder_date) openArrival([entry], reload, reload);
@@ -323,7 +332,7 @@ function exchange(order, _, { shop, account }) {
 }
 
 /** Wrap `done`, so that it also offers to cancel or refund the other order of an exchange. */
-function thenSettle(order, done, options) {
+function withSettlementOffer(order, done, options) {
   return async (updated) => {
     done(updated);
     if (!isInExchange(order)) return;
@@ -345,7 +354,7 @@ async function settleExchange({ reason, units, target }, { account, reload }) {
   if (reason === "original_refunded") {
     cancel(order, reload, options);
   } else if (isRefundable(order) && account.hasPermission("payments")) {
-    refundUnits(order, thenSettle(order, reload, options), { ...options, units });
+    refundUnits(order, withSettlementOffer(order, reload, options), { ...options, units });
   } else {
     const view = () => location.assign(`#orders/${encodeURIComponent(order.id)}`);
     const cause = awaitsPaymentOnDelivery(order)
@@ -355,6 +364,7 @@ async function settleExchange({ reason, units, target }, { account, reload }) {
   }
 }
 
+/** Open the dialog that removes an exchange's warning, and leaves both orders as they are. */
 function acceptProblem({ reason, free }, done) {
   const meta = [["exchange_settled", JSON.stringify(reason)]];
   const path = `/orders/${encodeURIComponent(free.id)}/annotate`;
@@ -400,7 +410,7 @@ function cancel(order, done, options) {
     danger: true,
     cancelLabel: "Go back",
     send: (body, submission) => updateOrder(order, "cancel", body, submission),
-    done: onSuccess(order, outcome, thenSettle(order, done, options)),
+    done: onSuccess(order, outcome, withSettlementOffer(order, done, options)),
   });
 }
 

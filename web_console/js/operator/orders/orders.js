@@ -76,20 +76,18 @@ export class Orders {
     this.withdrawals = openWithdrawalsNotice();
     this.exchanges = new UnsettledExchanges();
     this.#makeActions();
-    this.selection = new OrderSelection(this, () => this.#load());
+    const parts = { slips, account, withdrawals: this.withdrawals, mainButton: this.mainButton };
+    this.selection = new OrderSelection(parts, () => this.#load());
     this.#makeTable();
     const todos = [this.withdrawals, this.exchanges, this.backlog, this.heldBack];
+    const todoRows = todos.map(({ element }) => element);
     shop.subscribe(() => this.#drawSettings());
     this.element = h(
       "div",
       { class: "stack order-list" },
       this.problem,
       this.incomplete,
-      h(
-        "div",
-        { class: "card todo-list compact" },
-        todos.map(({ element }) => element),
-      ),
+      h("div", { class: "card todo-list compact" }, todoRows),
       this.selection.errors,
       this.unmatched.element,
       this.periodNotice,
@@ -120,13 +118,13 @@ export class Orders {
     this.mainButton = h("a", { class: "button primary", href: "#new-order" }, "New order");
     this.withdrawalsLink = h("a", { class: "button", href: "#withdrawals" }, "Withdrawals");
     const exportButton = button("Export …", () => exportOrders(this.shop, this.filter));
-    const labels = h("div", { class: "row-s label-actions" }, download, upload);
+    const shipping = h("div", { class: "row-s shipping-actions" }, download, upload);
     const menu = new MoreMenu([this.withdrawalsLink, exportButton]).element;
     this.actions = h("div", { class: "row-s order-list-actions" }, this.mainButton, menu);
-    // On a phone, the label buttons get a line below the menu. CSS could not make Tab follow that.
-    const placeLabels = () => (PHONE.matches ? menu.after(labels) : menu.before(labels));
-    PHONE.addEventListener("change", placeLabels);
-    placeLabels();
+    // On a phone, these buttons go below the menu. CSS `order` would not change the tab order.
+    const placeShipping = () => (PHONE.matches ? menu.after(shipping) : menu.before(shipping));
+    PHONE.addEventListener("change", placeShipping);
+    placeShipping();
   }
 
   #drawSettings() {

@@ -11,7 +11,7 @@ import { attempt } from "../widgets/requests.js";
 import { awaitsPaymentOnDelivery, isGuest, isPreorderHold, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 
-// A text or a note with more lines than this runs on, so that the slip stays on one sheet.
+// A text with more lines is printed as one paragraph, so that the slip stays on one sheet.
 const TEXT_LINES_MAX = 12;
 
 /** Return an order's lines without the units that were refunded. A cancelled order keeps all. */
@@ -51,7 +51,7 @@ export class PackingSlips {
     shop.subscribe(() => this.#followSettings());
   }
 
-  /** Prepare the slips of some orders. Hidden products' labels need an `account` that sees them. */
+  /** Draw the slips of some orders, and fetch their text labels with `account`'s permissions. */
   show(orders, account) {
     this.#orders = orders;
     if (orders.length === 0) this.#textLabels.clear();

@@ -9,7 +9,7 @@ import { orderName } from "./order_labels.js";
 // Each refresh makes a request to Stripe, which limits an account's reads per month.
 const REFRESH_MS = 5 * 60_000;
 
-/** Keep the warnings up to date. Returns the function that stops watching. */
+/** Keep the warnings about Stripe up to date. Returns the function that stops watching. */
 export function watchStripe() {
   let loadedAt = -Infinity;
   const refresh = async () => {

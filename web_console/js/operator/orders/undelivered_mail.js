@@ -28,6 +28,11 @@ const SUPPRESSED_ADVICE =
   "the emails from each order's page, and ask whoever runs your server to check " +
   "[console] proxies and [mail] unpaid_per_client.";
 
+const isHeldBack = (mail) => mail.held_back;
+
+/** Identify an email. The key changes when a delayed email fails, so that it is reported again. */
+const dismissalKey = (mail) => [mail.order, mail.event, mail.receiver, !mail.retry_at].join();
+
 /** Create a to-do row that appears while emails are held back, and can show their list. */
 export function heldBackNotice(shop) {
   const mail = new UndeliveredMail(shop);
@@ -38,12 +43,7 @@ export function heldBackNotice(shop) {
     label: "Show the emails",
     details: [h("p", {}, SUPPRESSED_ADVICE), mail.element],
   });
-  mail.onChange = (mails) =>
-    toggleRow(
-      element,
-      row,
-      mails.some((each) => each.held_back),
-    );
+  mail.onChange = (mails) => toggleRow(element, row, mails.some(isHeldBack));
   return { element, load: () => mail.load() };
 }
 
@@ -64,18 +64,13 @@ export function undeliveredNotice(shop) {
     details: [advice, mail.element, h("div", {}, dismiss)],
   });
   mail.onChange = (mails) => {
-    const keys = mails.map((each) =>
-      [each.order, each.event, each.receiver, !each.retry_at].join(),
-    );
+    const keys = mails.map(dismissalKey);
     const dismissed = readStored("mail.dismissed", []);
     const atLeast = mails.length < MAILS_LISTED_MAX ? "" : "At least ";
     setText(title, `${atLeast}${plural(mails.length, "email was", "emails were")} not delivered`);
-    advice.hidden = !mails.some((each) => each.held_back);
-    toggleRow(
-      element,
-      row,
-      keys.some((key) => !dismissed.includes(key)),
-    );
+    advice.hidden = !mails.some(isHeldBack);
+    const hasNew = keys.some((key) => !dismissed.includes(key));
+    toggleRow(element, row, hasNew);
     dismiss.onclick = () => {
       writeStored("mail.dismissed", keys);
       row.remove();

@@ -12,7 +12,7 @@ import { attempt } from "../widgets/requests.js";
 
 /**
  * Create a label such as "Engraving" for each line with texts, by item. An order does not store
- * these labels, so they are filled in from the catalogue.
+ * these labels, so each says "Personal text" until its item has been fetched in the background.
  * @param {Pick<Api.ShownLine, "item" | "texts">[]} lines
  * @param {{ hasPermission(name: string): boolean }} account
  */
@@ -31,7 +31,7 @@ export function createTextLabels(lines, account) {
  * Create the list of a line's texts. A refund names no text, so a partial one adds a warning.
  * @param {Pick<Api.ShownLine, "texts" | "quantity">} line
  * @param {boolean} isPartlyRefunded
- * @param {number} linesMax a text with more lines only marks its line breaks
+ * @param {number} linesMax a text with more lines becomes one paragraph, with marks for its breaks
  */
 export function textList({ texts, quantity: units }, isPartlyRefunded, linesMax = Infinity) {
   if (!texts?.length) return null;

@@ -7,7 +7,7 @@ import { h, setChildren, setText } from "../../lib/dom.js";
 import { formatInteger, plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { isTracked } from "../items/item_api.js";
-import { errorNotice } from "../widgets/error_notice.js";
+import { showErrorIn } from "../widgets/error_notice.js";
 import { fieldRow, integerField } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog } from "../widgets/form_dialog.js";
 import { Submission } from "../widgets/requests.js";
@@ -29,20 +29,29 @@ const HOW_TO_COUNT =
 
 /** @typedef {Api.AwaitedItem & Partial<Pick<Api.Item, "track_stock">>} Entry */
 
-/** Read an item's date, and the units that are expected on the shelf and needed for orders. */
-async function readShelf(/** @type {string} */ item) {
+/**
+ * @typedef {object} Shelf the shop's records of an item's unpacked units
+ * @property {string | null} [date] the item's pre-order date
+ * @property {number} [expected] the stock plus `ordered`, unless the orders could not be counted
+ * @property {number} ordered the units in all orders that are not packed yet
+ * @property {boolean} hasLostShards
+ */
+
+/** @type {(item: string) => Promise<Shelf>} */
+async function readShelf(item) {
   const listed = await listWaiting(item);
   const { preorder_date: date, units: waiting } = listed.items[0] ?? {};
   const expected = listed.expected_on_hand ?? undefined;
+  // The response lacks the stock, but its field `expected` is the stock plus the waiting units.
   const stock = (listed.expected ?? 0) - (waiting ?? 0);
   const ordered = (expected ?? 0) - stock;
-  return { date, expected, ordered, isPartial: Boolean(listed.lost_shards) };
+  return { date, expected, ordered, hasLostShards: Boolean(listed.lost_shards) };
 }
 
 /** One item in the arrival dialog. It has a count, or a checkbox if its stock is not tracked. */
 class Arrival {
   isSent = false; // Whether a call that records it may have taken effect.
-  /** @type {Awaited<ReturnType<typeof readShelf>> | null} The basis of the stock that is shown. */
+  /** @type {Shelf | null} The records from which the shown stock was calculated. */
   #shelf = null;
   /** @type {Promise<void> | null} */
   #loading = null;
@@ -88,8 +97,8 @@ class Arrival {
     if (this.#shelf) this.#show(this.#shelf);
   }
 
-  #show(/** @type {Awaited<ReturnType<typeof readShelf>>} */ shelf) {
-    if (shelf.isPartial) this.lostWarning.hidden = false;
+  #show(/** @type {Shelf} */ shelf) {
+    if (shelf.hasLostShards) this.lostWarning.hidden = false;
     if (shelf.expected === undefined) return setText(this.#result, NOT_COUNTED);
     this.#shelf = shelf;
     const stock = this.field.value - shelf.ordered;
@@ -98,14 +107,15 @@ class Arrival {
       stock < 0
         ? `${formatInteger(-stock)} more must come`
         : `the stock will be ${formatInteger(stock)}`;
-    setText(
-      this.#result,
-      Number.isInteger(this.field.value) ? `${need}, so ${outcome}.` : `${need}.`,
-    );
+    const hasCount = Number.isInteger(this.field.value);
+    setText(this.#result, hasCount ? `${need}, so ${outcome}.` : `${need}.`);
   }
 
-  /** Resolve to the change that corrects the stock and clears the date, or to null if it is made. */
-  async readChange() {
+  /**
+   * Check the count against fresh records, and show them. Resolve to the change that corrects the
+   * stock and clears the date, or to null if an earlier attempt has made that change.
+   */
+  async prepareChange() {
     const { item, preorder_date: date } = this.awaited;
     await this.#loading;
     const shown = this.#shelf;
@@ -132,7 +142,7 @@ class Arrival {
 
 /** Record arrivals in one call, which the server accepts only while each item has its date. */
 async function recordArrivals(/** @type {Arrival[]} */ arrivals) {
-  const items = (await Promise.all(arrivals.map((each) => each.readChange()))).filter(Boolean);
+  const items = (await Promise.all(arrivals.map((each) => each.prepareChange()))).filter(Boolean);
   if (items.length === 0) return;
   await api("PATCH", "/inventory", { body: { items }, key: newIdempotencyKey() }).catch((error) => {
     if (error.outcomeUnknown) for (const each of arrivals) each.markSent();
@@ -142,7 +152,7 @@ async function recordArrivals(/** @type {Arrival[]} */ arrivals) {
 }
 
 /**
- * Create the offer to release the orders that too small a delivery fills, above those orders.
+ * After a short delivery, list the waiting orders, with a button to release those that it fills.
  * @param {Arrival} arrival @param {() => void} onRelease
  */
 async function offerPartialRelease({ awaited: { item }, field }, onRelease) {
@@ -160,20 +170,15 @@ async function offerPartialRelease({ awaited: { item }, field }, onRelease) {
     onRelease();
     await showWaiting(orders, [item]);
   };
-  const onclick = () =>
-    submission.run(button, release, (/** @type {ApiError} */ error) =>
-      setChildren(outcome, errorNotice(error)),
-    );
-  const button = h(
-    "button",
-    { type: "button", class: "button", onclick },
-    "Release the oldest paid orders",
-  );
+  const onclick = () => submission.run(button, release, showErrorIn(outcome));
+  const label = "Release the oldest paid orders";
+  const button = h("button", { type: "button", class: "button", onclick }, label);
   await showWaiting(orders, [item]);
   return [h("p", {}, TOO_FEW), h("div", {}, button), outcome, orders];
 }
 
 /**
+ * Open the dialog that records an arrival, ends the pre-order and releases its orders.
  * @param {Entry[]} entries the awaited variants of one product
  * @param {() => void} done
  * @param {() => void} onRelease called when some orders are released while the dialog stays open

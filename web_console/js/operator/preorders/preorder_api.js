@@ -20,13 +20,10 @@ export function releaseOrders(item, onHand) {
   );
 }
 
-/** Resolve to whether the shop emails customers about their orders. */
-export async function sendsMail() {
-  const { receivers } = await api("GET", "/receivers");
-  return receivers.some(({ name }) => name.startsWith("mail to "));
-}
-
-/** Email an item's date to the customers who lack it. @param {string} item @param {string} [note] */
+/**
+ * Email an item's new date to the waiting customers who have not been told yet.
+ * @param {string} item @param {string} [note]
+ */
 export function announceDelay(item, note) {
   return postUntilFinished(() =>
     api("POST", "/preorders/announce-delay", { body: { item, note } }),

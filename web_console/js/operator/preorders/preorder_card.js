@@ -93,13 +93,13 @@ export class PreorderCard {
     const rowKey = (/** @type {Entry} */ each) => each.preorder_date || `item ${each.item}`;
     const keys = [...new Set(entries.map(rowKey))];
     const rows = keys.map((key) => entries.filter((each) => rowKey(each) === key));
-    const warning = isOverview ? "todo todo-details hint warning" : "hint warning";
+    const warningClass = isOverview ? "todo todo-details hint warning" : "hint warning";
     this.element.className = isOverview ? "" : "card card-pad stack";
     setChildren(
       this.element,
       !isOverview && h("h2", { class: "card-title" }, "Pre-orders"),
-      this.#isPartial && h("p", { class: warning }, SILENT_SHARD),
-      this.#isTruncated && h("p", { class: warning }, TRUNCATED),
+      this.#isPartial && h("p", { class: warningClass }, SILENT_SHARD),
+      this.#isTruncated && h("p", { class: warningClass }, TRUNCATED),
       rows.map((row) => this.#row(row, isOverview)),
     );
   }
@@ -141,14 +141,10 @@ export class PreorderCard {
           ),
       ordered.length > 0 && button("Customers", () => openWaitingCustomers(ordered)),
     ];
+    const prefix = date ? "Pre-order due: " : "Orders still wait for ";
     if (isOverview)
       return todoRow({
-        title: h(
-          "span",
-          {},
-          date ? "Pre-order due: " : "Orders still wait for ",
-          h("bdi", {}, name),
-        ),
+        title: h("span", {}, prefix, h("bdi", {}, name)),
         text: `${state}. ${notes.filter(Boolean).join("")}`,
         label: "Next steps",
         details: h("div", { class: "row-s" }, buttons),

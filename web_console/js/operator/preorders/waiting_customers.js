@@ -9,7 +9,8 @@ import { formatInteger, formatIsoDate, plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { showReadErrorIn } from "../widgets/error_notice.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
-import { announceDelay, listWaiting, sendsMail } from "./preorder_api.js";
+import { sendsMail } from "../widgets/shop.js";
+import { announceDelay, listWaiting } from "./preorder_api.js";
 
 const ORDERS_SHOWN_AT_FIRST = 200;
 export const SILENT_SHARD = "Part of the shop is not responding, so waiting orders may be missing.";
@@ -72,18 +73,21 @@ function openAnnouncement(ids, done) {
 }
 
 /**
- * Fill an element with the orders that wait for some items, each item's oldest first.
+ * Fetch the orders that wait for some items, and list them in `element`, each item's oldest first.
  * @param {HTMLElement} element @param {string[]} ids
  * @returns {Promise<Api.AwaitedItem[]>} the items' entries in `list_preorders`
  */
 export async function showWaiting(element, ids) {
-  /** @type {Api.Preorders[]} */
   const pages = [];
   const items = [];
   for (const id of ids) {
-    do pages.push(await listWaiting(id, pages.at(-1)?.next ?? 0));
-    while (pages.at(-1)?.next);
-    items.push(...pages[pages.length - 1].items);
+    let page = await listWaiting(id);
+    pages.push(page);
+    while (page.next) {
+      page = await listWaiting(id, page.next);
+      pages.push(page);
+    }
+    items.push(...page.items);
   }
   const orders = pages.flatMap((page) => page.orders ?? []);
   const emails = new Set(orders.flatMap(({ email }) => email ?? []));
@@ -100,7 +104,7 @@ export async function showWaiting(element, ids) {
   return items;
 }
 
-/** Say that the list is cut, with a button that shows the rest. @param {Api.WaitingOrder[]} orders */
+/** Create the button that shows the rest of a long list. @param {Api.WaitingOrder[]} orders */
 function furtherOrders(orders) {
   const showRest = () => {
     const rest = orders.slice(ORDERS_SHOWN_AT_FIRST).map(waitingOrder);

@@ -229,14 +229,13 @@ export class ItemRow {
     this.#attempt(async () => {
       this.item = (await this.restock(this.item.id, delta, key)) ?? this.item;
       const change = `${delta > 0 ? "+" : "−"}${formatInteger(Math.abs(delta))}`;
+      const text = `${variantName(this.item)}: ${change} ${stockWords(this.item)}.`;
+      const undo = () => {
+        this.stock.focus();
+        this.#change(-delta);
+      };
       dismissUndo();
-      dismissUndo = toast(`${variantName(this.item)}: ${change} ${stockWords(this.item)}.`, [
-        "Undo",
-        () => {
-          this.stock.focus();
-          this.#change(-delta);
-        },
-      ]);
+      dismissUndo = toast(text, ["Undo", undo]);
     });
   }
 

@@ -53,15 +53,9 @@ export class ProductSelection {
     this.showButton = button("Show …", showDialog);
     const remove = button("Remove …", removeDialog);
     remove.classList.add("away");
-    this.menu = new MoreMenu(
-      [
-        this.hideButton,
-        this.showButton,
-        button("Move …", moveDialog, () => this.#collectForMove()),
-        remove,
-      ],
-      { label: "More for the selected items", small: true },
-    );
+    const move = button("Move …", moveDialog, () => this.#collectForMove());
+    const rareActions = [this.hideButton, this.showButton, move, remove];
+    this.menu = new MoreMenu(rareActions, { label: "More for the selected items", small: true });
     this.tools = h(
       "div",
       { class: "row-s" },

@@ -11,6 +11,8 @@ import { attempt } from "../widgets/requests.js";
 import { ColourField } from "./settings_brand.js";
 
 const VALUES_LIST = "swatch-values";
+const SWATCH_HINT =
+  "A swatch is a dot beside a colour's name, in filters and on the product's page.";
 const collator = new Intl.Collator("en", { sensitivity: "base" });
 
 export function filtersSection() {
@@ -18,6 +20,7 @@ export function filtersSection() {
   const warning = h("p", { class: "small", role: "status" });
   options.element.append(warning);
   const suggestions = h("datalist", { id: VALUES_LIST });
+  const swatchHint = h("p", { class: "hint" }, SWATCH_HINT);
   const swatches = new FieldList("swatches", {
     addLabel: "Add swatch",
     removeLabel: "Remove swatch",
@@ -38,16 +41,7 @@ export function filtersSection() {
     fields: [options, swatches],
     content: [
       options.element,
-      h(
-        "div",
-        { class: "field" },
-        h("span", { class: "label" }, "Swatches"),
-        h(
-          "p",
-          { class: "hint" },
-          "A swatch is a dot beside a colour's name, in filters and on the product's page.",
-        ),
-      ),
+      h("div", { class: "field" }, h("span", { class: "label" }, "Swatches"), swatchHint),
       swatches.element,
       suggestions,
     ],
@@ -59,10 +53,8 @@ export function filtersSection() {
       used = found.option_values_capped ? null : all.map(({ name }) => name);
       options.offer(all.map(({ name }) => [name, name]));
       const values = [...new Set(all.flatMap((option) => option.values))];
-      setChildren(
-        suggestions,
-        values.map((value) => h("option", { value })),
-      );
+      const choices = values.map((value) => h("option", { value }));
+      setChildren(suggestions, choices);
       update();
     },
   };
@@ -73,7 +65,7 @@ function hasName(names, name) {
   return names.some((each) => collator.compare(each, name) === 0);
 }
 
-/** The names of the options that have filters, which are picked from the products' or typed. */
+/** The names of the options that have filters, which staff can pick from a list or type. */
 class FilterOptionsField extends OpenChipsField {
   constructor() {
     const hint = `Up to ${FILTER_OPTIONS_MAX} of your products' options, such as Size. The filters appear in this order.`;

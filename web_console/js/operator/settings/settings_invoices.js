@@ -62,12 +62,8 @@ export function invoicesSection({ shop }) {
     update(saved) {
       const lacksMail = shop.info?.mail === false;
       mail.input.disabled = lacksMail && !saved.mail_invoices;
-      setText(
-        mailHint,
-        lacksMail
-          ? "Your shop cannot send email yet. Ask whoever runs your server to connect a mail server."
-          : "",
-      );
+      const advice = "Ask whoever runs your server to connect a mail server.";
+      setText(mailHint, lacksMail ? `Your shop cannot send email yet. ${advice}` : "");
     },
   };
 }

@@ -5,7 +5,7 @@ import { h } from "../../lib/dom.js";
 
 const MANUAL_PATH = "/operator/manual/";
 
-/** Matches the words with which the server cites a page, and perhaps one of its headings. */
+/** Matches a citation in a message of the server: "docs/PAGE.md" or "`HEADING` in docs/PAGE.md". */
 const CITATION = /(?:`([^`]+)` in )?docs\/([\w/-]+)\.md/;
 
 /**

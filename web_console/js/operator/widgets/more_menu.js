@@ -46,7 +46,7 @@ export class MoreMenu {
   #open() {
     this.list.hidden = false;
     this.button.setAttribute("aria-expanded", "true");
-    // The list ends below the button's right edge, unless it would then leave the window.
+    // Align the list with the button's right edge, unless it would then leave the window.
     const overflow = this.list.offsetWidth - this.button.getBoundingClientRect().right;
     this.list.style.right = `${-Math.max(0, overflow + WINDOW_MARGIN_PIXELS)}px`;
     this.button.focus(); // Safari does not focus a button that is clicked.

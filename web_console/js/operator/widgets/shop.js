@@ -145,3 +145,9 @@ function dayFormatter(timeZone, timeStyle) {
   // The Swedish locale formats dates as ISO 8601.
   return new Intl.DateTimeFormat("sv-SE", { dateStyle: "short", timeStyle, timeZone });
 }
+
+/** Resolve to whether the shop sends emails about orders. */
+export async function sendsMail() {
+  const { receivers } = await api("GET", "/receivers");
+  return receivers.some(({ name }) => name.startsWith("mail to "));
+}

@@ -28,10 +28,6 @@ export function todoRow({ title, text, calmIcon, label, href, details }) {
     h("span", { class: "todo-label" }, label),
   );
   if (href) return h("div", { class: "todo" }, line);
-  return h(
-    "details",
-    { class: "todo" },
-    line,
-    h("div", { class: "todo-details stack-s" }, details),
-  );
+  const body = h("div", { class: "todo-details stack-s" }, details);
+  return h("details", { class: "todo" }, line, body);
 }

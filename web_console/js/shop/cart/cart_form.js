@@ -73,7 +73,7 @@ export function cartForm(shop, form, id, name, quantity = null) {
     box?.update(field);
   }
 
-  /** Follow the start and the end of a pre-order. Otherwise the template's own label stays. */
+  /** Relabel the button when a pre-order starts or ends. Otherwise a theme's own label stays. */
   function updateLabel() {
     const isPreorder = form.closest("[data-preorder]") !== null;
     const preorder = pgettext("button", "Pre-order");

@@ -106,7 +106,7 @@ export function setQuantity(cart, line, quantity) {
   return needsChoice ? chooseTexts(cart, line, quantity) : cart.set(line.item, quantity);
 }
 
-/** @type {typeof setQuantity} */
+/** Ask which of a line's texts to keep, and save the choice. @type {typeof setQuantity} */
 function chooseTexts(cart, line, quantity) {
   let unitsLeft = quantity;
   const rows = textEntries(line).map(({ text, quantity: max }) => {

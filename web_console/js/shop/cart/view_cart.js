@@ -112,7 +112,7 @@ export function cartPanel(shop, section) {
       min: 1,
       onset: (newQuantity) => {
         setQuantity(cart, current, newQuantity).then((succeeded) => {
-          quantity.update(cart.quantity(item));
+          quantity.update(cart.quantity(item)); // The customer may have cancelled the dialog.
           if (succeeded)
             announce(interpolate(gettext("%(name)s: %(quantity)s in the cart."), current));
         });

@@ -11,7 +11,7 @@ const INVALID_VAT_ID = gettext("Enter your VAT ID with its country code, such as
 
 export function billingFields(draft, countries, earlier) {
   const address = addressFields(draft, countries, "billing");
-  let typedVatId = null;
+  let typedVatId = null; // The VAT ID that the customer has typed since the last order.
   const vatId = field("vat-id", gettext("VAT ID"), {
     type: "text",
     name: "vat_id",

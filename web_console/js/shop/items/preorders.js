@@ -20,7 +20,8 @@ function expectedText(day, isPickup = false) {
 }
 
 /**
- * Show or remove the date in a product's card or on its page.
+ * Show or remove the date in a product's card or on its page. This also updates the container's
+ * attribute `data-preorder`, from which `cartForm` labels its button.
  *
  * @param {HTMLElement} container
  * @param {string | null | undefined} day

@@ -6,7 +6,8 @@ import { gettext, pgettext } from "../../lib/i18n.js";
 import { changeLabel, isReturned } from "./order_labels.js";
 
 /**
- * Create the list of steps, or return null if the order is not on its way to the customer.
+ * Create the list of steps, or return null if the order was cancelled or returned, is being refunded
+ * in full, or was handed over when it was placed.
  *
  * @param {Api.Order} order
  */
