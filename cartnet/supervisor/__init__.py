@@ -12,6 +12,7 @@ Read in this order::
     due_backups.py         remembers since when a backup has been due
     problems.py            the list of problems, derived from the statuses
     alerts/                mails the problems, or pings a monitor if there are none
+    periodic_check.py      the base class of checks that run in the background
     shop_section_check.py  warns while the hosts' [shop] sections differ
     group_waits.py         reports the groups whose leader cannot be reached
     child_processes.py     runs each replica in a child process

@@ -10,12 +10,12 @@ from collections import defaultdict
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from twisted.internet.defer import CancelledError, Deferred
+from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.wait_notice import WaitNotice
 from cartnet.base.manual import cite_manual
-from cartnet.base.timeouts import gather, pause
+from cartnet.base.timeouts import gather
 from cartnet.replication.client.link import (
     NO_ANSWER,
     NOT_RUNNING,
@@ -27,13 +27,13 @@ from cartnet.replication.raft.quorum import majority
 from cartnet.replication.replica.status import Status
 from cartnet.shop.api.calls import STATUS
 from cartnet.shop.api.sender import send
+from cartnet.supervisor.periodic_check import PeriodicCheck
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping
 
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
-    from twisted.python.failure import Failure
 
     from cartnet.replication.client.group import GroupClient
     from cartnet.replication.cluster.topology import Group
@@ -50,11 +50,13 @@ _ADVICE: Final = {
 }
 
 
-class GroupWaits:
+class GroupWaits(PeriodicCheck):
     """Checks the groups regularly, and keeps a :class:`WaitNotice` for each.
 
     :param groups: returns the groups that this process needs, with current members.
     """
+
+    failure_message = "the check for the groups' leaders failed"
 
     def __init__(
         self,
@@ -63,28 +65,16 @@ class GroupWaits:
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
+        super().__init__(clock, logger)
         self._groups = groups
         self._clients = clients
-        self._clock = clock
-        self._logger = logger
         self._notices: dict[str, WaitNotice] = {}
         self._leaders: dict[str, str] = {}
-        self._loop: Deferred[None] | None = None
 
-    def start(self) -> None:
-        self._loop = Deferred.fromCoroutine(self._run()).addErrback(self._on_failure)
-
-    def stop(self) -> None:
-        if self._loop is not None:
-            self._loop.cancel()
-
-    def _on_failure(self, failure: Failure) -> None:
-        if not failure.check(CancelledError):
-            self._logger.failure("the check for the groups' leaders failed", failure)
-
+    @override
     async def _run(self) -> None:
         while True:
-            await pause(self._clock, WAIT_CHECK_SECONDS)
+            await self._pause(WAIT_CHECK_SECONDS)
             groups = list(self._groups())
             for name in sorted(self._notices.keys() - {each.name for each in groups}):
                 self._notices.pop(name).update(None)

@@ -117,7 +117,7 @@ class ProcessHealth:
         return None if self.shard_map is None else self.shard_map.reason()
 
     def minimum_version(self) -> int:
-        """Return the format version that every process is known to need, or 0."""
+        """Return the format version that all processes must support; 0 if unknown."""
         return 0 if self.cluster is None else self.cluster.upgrade.minimum_version
 
     def leader_tasks(self) -> list[LeaderTask]:

@@ -10,11 +10,11 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING
 
-from twisted.internet.defer import CancelledError, Deferred
+from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
-from cartnet.base.timeouts import gather, pause
+from cartnet.base.timeouts import gather
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.shop.api.sender import send
@@ -26,11 +26,11 @@ from cartnet.shop.settings.calls import (
 )
 from cartnet.shop.settings.file_registry import FILE_REPORT_SECONDS
 from cartnet.shop.settings.model import settings_from_file
+from cartnet.supervisor.periodic_check import PeriodicCheck
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
-    from twisted.python.failure import Failure
 
     from cartnet.config.placement import ProcessPlan
     from cartnet.replication.client.group import GroupClient
@@ -38,7 +38,7 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.membership_view import MembershipView
 
 
-class ShopSectionCheck:
+class ShopSectionCheck(PeriodicCheck):
     """Sends this process's ``[shop]`` section to all balancers for comparison.
 
     It stops once the shop's settings have been saved, because they override the
@@ -46,6 +46,8 @@ class ShopSectionCheck:
 
     :ivar differences: how the other processes' sections differ, or None if they don't.
     """
+
+    failure_message = "comparing the [shop] sections failed"
 
     def __init__(
         self,
@@ -56,6 +58,7 @@ class ShopSectionCheck:
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
+        super().__init__(clock, logger)
         self.differences: FileDifferences | None = None
         self._source = plan.configuration.source
         self._report = COMPARE_FILE_SETTINGS.bind(
@@ -66,30 +69,17 @@ class ShopSectionCheck:
         self._membership = membership
         self._balancers = balancers
         self._inventory = inventory
-        self._clock = clock
-        self._logger = logger
-        self._loop: Deferred[None] | None = None
-        self._stopped = False
 
-    def start(self) -> None:
-        self._loop = Deferred.fromCoroutine(self._run())
-        self._loop.addErrback(self._on_failure)
-
-    def stop(self) -> None:
-        self._stopped = True
-        if self._loop is not None:
-            self._loop.cancel()
-
+    @override
     async def _run(self) -> None:
-        while not self._stopped:
+        while True:
             with suppress(ApiError):
                 settings = await send(self._inventory.call, GET_SETTINGS(), resend=True)
                 if settings.version:
                     self.differences = None
                     return
                 await self._compare()
-            if not self._stopped:
-                await pause(self._clock, FILE_REPORT_SECONDS)
+            await self._pause(FILE_REPORT_SECONDS)
 
     async def _ask(self, balancer: str) -> FileDifferences | None:
         transport = partial(self._balancers.call_member, balancer)
@@ -122,10 +112,6 @@ class ShopSectionCheck:
                 " different terms. Give all hosts the same [shop] section and restart"
                 " them, or save the right values on the operator's Settings page",
             )
-
-    def _on_failure(self, failure: Failure) -> None:
-        if not failure.check(CancelledError):
-            self._logger.failure("comparing the [shop] sections failed", failure)
 
 
 def _describe_process(plan: ProcessPlan) -> str:

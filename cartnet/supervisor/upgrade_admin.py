@@ -1,4 +1,4 @@
-"""Finishes an upgrade, and knows whether that is still to do.
+"""Detects an unfinished upgrade, and finishes it.
 
 An upgrade is finished once the shop refuses the processes of every older release. From
 then on, no feature has to wait for them, or leave anything out for their sake.
@@ -9,22 +9,23 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
-from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.defer import Deferred
+from typing_extensions import override
 
 from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
-from cartnet.base.timeouts import pause, with_timeout
+from cartnet.base.timeouts import with_timeout
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.settings.shop_currency import fetch_versions
+from cartnet.supervisor.periodic_check import PeriodicCheck
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
-    from twisted.python.failure import Failure
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.shards.release_gate import ReleaseGate
@@ -48,7 +49,7 @@ def advise_on_upgrade(*, on_postgresql: bool) -> str:
     return f"{step}; a shop under one twistd does that by itself after five minutes"
 
 
-class UpgradeAdmin:
+class UpgradeAdmin(PeriodicCheck):
     """Runs ``finish-upgrade``, at the operator's command or by itself.
 
     :ivar minimum_version: the format version that every process must support, as far as
@@ -56,6 +57,8 @@ class UpgradeAdmin:
     :param runs_every_replica: returns whether this process supervises all replicas. On
         PostgreSQL it never does, because unknown processes may use the database.
     """
+
+    failure_message = "the check for an unfinished upgrade failed"
 
     def __init__(
         self,
@@ -65,30 +68,28 @@ class UpgradeAdmin:
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
+        super().__init__(clock, logger)
         self.minimum_version = 0
         self._gate = gate
         self._inventory = inventory
         self._runs_every_replica = runs_every_replica
-        self._clock = clock
-        self._logger = logger
-        self._first_version: int | None = None
-        self._loop: Deferred[None] | None = None
+        self._version_at_creation: int | None = None
 
     @property
     def is_unfinished(self) -> bool:
         """True if an upgraded shop still accepts older releases, False if unknown."""
-        if self._first_version is None:
+        if self._version_at_creation is None:
             return False
-        return max(self._first_version, self.minimum_version) < versions.NEWEST
+        return max(self._version_at_creation, self.minimum_version) < versions.NEWEST
 
     @property
     def _may_be_unfinished(self) -> bool:
-        return self._first_version is None or self.is_unfinished
+        return self._version_at_creation is None or self.is_unfinished
 
     async def fetch_is_unfinished(self) -> bool:
         """Return :attr:`is_unfinished`, after bringing it up to date."""
         if self._may_be_unfinished:
-            await self._look_up(_LOOKUP_SECONDS_MAX)
+            await self._refresh_versions(_LOOKUP_SECONDS_MAX)
         return self.is_unfinished
 
     async def finish(self) -> None:
@@ -101,32 +102,22 @@ class UpgradeAdmin:
         self.minimum_version = max(self.minimum_version, versions.NEWEST)
         self._logger.info("the upgrade to {release} is finished", release=__version__)
 
-    def start(self) -> None:
-        self._loop = Deferred.fromCoroutine(self._run()).addErrback(self._on_failure)
-
-    def stop(self) -> None:
-        if self._loop is not None:
-            self._loop.cancel()
-
-    def _on_failure(self, failure: Failure) -> None:
-        if not failure.check(CancelledError):
-            self._logger.failure("the check for an unfinished upgrade failed", failure)
-
+    @override
     async def _run(self) -> None:
         while self._may_be_unfinished:
-            await self._look_up(UPGRADE_CHECK_SECONDS)
+            await self._refresh_versions(UPGRADE_CHECK_SECONDS)
             if self.is_unfinished and self._runs_every_replica():
                 with suppress(ApiError):  # The next round tries again.
                     await self._finish_if_quiet()
-            await pause(self._clock, UPGRADE_CHECK_SECONDS)
+            await self._pause(UPGRADE_CHECK_SECONDS)
 
-    async def _look_up(self, seconds: float) -> None:
+    async def _refresh_versions(self, seconds: float) -> None:
         with suppress(ApiError):
             deadline = self._clock.seconds() + seconds
             # PostgreSQL's client ignores the deadline.
             fetching = Deferred.fromCoroutine(fetch_versions(self._inventory, deadline))
             found = await with_timeout(self._clock, seconds, fetching, timed_out)
-            self._first_version = found.version
+            self._version_at_creation = found.version
             # The answer may come from a follower that lags behind.
             self.minimum_version = max(self.minimum_version, found.minimum)
 
