@@ -31,6 +31,7 @@ from cartnet.web.files.sample.handlers import SAMPLE, SampleStatus
 
 _FLAG: Final = {"type": "boolean", "default": False}
 _WORKBOOK: Final = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
+_TABLE_TYPES: Final = ("text/csv", _WORKBOOK, "application/octet-stream")
 _DAY: Final = {"type": "string", "format": "date"}
 _COLUMN: Final = {"type": "string", "description": "a column's title or letter"}
 _CSV_FORMAT: Final[dict[str, dict[str, Any]]] = {
@@ -65,7 +66,7 @@ class FileRoute:
         body.
     :ivar size: the body's size limit, as text for the OpenAPI document.
     :ivar errors: its error codes, apart from those that all such routes have.
-    :ivar right: the right that its handler demands.
+    :ivar right: the right that the manual names. The handler does its own check.
     :ivar description: sentences that follow the summary in the documentation.
     """
 
@@ -210,7 +211,7 @@ FILE_ROUTES: Final = (
                 " import the rest",
             },
         },
-        content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
+        content_types=_TABLE_TYPES,
         size=f"at most {IMPORT_FILE_BYTES_MAX} bytes",
         description="A file with errors fails with `bad_request`, and changes"
         " nothing. A large import takes longer than most proxies wait, so ask for"
@@ -257,7 +258,7 @@ FILE_ROUTES: Final = (
         "Add the redirects in a CSV file or workbook",
         RedirectReport,
         query={"other_sites": {**_FLAG, "description": "allow other sites as targets"}},
-        content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
+        content_types=_TABLE_TYPES,
         size=f"at most {uploads.REDIRECT_FILE_BYTES_MAX} bytes",
         tag="redirects",
         right="settings",
@@ -300,7 +301,7 @@ FILE_ROUTES: Final = (
             "order_column": _COLUMN,
             "tracking_column": _COLUMN,
         },
-        content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
+        content_types=_TABLE_TYPES,
         size=f"at most {uploads.SHIPMENT_FILE_BYTES_MAX} bytes",
         tag="orders",
         right="orders",
@@ -311,6 +312,7 @@ FILE_ROUTES: Final = (
         "get_feed_report",
         "Rebuild the product feed, and list the items that Google would refuse",
         FeedReport,
+        errors=("not_found",),
     ),
     *(
         FileRoute(
@@ -357,7 +359,7 @@ FILE_ROUTES: Final = (
         "Replace the tax table with a WooCommerce, Avalara or Magento file, atomically",
         TaxTableReport,
         query={"check": {**_FLAG, "description": "check the file, without importing"}},
-        content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
+        content_types=_TABLE_TYPES,
         size=f"at most {uploads.TAX_FILE_BYTES_MAX} bytes",
         tag="tax-table",
         right="settings",
@@ -379,39 +381,38 @@ FILE_ROUTES: Final = (
                 " include tax if the shop's prices do",
             },
         },
-        content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
+        content_types=_TABLE_TYPES,
         size=f"at most {uploads.DISCOUNT_FILE_BYTES_MAX} bytes",
         tag="discounts",
         right="settings",
         description="The audit log records one `put_discount` for each new code.",
     ),
-    *(
-        FileRoute(method, SAMPLE, f"{verb}_sample", summary, SampleStatus, query=query)
-        for method, verb, summary, query in (
-            (
-                "get",
-                "count",
-                "Count the sample items, whose ids start with `sample-`",
-                {},
-            ),
-            (
-                "post",
-                "load",
-                "Add the sample items that the shop does not have yet",
-                {
-                    "shop": {
-                        **_FLAG,
-                        "description": "add sample settings and a sale. This also needs"
-                        " the rights `settings` and `orders`",
-                    }
-                },
-            ),
-            (
-                "delete",
-                "remove",
-                "Remove the sample catalogue's items, and end their sale",
-                {},
-            ),
-        )
+    FileRoute(
+        "get",
+        SAMPLE,
+        "count_sample",
+        "Count the sample items, whose ids start with `sample-`",
+        SampleStatus,
+    ),
+    FileRoute(
+        "post",
+        SAMPLE,
+        "load_sample",
+        "Add the sample items that the shop does not have yet",
+        SampleStatus,
+        query={
+            "shop": {
+                **_FLAG,
+                "description": "add sample settings and a sale. This also needs the"
+                " rights `settings` and `orders`",
+            }
+        },
+    ),
+    FileRoute(
+        "delete",
+        SAMPLE,
+        "remove_sample",
+        "Remove the sample catalogue's items, and end their sale",
+        SampleStatus,
     ),
 )
