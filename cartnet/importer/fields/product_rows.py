@@ -118,7 +118,7 @@ class ProductRow(msgspec.Struct):
         return ((header.titles[at], cell) for at, cell in cells if cell)
 
     def numbered(self, role: str, header: Header) -> dict[str, str]:
-        """Return the same cells by the numbers in their titles, which pair columns."""
+        """Return a role's filled cells by their titles' numbers, as in "Option 2"."""
         cells = self.titled(role, header)
         return {re.sub(r"\D", "", title): cell for title, cell in cells}
 
@@ -235,7 +235,7 @@ def _has_one_cell(row: ProductRow, header: Header) -> bool:
     """Return whether a row has only one cell that counts, as a heading does."""
     texts = row.texts
     # A remark beside a heading may stand in an optional column.
-    ignored = () if row.own_id else header.optional - {"name"}
+    ignored = () if row.own_id else header.optional
     if ignored and "price" in texts:
         texts = {role: text for role, text in texts.items() if role not in ignored}
     return _filled_cells(texts) == 1 and not any(

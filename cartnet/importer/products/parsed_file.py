@@ -197,22 +197,32 @@ class ParsedFile:
 
         Each column is listed under a field name that release 0.6.0 knows, unless the
         user's column mapping names a newer field.
+
+        :param used_fallbacks: the columns that have stood in for an empty cell.
         """
-        header, options = table.header, table.options
-        fallbacks = {"tags", *header.alternatives}
-        used = {
-            role: [at for at in found if role not in fallbacks or at in used_fallbacks]
-            for role, found in header.positions.items()
-            if not (options.ignore_tax and FIELD_OF[role] in ("tax", "tax_class"))
-        }
-        columns = (
-            Column(mapped_field(role, options.columns), header.titles[at])
-            for role, positions in used.items()
+        header = _without_unused_columns(table, used_fallbacks)
+        columns = [
+            Column(mapped_field(role, table.options.columns), header.titles[at])
+            for role, positions in header.positions.items()
             for at in positions
-        )
-        left_out = *self.columns_left_out, *replace(header, positions=used).left_out
-        self.columns = tuple(dict.fromkeys((*self.columns, *columns)))
+        ]
+        # Several sheets may have the same columns, which are listed only once.
+        self.columns = tuple(dict.fromkeys([*self.columns, *columns]))
+        left_out = self.columns_left_out + header.left_out
         self.columns_left_out = tuple(dict.fromkeys(left_out))
+
+
+def _without_unused_columns(table: Table, used_fallbacks: set[int]) -> Header:
+    """Return a sheet's header without the recognised columns that had no effect."""
+    used: dict[str, Sequence[int]] = {}
+    for role, positions in table.header.positions.items():
+        if table.options.ignore_tax and FIELD_OF[role] in ("tax", "tax_class"):
+            continue
+        if role == "tags" or role in table.header.alternatives:
+            used[role] = [at for at in positions if at in used_fallbacks]
+        else:
+            used[role] = positions
+    return replace(table.header, positions=used)
 
 
 def _title_of(header: Header, name: str) -> str | None:

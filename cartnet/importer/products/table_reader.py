@@ -46,13 +46,12 @@ if TYPE_CHECKING:
     from sqlite3 import Connection
 
     from cartnet.base.currencies import Currency
+    from cartnet.importer.fields.columns.headers import Header
 
 _ROWS_PER_STEP: Final = 2_000
 _SMALL_RATE: Final = re.compile(r"0\.[0-9]{1,2}")
 _NUMBER: Final = re.compile(r"\d+(\.\d+)?")
 _DIGIT: Final = re.compile(r"\d")
-_LINKED_FIELDS: Final = {"stock": "track_stock", "more_pictures": "pictures"}
-"""The further field of an item that an optional column sets."""
 
 _COPY: Final = Note("Listed more than once, and imported once")
 _INEXACT_COPY: Final = Note(
@@ -162,10 +161,7 @@ class TableReader:
         # Whether a cell of the stock is a number that cannot mean yes or no.
         self._has_quantities = False
         self._invalid_cell_notes: dict[str, Note] = {}
-        # The fields in which two rows may differ, and still be copies of one product.
-        free: set[str] = {FIELD_OF[role] for role in header.optional - {"name"}}
-        free |= {"category", *(_LINKED_FIELDS.get(name, name) for name in free)}
-        self._free_fields = free.intersection(StagedItem.__struct_fields__)
+        self._minor_fields = _find_minor_fields(header)
 
     def steps(self) -> Iterator[float]:
         """Read the table, and yield the fraction that is done after each step.
@@ -333,7 +329,7 @@ class TableReader:
             self._reject_repeat(item_row.id, item, position, first)
         elif item is not None:
             parsed.has_tax_classes |= bool(item.tax_class)
-            parsed.lost_addresses.check(item_row, item.handle, self._header)
+            parsed.lost_addresses.record_if_lost(item_row, item.handle, self._header)
             if item_row.has_only_additions:
                 parsed.only_additions[str(position)] = True
             if (guess := self._prices.amounts.guessed_decimal) and guess[0] is row:
@@ -359,11 +355,11 @@ class TableReader:
             return None
         table, row = self._parsed.table, item_row.row
         original, token, ignored_hash = table.item_at(first)
-        free = {name: getattr(original, name, None) for name in self._free_fields}
+        minor = {name: getattr(original, name, None) for name in self._minor_fields}
         if (
             original is not None
             and token == item_row.token
-            and original == msgspec.structs.replace(item, **free)
+            and original == msgspec.structs.replace(item, **minor)
         ):
             if ignored_hash == row.ignored_hash:
                 return _COPY, first
@@ -447,9 +443,9 @@ class TableReader:
             )
 
     def _drop_optional_cell(self, row: ProductRow, error: InvalidCell) -> bool:
-        """Replace an error with a warning, if its cell is in an optional column."""
+        """Drop an invalid cell with a warning; return False if it is not optional."""
         role = COLUMN_OF.get(error.role, error.role)
-        if role not in self._header.optional - {"name"} or role not in row.texts:
+        if role not in self._header.optional or role not in row.texts:
             return False
         del row.texts[role]
         text = f"Invalid cells in {quoted(self._header.title_of(role))} were left out"
@@ -458,6 +454,16 @@ class TableReader:
         note = Note(f"{text} (for example, {error})", is_warning=True)
         row.notes.append(self._invalid_cell_notes.setdefault(role, note))
         return True
+
+
+def _find_minor_fields(header: Header) -> set[str]:
+    """Return the fields in which two rows may differ, and still be the same product."""
+    fields: set[str] = {"category", *(FIELD_OF[role] for role in header.optional)}
+    if "stock" in fields:
+        fields.add("track_stock")
+    if "more_pictures" in fields:
+        fields.add("pictures")
+    return fields.intersection(StagedItem.__struct_fields__)
 
 
 def _label(row: ProductRow) -> str:

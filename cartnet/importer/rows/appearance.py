@@ -125,9 +125,8 @@ def uncalculated_xlsx_cells(data: bytes, sheet: str) -> dict[int, list[int]]:
         zipfile.ZipFile(io.BytesIO(data)) as parts,
     ):
         for letters, row in _UNCALCULATED_CELL.findall(_sheet_xml(parts, sheet)):
-            found.setdefault(int(row), []).append(
-                column_position(letters.decode()) or 0
-            )
+            column = column_position(letters.decode()) or 0
+            found.setdefault(int(row), []).append(column)
     return found
 
 

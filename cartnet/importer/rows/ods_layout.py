@@ -30,52 +30,53 @@ class OdsLayout:
             self._xml = xml = b""
         tags = list(_TABLE.finditer(xml))
         starts = [*(tag.start() for tag in tags), len(xml)]
-        names = [_own(tag[0].decode(errors="replace")).get("name") for tag in tags]
+        texts = [tag[0].decode(errors="replace") for tag in tags]
+        names = [_tag_attributes(text).get("name") for text in texts]
         self._spans = dict(zip(names, pairwise(starts), strict=True))
         head = xml[: starts[0]].decode(errors="replace")
-        styles = head.split("<style:style ")[1:]
-        self._struck = {_own(s).get("name") for s in styles if _STRIKE.search(s)}
+        struck = filter(_STRIKE.search, head.split("<style:style ")[1:])
+        self._struck_styles = {_tag_attributes(style).get("name") for style in struck}
         self._rows_max = rows_max
 
     def hidden_rows(self, sheet: str) -> Iterator[int]:
         for rows, xml in self._rows(sheet):
-            if _own(xml).get("visibility") in ("collapse", "filter"):
+            if _tag_attributes(xml).get("visibility") in ("collapse", "filter"):
                 yield from rows
 
     def merged_ranges(self, sheet: str) -> Iterator[tuple[tuple[int, int], ...]]:
         """Yield the first and last cell of each range, as Calamine does for .xlsx."""
         for rows, columns, xml in self._cells(sheet, "-spanned="):
-            height, width = (_count(xml, f"{n}-spanned") for n in ("rows", "columns"))
+            height, width = _count(xml, "rows-spanned"), _count(xml, "columns-spanned")
             top, left = rows.start - 1, columns.start
             if height * width > 1:
                 yield (top, left), (top + height - 1, left + width - 1)
 
     def number_formats(self, sheet: str) -> NumberFormats:
-        """Return formats in Excel's notation, which have the units that cells show."""
+        """Return each number's Excel format: ``0%``, or its quoted visible text."""
         formats: NumberFormats = {}
         for rows, columns, xml in self._cells(sheet, ":value="):
-            if "value" in (own := _own(xml)):
+            if "value" in (attributes := _tag_attributes(xml)):
                 shown = re.sub(r'E[-+]\d|"', "", text_of(xml.partition(">")[2]))
-                code = f'"{shown or own.get("currency", "")}"'
-                code = "0%" if own.get("value-type") == "percentage" else code
+                code = f'"{shown or attributes.get("currency", "")}"'
+                code = "0%" if attributes.get("value-type") == "percentage" else code
                 formats |= {(row, at): code for row in rows for at in columns}
         return formats
 
     def struck_rows(self, sheet: str, positions: Sequence[int]) -> Iterator[int]:
-        if not self._struck:
+        if not self._struck_styles:
             return
         columns = _runs(self._split(sheet, _COLUMN), "columns", 0)
         defaults = {
-            at: _own(xml).get("default-cell-style-name", "")
+            at: _tag_attributes(xml).get("default-cell-style-name", "")
             for run, xml in columns
             for at in positions
             if at in run
         }
         for rows, run, xml in self._cells(sheet, "<text:p"):
             for at in (at for at in positions if at in run and "<text:p" in xml):
-                style = _own(xml).get("style-name", defaults.get(at, ""))
+                style = _tag_attributes(xml).get("style-name", defaults.get(at, ""))
                 spans = re.findall(r'text:style-name="([^"]*)"', xml)
-                if self._struck.intersection([style, *spans]):
+                if self._struck_styles.intersection([style, *spans]):
                     yield from rows
 
     def _split(self, sheet: str, tag: re.Pattern[bytes]) -> Iterator[str]:
@@ -113,6 +114,6 @@ def _count(xml: str, name: str) -> int:
     return int(found[1]) if found else 1
 
 
-def _own(xml: str) -> dict[str, str]:
-    """Return the attributes of the tag that a text begins with, or begins in."""
+def _tag_attributes(xml: str) -> dict[str, str]:
+    """Return the attributes of a fragment's first tag, whose name may be cut off."""
     return attributes_of(xml.removeprefix("<").partition("<")[0])

@@ -75,11 +75,8 @@ class OldWorkbook:
         if isinstance(cell.value, str):
             return self._decode(cell.value)
         if cell.ctype == biffh.XL_CELL_ERROR:
-            return (
-                biffh.error_text_from_code.get(cell.value, "#N/A")
-                if with_errors
-                else ""
-            )
+            error = biffh.error_text_from_code.get(cell.value, "#N/A")
+            return error if with_errors else ""
         if cell.ctype == biffh.XL_CELL_BOOLEAN:
             return bool(cell.value)
         if cell.ctype == biffh.XL_CELL_DATE:

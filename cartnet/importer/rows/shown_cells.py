@@ -65,7 +65,7 @@ def shown_rows(
 ) -> Iterator[ShownRow]:
     """Yield a sheet's rows with their errors, number formats and merged cells.
 
-    :param covered: see :func:`fill_merged_cells`.
+    :param covered: selects the columns of a merged cell that get its value.
     """
     formats = sheet.number_formats()
 
@@ -81,10 +81,9 @@ def shown_rows(
             (n, [add_format(cell, formats.get((n, at))) for at, cell in enumerate(row)])
             for n, row in rows
         )
-    filled = fill_merged_cells(
+    return fill_merged_cells(
         rows, sheet.merged_cells(), covered, lambda row: any(c != "" for c in row)
     )
-    return map(ShownRow._make, filled)
 
 
 def fill_merged_cells(
@@ -92,12 +91,13 @@ def fill_merged_cells(
     merged: MergedCells,
     covered: Callable[[range], Sequence[int]],
     is_record: Callable[[Row], bool],
-) -> Iterator[tuple[int, Row, Row]]:
-    """Yield each row's number, its own cells, and its cells with the merged values.
+) -> Iterator[ShownRow]:
+    """Yield the rows, with each merged cell's value copied to the cells it covers.
 
     :param covered: selects the columns of a merged cell that get its value.
     :param is_record: tells by its own cells whether a row takes values from above.
     """
+    # By column, the value of the latest merged cell and the number of its last row.
     spanning: dict[int, tuple[Cell, int]] = {}
     for number, own_cells in rows:
         cells = own_cells
@@ -115,7 +115,7 @@ def fill_merged_cells(
                 cells = [value if at in positions else c for at, c in enumerate(cells)]
             if last > number:
                 spanning |= dict.fromkeys(positions, (value, last))
-        yield number, own_cells, cells
+        yield ShownRow(number, own_cells, cells)
 
 
 def with_unit(cell: Cell, find_unit: Callable[[str], str | None]) -> Cell:

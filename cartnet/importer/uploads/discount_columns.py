@@ -95,8 +95,8 @@ _HARMLESS: Final = re.compile(
     re.IGNORECASE,
 )
 _WOOCOMMERCE_HARMLESS: Final = ("id", "postdate", "postauthor", "usedby")
-_WOOCOMMERCE_LIMITS: Final = (
-    *("usagelimit", "usagelimitperuser", "limitusagetoxitems", "maximumamount"),
+_WOOCOMMERCE_LIMITS: Final = frozenset(
+    {"usagelimit", "usagelimitperuser", "limitusagetoxitems", "maximumamount"}
 )
 """The fields in which WooCommerce writes 0 for no limit."""
 

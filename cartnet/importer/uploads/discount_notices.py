@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Iterator
 from typing import Final
 
@@ -24,26 +25,23 @@ def list_notices(
     """Yield the notices for the ``discounts`` that were made of a file's ``rows``."""
     created = {each.code for each in discounts}
 
-    def list_created(codes: Iterable[str]) -> str:
+    def join_created(codes: Iterable[str]) -> str:
         found = (code for code in map(normalise_code, codes) if code in created)
         return _join(found, _CODES_SHOWN)
 
-    if highest_price is not None and (
-        high := list_created(
-            d.code for d in discounts if (d.amount or 0) > highest_price
-        )
-    ):
+    limit = math.inf if highest_price is None else highest_price
+    if high := join_created(d.code for d in discounts if (d.amount or 0) > limit):
         yield (
             "The amounts of these codes are higher than every price in the shop:"
             f" {high}. If the file counts cents, divide its amounts by 100."
         )
     for kind, texts in remarks.items():
-        listed = ((text, codes, list_created(codes)) for text, codes in texts.items())
-        quotes = [
-            f"{quote(text)} ({names})" if names else quote(text)
-            for text, codes, names in listed
-            if text and (names or not codes)
-        ]
+        quotes = []
+        for text, codes in texts.items():
+            if text and not codes:
+                quotes.append(quote(text))
+            elif text and (names := join_created(codes)):
+                quotes.append(f"{quote(text)} ({names})")
         if quotes and created:
             yield (
                 f"{kind} have no effect, so check that they do not restrict a code:"
@@ -52,7 +50,7 @@ def list_notices(
     unknown = (title for cells in rows for title in cells["unknown"].splitlines())
     if titles := _join(unknown, _TEXTS_SHOWN):
         yield f"Codes with a value in these unknown columns are skipped: {titles}."
-    if vouchers := list_created(cells["code"] for cells in rows if cells["voucher"]):
+    if vouchers := join_created(cells["code"] for cells in rows if cells["voucher"]):
         yield (
             "The file seems to tick off one-time vouchers, so these work once:"
             f" {vouchers}. For more uses, give them a Usage limit."
@@ -62,7 +60,7 @@ def list_notices(
             "Codes that work once per customer start afresh: customers who used one in"
             " the old shop can use it once more."
         )
-    if unlimited := list_created(each.code for each in discounts if each.uses is None):
+    if unlimited := join_created(each.code for each in discounts if each.uses is None):
         yield f"Codes without a usage limit work any number of times: {unlimited}."
 
 

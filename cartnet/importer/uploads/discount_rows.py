@@ -40,7 +40,7 @@ from cartnet.importer.uploads.discount_tables import PLACEHOLDER, Remarks, Table
 from cartnet.importer.uploads.discount_terms import Cells, Skipped
 
 _COUNT: Final = re.compile(r"([0-9]+([.,]00?)?)?")
-_NOT_UNUSED: Final = ("-1", "draft", "archived", "inactive", "unlisted")
+_AMBIGUOUS_NO: Final = ("-1", "draft", "archived", "inactive", "unlisted")
 """Words that mean no in a product's column, but not in the column Used."""
 
 _RENAME_OR_DELETE: Final = (
@@ -88,34 +88,32 @@ def read_rows(data: bytes, remarks: Remarks) -> Iterator[Cells]:
 
 
 def limit_vouchers(rows: list[Cells]) -> None:
-    """Give one use to codes without a limit whose column Used ticks off vouchers.
-
-    It does if it has words, dates or money, or any value under a title such as
-    Redeemed. In a table without limits, it also does if it has empty cells, or only 0
-    and 1. Times used never does, and a code that was used several times is no voucher.
-    """
+    """Limit one-time vouchers to one use, unless the file gives them a limit."""
     tables = defaultdict(list)
     for cells in rows:
         has_value = any(map(cells.get, ("percent", "amount", "value", "free shipping")))
         may_tick = not cells["platform"] and cells["used as"] != "count"
         if "used" in cells and has_value and may_tick:
             tables[cells["table"]].append(cells)
-    for table in tables.values():
-        texts = {cells["used"] for cells in table}
-        marks = {
-            t for t in texts if not (explain_error([t]) or PLACEHOLDER.fullmatch(t))
-        }
-        has_limits = any("usage limit" in cells for cells in table)
-        if (
-            not all(map(_COUNT.fullmatch, marks))
-            or any(map(_has_spent_money, table))
-            or (table[0]["used as"] == "mark" and any(marks))
-            or (not has_limits and ("" in marks or marks == {"0", "1"}))
-        ):
-            for cells in table:
-                is_reused = re.fullmatch(r"[2-9]|[1-9][0-9]+", cells["used"])
-                if not cells.get("usage limit") and not is_reused:
-                    cells["usage limit"] = cells["voucher"] = "1"
+    for table in filter(_ticks_off_vouchers, tables.values()):
+        for cells in table:
+            is_reused = re.fullmatch(r"[2-9]|[1-9][0-9]+", cells["used"])
+            if not cells.get("usage limit") and not is_reused:
+                cells["usage limit"] = cells["voucher"] = "1"
+
+
+def _ticks_off_vouchers(table: list[Cells]) -> bool:
+    """Return whether the column Used marks spent vouchers, instead of counting uses."""
+    texts = {cells["used"] for cells in table}
+    marks = {t for t in texts if not (explain_error([t]) or PLACEHOLDER.fullmatch(t))}
+    has_words_or_dates = not all(map(_COUNT.fullmatch, marks))
+    has_limits = any("usage limit" in cells for cells in table)
+    return (
+        has_words_or_dates
+        or any(map(_has_spent_money, table))
+        or (table[0]["used as"] == "mark" and any(marks))
+        or (not has_limits and ("" in marks or marks == {"0", "1"}))
+    )
 
 
 def _has_spent_money(cells: Cells) -> bool:
@@ -126,7 +124,7 @@ def _has_spent_money(cells: Cells) -> bool:
 
 def check_restrictions(cells: Cells) -> None:
     """Raise ``Skipped`` if a code may have a restriction that would be lost."""
-    if row := cells["strange row"]:
+    if row := cells["unknown titles row"]:
         raise Skipped(f"Row {row} seems to have other titles. Rename or delete them.")
     if error := explain_error(cells.values()):
         raise Skipped(error)
@@ -150,10 +148,10 @@ def check_restrictions(cells: Cells) -> None:
         )
     if "usage limit" not in cells and yes_or_no(cells["used"] or "0") is not False:
         raise Skipped("The code has been used, and the file has no Usage limit.")
-    if not _COUNT.fullmatch(used := cells["used"].lower()):
-        if yes_or_no(used) is not False or used in _NOT_UNUSED:
-            raise Skipped("The code has been used, or its uses are not whole numbers.")
-        cells["used"] = "0"
+    used = cells["used"].lower()
+    says_no = yes_or_no(used) is False and used not in _AMBIGUOUS_NO
+    if not (_COUNT.fullmatch(used) or says_no):
+        raise Skipped("The code has been used, or its uses are not whole numbers.")
     if cells["status"].lower() == "scheduled" and not cells["start"]:
         raise Skipped("The code is scheduled, but has no start.")
     if cells["platform"] == "shopify" and cells["minimum"].isdigit():

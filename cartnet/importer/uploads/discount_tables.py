@@ -37,14 +37,14 @@ from cartnet.importer.uploads.discount_columns import (
 from cartnet.importer.uploads.discount_terms import Cells
 
 Remarks = defaultdict[str, dict[str, list[str]]]
-"""The texts that are not terms, by kind. Each has the codes it belongs to, if known."""
+"""Maps each kind of remark to its texts, and each text to the codes it is about."""
 
 HEADINGS: Final = "Headings and other text"
 PLACEHOLDER: Final = re.compile(r"(?i)[-\u2013?]+|[nk][/.]? ?a\.?|none|unknown|tbd")
 
 _VALUES: Final = ("percent", "amount", "value")
 _WORDS: Final = ("status", "type", "value type")
-_ALIKE: Final = (
+_MERGEABLE: Final = (
     {"start", "end", "last day"},
     {"free shipping", "once per customer", "exclude sale items"},
 )
@@ -70,7 +70,7 @@ class TableReader:
         self._units: dict[int, str] = {}
         self._titles: list[str] = []
         self._columns: list[str] = []
-        self._platform = self._table = self._strange_row = ""
+        self._platform = self._table = self._unknown_titles_row = ""
 
     def read(self) -> Iterator[Cells]:
         """Yield each code's cells."""
@@ -81,19 +81,20 @@ class TableReader:
             cells = shown.own if shown.is_continuation(terms) else shown.cells
             row = [self._to_text(at, cell) for at, cell in enumerate(cells)]
             texts = list(dict.fromkeys(filter(None, row)))
+            if not texts:
+                continue
             follows_gap = number > last_full_row + 1  # An empty row or a heading.
             last_full_row = number if len(texts) > 1 else last_full_row
             # A code may be called COUPON, but then it has a discount.
             may_be_titles = not self._has_discount(own)
             repeats = self._select(own, "code") == self._select(self._titles, "code")
-            if not texts or (
-                (may_be_titles or repeats) and self._read_titles(number, row)
-            ):
+            if (may_be_titles or repeats) and self._begin_table(number, row):
                 continue
             if not self._titles:
                 self._add_remark(HEADINGS, ", ".join(texts))
                 continue
             found = self._to_cells(number, row)
+            self._add_notes(row, found["code"])
             if may_be_titles and self._looks_like_titles(own, follows_gap):
                 self._distrust_columns(number, own)
             is_text = len(texts) == 1 or " " in found["code"] or found["label"]
@@ -101,12 +102,13 @@ class TableReader:
                 self._add_remark(HEADINGS, ", ".join(texts))
             yield found
         if not self._titles:
-            self._add_name()
+            self._add_sheet_name()
 
     def _select_covered(self, merged: range) -> list[int]:
         """Select the first column of a merged cell, and the others of its kind."""
         columns = dict(enumerate(self._columns))
-        alike = next((a for a in _ALIKE if columns.get(merged.start) in a), ())
+        first = columns.get(merged.start)
+        alike = next((kind for kind in _MERGEABLE if first in kind), ())
         return [merged.start, *(at for at in merged[1:] if columns.get(at) in alike)]
 
     def _is_note(self, at: int) -> bool:
@@ -131,8 +133,8 @@ class TableReader:
         ships_free = any(map(yes_or_no, self._select(row, "free shipping")))
         return ships_free or any(map(_is_number, self._select(row, *_VALUES)))
 
-    def _read_titles(self, number: int, row: list[str]) -> bool:
-        """Begin a new table if a row has its titles, and return whether it has."""
+    def _begin_table(self, number: int, row: list[str]) -> bool:
+        """Begin a new table at a row of titles. Return False for any other row."""
         titles = [shorten(title, 60) for title in row]
         if (platform := find_platform(titles)) == "shopify":
             titles = ["code" if each.lower() == "name" else each for each in titles]
@@ -141,7 +143,7 @@ class TableReader:
             return False
         self._titles, self._columns, self._units = titles, columns, {}
         self._platform, self._table = platform, f"{self._sheet.name}:{number}"
-        self._strange_row = ""
+        self._unknown_titles_row = ""
         return True
 
     def _looks_like_titles(self, row: list[str], follows_gap: bool) -> bool:
@@ -155,7 +157,7 @@ class TableReader:
         return (
             follows_gap
             or any(map(_is_title, texts))
-            or any(_are_alike(code, value) for value in values)
+            or any(_are_capitalised_alike(code, value) for value in values)
         )
 
     def _distrust_columns(self, number: int, row: list[str]) -> None:
@@ -182,7 +184,7 @@ class TableReader:
         self._columns = list(map(column_of, self._titles))
         is_alike = code.isupper() == "".join(row).isupper()
         if has_new_title and sum(map(bool, row)) > 2 and is_alike:
-            self._strange_row = str(number)
+            self._unknown_titles_row = str(number)
 
     def _to_cells(self, number: int, row: list[str]) -> Cells:
         # A CSV row may lack its last cells if they are empty, unless it is exported.
@@ -196,18 +198,21 @@ class TableReader:
         is_percentage = cells["percent"] or "%" in cells["value"]
         is_total = _TOTAL.fullmatch(code) and not (is_percentage and code.isupper())
         cells["label"] = code if is_total or _LABEL.fullmatch(code) else ""
-        cells["table"], cells["strange row"] = self._table, self._strange_row
+        cells["table"] = self._table
+        cells["unknown titles row"] = self._unknown_titles_row
         main = (at for at, c in enumerate(self._columns) if c in ("code", *_VALUES))
         is_hidden = self._sheet.is_hidden or number in self._hidden
         if is_hidden or number in self._struck_rows(tuple(main)):
             cells["status"] = "hidden"
-        self._add_name(code)
-        for title, text in titled:
-            if text and NOTE_TITLE.fullmatch(title):
-                self._add_remark(f"Notes in the column {quoted(title)}", text, code)
         return cells
 
-    def _add_name(self, *codes: str) -> None:
+    def _add_notes(self, row: list[str], code: str) -> None:
+        self._add_sheet_name(code)
+        for title, text in zip(self._titles, row, strict=False):
+            if text and NOTE_TITLE.fullmatch(title):
+                self._add_remark(f"Notes in the column {quoted(title)}", text, code)
+
+    def _add_sheet_name(self, *codes: str) -> None:
         if (name := self._sheet.name) and not _DEFAULT_NAME.fullmatch(name):
             self._add_remark("Sheet names", name, *codes)
 
@@ -238,7 +243,7 @@ def _is_title(text: str) -> bool:
     return bool(columns or NOTE_TITLE.fullmatch(text))
 
 
-def _are_alike(code: str, value: str) -> bool:
+def _are_capitalised_alike(code: str, value: str) -> bool:
     """Return whether a row's code and discount are words written as titles would be."""
     if PLACEHOLDER.fullmatch(value) or column_of(value) or yes_or_no(value) is not None:
         return False

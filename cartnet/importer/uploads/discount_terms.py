@@ -28,7 +28,7 @@ These keys are not columns:
 - ``platform``: the shop that exported the code, or nothing for a list.
 - ``table``: a name that tells the tables of a file apart.
 - ``unknown``: a line for each unknown column that has a value.
-- ``strange row``: the number of a row above that may have another table's titles.
+- ``unknown titles row``: the number of a row above that may begin another table.
 - ``label``: the code, if it seems to be the label of a total or a remark instead.
 - ``used as``: ``count`` under a title such as Times used, or ``mark`` under one such as
   Redeemed, where a number may be money. It is empty under Used, which can be either.
@@ -50,7 +50,8 @@ def parse_terms(code: str, cells: Cells, shop: Settings, now: float) -> Discount
     if cells["usage limit"]:
         if not (limit := _parse_count(cells["usage limit"])):
             raise Skipped("The usage limit is 0. For no limit, leave its cell empty.")
-        uses = limit - _parse_count(cells["used"] or "0")
+        used = cells["used"] or "0"
+        uses = limit if yes_or_no(used) is False else limit - _parse_count(used)
         if uses <= 0:
             raise Skipped("The code is used up.")
     columns = "once per customer", "usage limit per user"

@@ -183,12 +183,12 @@ def _find_cells(sheet: Sheet) -> Iterator[_Cells]:
         if row.is_continuation(columns):
             continue
         source, target = (cells[at] if at < len(cells) else "" for at in columns)
-        titled = list(zip(titles, map(str.lower, cells), strict=False))
-        marks = frozenset(titled) & _MARKS
+        titled = list(zip(titles, cells, strict=False))
+        marks = frozenset((title, cell.lower()) for title, cell in titled) & _MARKS
         if number in struck_rows(columns):
             marks |= _DISABLED_MARKS
-        deciding = (cells[at] for at, (t, _) in enumerate(titled) if t in _MARK_TITLES)
-        error = explain_error([source, target, *deciding])
+        mark_cells = (cell for title, cell in titled if title in _MARK_TITLES)
+        error = explain_error([source, target, *mark_cells])
         yield _Cells(number, source, target, marks, error)
 
 

@@ -191,11 +191,13 @@ def _read_tables(
     chosen: tuple[str, ...],
 ) -> Iterator[Parcel]:
     """Yield the parcels, each read by the nearest row of titles above it."""
-    read, struck_rows = _make_reader(titles, positions), cache(sheet.struck_rows)
+    read = _make_reader(titles, positions)
+    struck_rows = cache(sheet.struck_rows)
     for row in rows:
         texts = list(map(_text, row.cells))
         if any(map(_is_title, texts)) and (found := _find_new_table(texts, chosen)):
-            read, positions = _make_reader(texts, found), found
+            positions = found
+            read = _make_reader(texts, positions)
         elif parcel := read(row.number, texts):
             if row.number in struck_rows(positions):
                 parcel.reason = parcel.reason or "The row is struck out."
@@ -219,7 +221,7 @@ def _find_new_table(row: list[str], chosen: tuple[str, ...]) -> tuple[int, int] 
 def _make_reader(
     titles: list[str], positions: tuple[int, int]
 ) -> Callable[[int, list[str]], Parcel | None]:
-    """Return a function that reads a row, given the positions of its main cells."""
+    """Return a row parser, given the positions of the order and tracking number."""
     titles = list(map(_simplify, titles))
     marks = {
         at: found for at, title in enumerate(titles) if (found := find_marks(title))

@@ -41,7 +41,7 @@ TAX_ERRORS_SHOWN_MAX: Final = 100
 """The most bad rows that the report on a file of tax rates lists."""
 
 _EXAMPLES: Final = 5
-_USUAL_COLUMNS: Final = 10
+_RATE_COLUMNS: Final = 10  # As in WooCommerce's files.
 
 _PART_RATES_MAX: Final = 36
 """This many rates fit in one request, whatever their names are."""
@@ -167,13 +167,14 @@ class _RateTable:
 
 def plan_upload(data: bytes, settings: Settings) -> TaxPlan | UnreadableFile:
     """Read a file's visible sheets. Errors are returned, as a child process needs."""
-    table, notices, sheets = _RateTable(), list[str](), []
+    table, sheets = _RateTable(), []
+    notices: list[str] = []
     try:
         for sheet in read_sheets(BytesIO(data), is_title=lambda t: bool(column_of(t))):
             rows = [] if sheet.is_hidden else table.add_sheet(sheet)
             if sheet.name and rows:
                 sheets.append(quoted(sheet.name))
-                notices += _describe_unseen(sheet, rows)
+                notices += _warn_of_hidden_rates(sheet, rows)
             if sheet.encoding_doubt:
                 notices.append("Names may have wrong letters. Save the file as UTF-8.")
     except UnreadableFile as error:
@@ -207,8 +208,8 @@ def plan_upload(data: bytes, settings: Settings) -> TaxPlan | UnreadableFile:
     return TaxPlan(report, len(table.errors), parts)
 
 
-def _describe_unseen(sheet: Sheet, rows: list[int]) -> Iterator[str]:
-    unseen = sheet.struck_rows(range(_USUAL_COLUMNS)).union(sheet.hidden_rows() or ())
+def _warn_of_hidden_rates(sheet: Sheet, rows: list[int]) -> Iterator[str]:
+    unseen = sheet.struck_rows(range(_RATE_COLUMNS)).union(sheet.hidden_rows() or ())
     if found := sorted(unseen.intersection(rows)):
         yield (
             f"The sheet {quoted(sheet.name)} has hidden or struck-out rates, first in"

@@ -160,7 +160,7 @@ class Header:
     @cached_property
     def essential_columns(self) -> set[int]:
         """The indexes of the used columns, without the optional ones."""
-        roles = self.positions.keys() - (self.optional - {"name"})
+        roles = self.positions.keys() - self.optional
         return {at for role in roles for at in self.positions[role]}
 
     @cached_property
@@ -294,7 +294,7 @@ def parse_header(
         is_workbook,
         _variant_names({at: titles[at] for at in variant_columns}),
         "price" in positions and not prices and "price" not in chosen,
-        frozenset(optional.keys() & positions.keys() - chosen.keys()),
+        frozenset(optional.keys() & positions.keys()) - {"name", *chosen},
     )
 
 

@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 
 NAME_LABEL: Final = "name in carts and orders"
 
-_OF_ANY_FILE: Final = {
+_TITLES_IN_ANY_FILE: Final = {
     "preorder_date": "pre ?order date",
     "text label": "personal text|(label of the )?text field",
     "text length": "maximum length",
@@ -51,7 +51,7 @@ _OF_ANY_FILE: Final = {
 }
 """A regular expression for the normalised titles of each role."""
 
-_OF_LISTS: Final = {
+_TITLES_IN_LISTS: Final = {
     "name": NAME_LABEL,
     "stock": "in stock|left to order|expected units",
     "track_stock": "track stock",
@@ -67,7 +67,7 @@ _OF_LISTS: Final = {
     "description_markdown": "description in markdown",
     "is markdown": "format with markdown",
 }
-"""The same for the fields that other platforms export under titles of their own."""
+"""Further title patterns by role, which do not apply to other platforms' exports."""
 
 
 def find_optional_columns(
@@ -83,7 +83,8 @@ def find_optional_columns(
     """
     is_list = platform is PRICE_LIST or platform is CARTNET
     found: dict[str, list[int]] = {}
-    for role, pattern in (_OF_ANY_FILE | (_OF_LISTS if is_list else {})).items():
+    patterns = _TITLES_IN_ANY_FILE | (_TITLES_IN_LISTS if is_list else {})
+    for role, pattern in patterns.items():
         if role in positions or (role != "address" and FIELD_OF[role] in positions):
             continue
         for at, name in unknown.items():

@@ -47,13 +47,13 @@ def _old_address(item: ItemRow, header: Header) -> str:
 
 
 class LostAddresses:
-    """Finds the old addresses that will not lead to their products."""
+    """Collects, by row, the old addresses that will not lead to their products."""
 
     def __init__(self, scratch: Connection) -> None:
         self.by_position = DiskMap[str](scratch, "lost_addresses")
         self._owners = DiskMap[tuple[str, str]](scratch, "handle_owners")
 
-    def check(self, item: ItemRow, handle: str | None, header: Header) -> None:
+    def record_if_lost(self, item: ItemRow, handle: str | None, header: Header) -> None:
         address = _old_address(item, header)
         if not address or path_of(address) == f"/items/{quote(item.id, safe='')}":
             return
@@ -61,8 +61,8 @@ class LostAddresses:
             # Of several products with one handle, only one can be found by it.
             product = item.group or item.id
             is_url = "/" in item.row.text("address")
-            own = product, address if is_url else product
-            first = self._owners.setdefault(handle, own)
-            if first[0] == own[0] or first[1] == own[1]:
+            page = address if is_url else product
+            first_product, first_page = self._owners.setdefault(handle, (product, page))
+            if product == first_product or page == first_page:
                 return
         self.by_position[str(item.row.row)] = address

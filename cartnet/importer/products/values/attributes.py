@@ -70,8 +70,9 @@ def _attributes(row: ProductRow, header: Header) -> Iterator[tuple[str, str]]:
     except (csv.Error, msgspec.MsgspecError, RecursionError):
         fields = []
         row.note("Custom fields were left out, as they are unreadable", is_warning=True)
-    # Themes hide the fields whose names begin with two underscores.
-    yield from ((plain_line(n), plain_line(v)) for n, v in fields if n[:2] != "__")
+    for name, value in fields:
+        if not name.startswith("__"):  # BigCommerce's themes hide such fields.
+            yield plain_line(name), plain_line(value)
     # PrestaShop writes "Name:Value:Position,Name:Value:Position".
     for feature in re.split(r"(?<=\d),(?=[^\d:,][^:,]*:)", row.text("features")):
         name, _, rest = plain_line(feature).partition(":")

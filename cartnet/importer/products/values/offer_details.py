@@ -48,13 +48,13 @@ def offer_fields(row: ProductRow, context: Context) -> dict[str, Any]:
                 reason = f"it must be {expected}, not {quoted(text)}"
                 raise InvalidCell(name, reason) from None
     if day := fields.get("preorder_date"):
-        _check_date(row, day, context.today)
+        _warn_of_doubtful_date(row, day, context.today)
     if text_field := _text_field_from_columns(row, header):
         fields["text_field"] = text_field
     return fields
 
 
-def _check_date(row: ProductRow, day: str, today: date) -> None:
+def _warn_of_doubtful_date(row: ProductRow, day: str, today: date) -> None:
     if is_exported_date(row.text("digest"), day):
         return
     if day < today.isoformat():
@@ -83,7 +83,8 @@ def _text_field_from_columns(row: ProductRow, header: Header) -> TextField | Non
         for number, label in labels.items()
         if "CHOICES" not in kinds.get(number, "").upper() and yes_or_no(label) is None
     ]
-    if sum(yes_or_no(each) is not False for each in labels.values()) > len(usable[:1]):
+    offered = [label for label in labels.values() if yes_or_no(label) is not False]
+    if len(offered) > 1 or (offered and not usable):
         text = (
             "An item can have one personal text with a label, so customers can no"
             " longer enter everything that the file lists for these"
@@ -93,7 +94,7 @@ def _text_field_from_columns(row: ProductRow, header: Header) -> TextField | Non
         return None
     label = labels[usable[0]]
     with suppress(ValueError, msgspec.ValidationError):
-        return _parse_text_field(label)
+        return _parse_text_field(label)  # The cell may be in the export's notation.
     length = row.numbered("text length", header).get(usable[0], "")
     digits = re.fullmatch(r"0*([1-9][0-9]{0,8})([.,]0+)?", length)
     required = yes_or_no(row.numbered("text required", header).get(usable[0], "no"))
