@@ -173,7 +173,7 @@ class LeaderElection:
 
 
 async def list_shut_out(connection: DatabaseConnection) -> tuple[ClientProcess, ...]:
-    """Return the candidates whose writes the database rejects.
+    """Return the running processes whose release is too old to write to the shop.
 
     This misses those that connect through a pooler or to PostgreSQL 13, because they
     show their version only for a moment.

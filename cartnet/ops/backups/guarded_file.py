@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import math
 from typing import IO, TYPE_CHECKING, Final
 
 from typing_extensions import Buffer, override
@@ -14,10 +15,11 @@ _BLOCK_BYTES: Final = 4096
 
 
 class GuardedFile(io.RawIOBase):
-    """Checks for room before each write to an empty file.
+    """Writes to a new file, and discards its contents rather than fill the disk.
 
-    Once the disk has no room, the file is emptied, and further writes are only counted.
-    Call :meth:`DiskRoom.check` before using the file.
+    Running out of room raises no error here. Later writes are counted but not stored,
+    so that the error can say how much space the whole file needs. Call
+    :meth:`DiskRoom.check` after the last write to raise that error.
 
     :param memory_bytes: the size up to which ``file`` is kept in memory.
     """
@@ -27,26 +29,29 @@ class GuardedFile(io.RawIOBase):
         self._room = room
         self._memory_bytes = memory_bytes
         self._position = self._taken_bytes = 0
-        self._is_refused = False
+        self._is_discarded = False
 
     @override
     def write(self, data: Buffer, /) -> int:
         size = memoryview(data).nbytes
         end = self._position + size
         if end > max(self._taken_bytes, self._memory_bytes):
-            self._grow(end + -end % _BLOCK_BYTES)
-        if not self._is_refused:
+            needed_bytes = math.ceil(end / _BLOCK_BYTES) * _BLOCK_BYTES
+            fits = self._room.take(needed_bytes - self._taken_bytes)
+            self._taken_bytes = needed_bytes
+            if not fits and not self._is_discarded:
+                self._discard_contents()
+        if not self._is_discarded:
             self._file.seek(self._position)
             self._file.write(data)
             self._file.flush()  # The next measurement must include these bytes.
         self._position = end
         return size
 
-    def _grow(self, size: int) -> None:
-        if not self._room.take(size - self._taken_bytes) and not self._is_refused:
-            self._is_refused = True
-            self._file.truncate(0)
-        self._taken_bytes = size
+    def _discard_contents(self) -> None:
+        """Free the file's space at once, because the shop may need it."""
+        self._file.truncate(0)
+        self._is_discarded = True
 
     @override
     def tell(self) -> int:

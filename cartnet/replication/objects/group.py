@@ -149,8 +149,8 @@ def read_versions(tables: Tables) -> tuple[int, int]:
 def writers_version(tables: Tables) -> int:
     """Return a format version that every process that writes to the tables supports.
 
-    On PostgreSQL this costs a query until an upgrade is finished, because the cached
-    row would miss that.
+    On PostgreSQL, this costs a query while an upgrade is unfinished, because the cached
+    row would not show that another process has finished it.
     """
     if not tables.is_shared:
         return version(tables)

@@ -48,9 +48,9 @@ class OlderClients:
         if client.speaks >= versions.NEWEST:
             return True
         process = ClientProcess(client.replica, connection.address, client.speaks)
-        # `cartnet backup` shows a call's error, but not a handshake's. So it is
-        # admitted, and its calls are refused.
         if client.speaks < self._minimum_version():
+            # `cartnet backup` shows a call's error, but not a handshake's. So it is
+            # admitted, and its calls are refused.
             if is_backup(client):
                 return True
             self._refused_at[process] = self._clock.seconds()
@@ -81,15 +81,15 @@ class OlderClients:
 
     def list_active(self) -> tuple[ClientProcess, ...]:
         """Return the connected processes, apart from those that have fallen silent."""
-        connected = self._connected.items()
-        return tuple({each: None for c, each in connected if c.is_active and c.client})
+        active = [each for each in self._connected if each.is_active and each.client]
+        return tuple(dict.fromkeys(self._connected[each] for each in active))
 
     def list_refused(self) -> tuple[ClientProcess, ...]:
-        """Return the processes that were refused a moment ago."""
+        """Return the processes that were refused recently, and forget the others."""
         since = self._clock.seconds() - REFUSAL_REMEMBERED_SECONDS
         self._refused_at = {p: at for p, at in self._refused_at.items() if at > since}
         return tuple(self._refused_at)
 
-    def seconds_without(self) -> int:
+    def seconds_without_any(self) -> int:
         """Return for how long the port has been open without any older process."""
         return 0 if self._connected else int(self._clock.seconds() - self._last_left_at)

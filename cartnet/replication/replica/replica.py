@@ -387,7 +387,7 @@ class Replica:
     def versions(self) -> Versions:
         minimum, older = self._storage.minimum_version, self._listener.older_clients
         return Versions(
-            self.version, minimum, older.list_active(), older.seconds_without()
+            self.version, minimum, older.list_active(), older.seconds_without_any()
         )
 
     def require_version(self, version: int) -> Deferred[None]:

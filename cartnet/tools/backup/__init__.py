@@ -27,7 +27,7 @@ The commands and their own checks::
     offsite.py         restores, lists and verifies the backups in a bucket
     own_shop.py        asks the running shop which of those backups are its own
     dropped.py         finds what a restore to an earlier time leaves out
-    dropped_report.py  prints that, by time and by order number
+    dropped_report.py  lists those losses, by time and by order number
     upload.py          the child process that uploads backups to a bucket
     live_shop.py       detects a running shop, which a restore must not replace
     copy.py            cartnet copy

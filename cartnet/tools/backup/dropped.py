@@ -66,7 +66,7 @@ def find_losses(kept: Path, latest: Path, *, is_copy: bool = False) -> set[Loss]
 
     :param kept: the backup that is restored.
     :param latest: a later backup of the same shop, or of a restored copy of it.
-    :param is_copy: whether it is of a copy, which may lack changes that ``kept`` has.
+    :param is_copy: whether ``latest`` is of a copy, which may lack some of ``kept``.
     """
     with open_backup(kept) as old, open_backup(latest) as new:
         return set(_Comparison(old, new, is_copy).find_losses())
@@ -92,9 +92,9 @@ class _Comparison:
     def find_losses(self) -> Iterator[Loss]:
         for group in self._new.contents.groups:
             if group.kind == "shard":
-                yield from self._in_orders(group.name)
-        yield from self._in_unmatched_payments()
-        yield from self._in_stock()
+                yield from self._find_order_losses(group.name)
+        yield from self._find_unmatched_payment_losses()
+        yield from self._find_stock_losses()
         for row in self._added(WithdrawalRow, "withdrawal"):
             source = self._name(row.order_id) if row.order_id else f'"{row.contract}"'
             yield Loss("withdrawal", f"from {source}", row.received_at, row.number)
@@ -108,7 +108,7 @@ class _Comparison:
     def _name(self, order_id: str) -> str:
         return f"order {self._numbers.get(order_id) or '-'} ({order_id})"
 
-    def _in_orders(self, shard: str) -> Iterator[Loss]:
+    def _find_order_losses(self, shard: str) -> Iterator[Loss]:
         # A pending checkout counts as dropped: the restore may refuse or renumber it.
         placed = {r.log_index for r in _rows(self._old, OrderRow, shard) if r.placed_at}
         # A recovered shard may use an event's number again.
@@ -173,7 +173,7 @@ class _Comparison:
         elif event.note:
             yield f'note "{event.note}"'
 
-    def _in_unmatched_payments(self) -> Iterator[Loss]:
+    def _find_unmatched_payment_losses(self) -> Iterator[Loss]:
         key = "order_id", "reference"
         new = set(self._added(UnmatchedPaymentRow, *key, group=INVENTORY))
         for row in self._added(UnmatchedPaymentRow, *key, "status", group=INVENTORY):
@@ -188,7 +188,7 @@ class _Comparison:
             if row.status != "due" or not (row in new or self._is_copy):
                 yield Loss(f"{row.status} payment", text, None, number)
 
-    def _in_stock(self) -> Iterator[Loss]:
+    def _find_stock_losses(self) -> Iterator[Loss]:
         kind, place = "stock change", ""
         if self._is_copy:
             kind, place = "stock difference", " in a restored copy"

@@ -1,4 +1,4 @@
-"""Prints the changes of money and goods that a restore from a bucket leaves out."""
+"""Describes the changes of money and goods that a restore from a bucket leaves out."""
 
 from __future__ import annotations
 
@@ -36,16 +36,15 @@ def describe_losses(losses: set[Loss]) -> list[str]:
             "This restore drops no orders, payments or shipments.",
             "It drops no refunds, cancellations or other changes of orders either.",
         ]
-    ordered = sorted(losses, key=_position)
+    ordered = sorted(losses, key=_sort_key)
     lines = [_summarise(ordered)]
     by_number: dict[int, list[str]] = {}
     for loss in ordered:
         time = "time not recorded"
         if loss.at is not None:
             time = f"{datetime.fromtimestamp(loss.at, UTC):%Y-%m-%d %H:%M:%S} UTC"
-        lines.append(
-            f"  {time:23}  {loss.kind} {one_line(loss.text, _TEXT_CHARACTERS_MAX)}"
-        )
+        text = one_line(loss.text, _TEXT_CHARACTERS_MAX)
+        lines.append(f"  {time:23}  {loss.kind} {text}")
         if loss.number is not None:
             by_number.setdefault(loss.number, []).append(loss.kind)
     if by_number:
@@ -54,7 +53,7 @@ def describe_losses(losses: set[Loss]) -> list[str]:
     return lines
 
 
-def _position(loss: Loss) -> tuple[int, int, int, bool, str]:
+def _sort_key(loss: Loss) -> tuple[int, int, int, bool, str]:
     """Sort by time, and put an order before the changes that came with it."""
     is_change, line = loss.kind != "order", loss.kind + loss.text
     return loss.at or 0, loss.event, loss.number or 0, is_change, line

@@ -19,7 +19,7 @@ class Copier(Clerk):
     """A second clerk, who enters the server's drafts and races against them."""
 
     role = "copier"
-    _bank: str | None = None
+    _bank_token: str | None = None
     """The API token of a program that reports transfers."""
 
     @override
@@ -62,9 +62,9 @@ class Copier(Clerk):
         if entered := await self._enter(quote.response["arguments"]):
             self.tally.reached["an exchange was even"] += quote.response["is_even"]
             if quote.response["is_even"] and self.random.random() < 0.3:
-                await self._undo_half(order, entered)
+                await self._cancel_original(order, entered)
 
-    async def _undo_half(self, original: _Order, free: _Order) -> None:
+    async def _cancel_original(self, original: _Order, free: _Order) -> None:
         """Cancel an exchange's original, and look for the free order's problem."""
         await self._cancel(original)
         paid = (await self.call(NAME, "get_order", {"order": original["id"]})).response
@@ -120,13 +120,13 @@ class Copier(Clerk):
 
     async def _report_transfer(self, order: _Order) -> None:
         """Act as a program that does not know that the order has been replaced."""
-        if self._bank is None:
+        if self._bank_token is None:
             args = {"name": self.new_key(), "rights": ["payments"]}
             created = await self.call(NAME, "create_token", args, key=self.new_key())
             if created.outcome != "ok":
                 return
-            self._bank = created.response["token"]
+            self._bank_token = created.response["token"]
         args = {"order": order["id"], "amount": order["total"], "reference": "late"}
-        done = await self.call(NAME, "confirm_payment", args, session=self._bank)
+        done = await self.call(NAME, "confirm_payment", args, session=self._bank_token)
         if done.outcome == "ok" and (by := done.response["payment"].get("matched_by")):
             self.tally.reached[f"a late payment was matched by its {by}"] += 1

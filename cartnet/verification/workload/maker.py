@@ -26,7 +26,7 @@ class Maker(Clerk):
     def __init__(self, context: ClientContext, profile: LoadProfile) -> None:
         super().__init__(context, profile)
         self._date = self._released_date = ""
-        self.final_list: dict[str, Any] | None = None
+        self.final_preorders: dict[str, Any] | None = None
 
     @override
     async def _enter_order(self) -> None:
@@ -35,7 +35,7 @@ class Maker(Clerk):
             await self.offer()
         elif self.random.random() < 0.2:
             await self.offer()
-            await gather(self.announce() for _ in range(2))
+            await gather(self.announce_delay() for _ in range(2))
         elif self.random.random() < 0.1:
             await self.release_some()
         elif self.random.random() < 0.6:
@@ -51,6 +51,7 @@ class Maker(Clerk):
         return {**super()._draw_order(), "lines": [line]}
 
     async def offer(self) -> None:
+        """Give the item a later pre-order date than it has ever had."""
         day = str(date(2030, 1, 1) + timedelta(next(self._numbers)))
         args = {"item": ITEM, "preorder_date": day, "text_field": {"label": "Name"}}
         key = self.new_key()
@@ -58,7 +59,7 @@ class Maker(Clerk):
         if done.outcome == "ok":
             self._date = day
 
-    async def announce(self) -> None:
+    async def announce_delay(self) -> None:
         args = {"item": ITEM, "note": "The kiln broke."}
         done = await self.call(NAME, "announce_preorder_delay", args)
         if done.outcome == "ok":
@@ -88,11 +89,11 @@ class Maker(Clerk):
                 check = "P11 no batch is released before its arrival"
                 self.tally.require(check, has_arrived, read)
 
-    async def take_stock(self) -> None:
-        """Store the waiting orders in ``final_list``, once the shop is idle."""
+    async def fetch_final_preorders(self) -> None:
+        """Store the waiting orders in ``final_preorders``, once the shop is idle."""
         args = {"item": ITEM}
         listed = await self.call(NAME, "list_preorders", args, keep_retrying=True)
-        self.final_list = listed.response
+        self.final_preorders = listed.response
 
     @override
     async def _random_operation(self, order: dict[str, Any]) -> None:

@@ -262,7 +262,7 @@ class Workload:
 
     def list_preorders(self) -> None:
         if self.maker is not None:
-            self._spawn(self.maker.take_stock())
+            self._spawn(self.maker.fetch_final_preorders())
 
     def sell_out(self) -> None:
         """End a flash sale by making every shopper buy until the stock is gone."""

@@ -48,7 +48,7 @@ def render(text: str, path: str) -> RenderedMarkdown:
     """Render the page at ``path``, which must begin with a heading."""
     parser = MarkdownIt("commonmark", {"html": False}).enable("table")
     tokens = parser.parse(text)
-    sections = _divide(tokens)
+    sections = _anchor_sections(tokens)
     for token in tokens:
         # The content security policy forbids the inline styles of aligned columns.
         if style := token.attrs.pop("style", None):
@@ -62,7 +62,7 @@ def render(text: str, path: str) -> RenderedMarkdown:
     return RenderedMarkdown(html, sections)
 
 
-def _divide(tokens: list[Token]) -> list[Section]:
+def _anchor_sections(tokens: list[Token]) -> list[Section]:
     """Give each heading an anchor, and return the sections."""
     sections: list[Section] = []
     uses: Counter[str] = Counter()

@@ -82,7 +82,7 @@ class DisplayItem(Product, frozen=True):
     variants: int = 1
     sale_period: SalePeriod | None = None  # Only the product feed reads it.
     shown_on: str = ""  # Today's date, which only a pre-order's card has.
-    keep: str = ""  # The parameter `keep` of the link on a card in a filtered list.
+    keep: str = ""  # The options that a list's filters have fixed; see variants.py.
 
     @property
     def heading(self) -> str:

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-import msgspec
-
 from cartnet.base.folding import fold_option
 from cartnet.base.i18n import _
+from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.search.calls import OPTION_FILTERS_MAX, OptionFilter
 from cartnet.shop.search.text import option_key
 from cartnet.web.pages.urls import OPTIONS_SEPARATOR
@@ -52,7 +51,7 @@ class OptionSelection:
         self.error: str | None = None
         requested = query.get("options") if names else None
         for text in requested.split(OPTIONS_SEPARATOR) if requested else ():
-            if not _is_valid(text):
+            if not is_valid(text, OptionFilter):
                 self.error = _("This link has an invalid filter. Please choose again.")
                 continue
             name, value = text.split(":", 1)
@@ -91,11 +90,3 @@ class OptionSelection:
             if boxes:
                 groups[name] = sorted(boxes, key=lambda b: (option_key(b.value), b))
         return groups
-
-
-def _is_valid(text: str) -> bool:
-    try:
-        msgspec.convert(text, OptionFilter)
-    except msgspec.ValidationError:
-        return False
-    return True

@@ -148,9 +148,8 @@ class Templates:
             stock = shown_stock(item.group_stock or item.stock)
             day = today if item.preorder_date else ""
             shown = replace(item, stock=stock, group_stock=None, shown_on=day)
-            return self._card(
-                msgspec.json.encode(shown), currency, language, lazy, level
-            )
+            encoded = msgspec.json.encode(shown)
+            return self._card(encoded, currency, language, lazy, level)
 
         template = self._environment.get_template(page.template)
         values |= {

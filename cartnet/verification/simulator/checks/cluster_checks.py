@@ -208,7 +208,7 @@ class ClusterChecks:
             money.check_stripe(self._cluster.stripe, shards, replayed, self._tally)
         money.check_confirmations(workload.history, shards, replayed["it"], self._tally)
         self._check_ledger_complete(replayed)
-        if workload.maker and (listed := workload.maker.final_list):
+        if workload.maker and (listed := workload.maker.final_preorders):
             preorders.check_list(listed, shards.values(), inventory, self._tally)
         for group in self._cluster.topology.groups:
             self._check_tables(group, replayed[group.name])

@@ -369,11 +369,9 @@ class ShardOrdersModel:
         may_record = is_waiting and has_email and model.changes < APP_CHANGES_MAX
         if may_record and preorder_date not in model.known_dates[item]:
             for name, (own, *others) in model.known_dates.items():
-                kept = [own, *(each for each in others if each < preorder_date)]
-                model.known_dates[name] = [
-                    *(() if name == item else kept),
-                    preorder_date,
-                ]
+                earlier = [each for each in others if each < preorder_date]
+                kept = [] if name == item else [own, *earlier]
+                model.known_dates[name] = [*kept, preorder_date]
             self._record(order, date, "delayed", staff, note)
 
     def finish_restock(self, name: str) -> None:

@@ -35,10 +35,10 @@ class UpgradeFinisher:
         self._tally = tally
         self._record = record
         self._topology = cluster.topology
-        self._outcome: list[object] = []
+        self._has_succeeded = False
 
     def start(self) -> None:
-        Deferred.fromCoroutine(self._finish()).addCallback(self._outcome.append)
+        Deferred.fromCoroutine(self._finish())
 
     async def _finish(self) -> None:
         cluster = self._cluster
@@ -56,10 +56,11 @@ class UpgradeFinisher:
         self._tally.faults["finish-upgrade"] += 1
         for group in self._topology.groups:
             clients[group.name].stop()
+        self._has_succeeded = True
 
     def unfinished(self) -> str | None:
         """Describe the command or the replicas that have not finished, if any."""
-        if not self._outcome:
+        if not self._has_succeeded:
             return "finish-upgrade has not succeeded"
         replicas = self._cluster.replicas
         names = [
