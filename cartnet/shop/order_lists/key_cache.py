@@ -8,12 +8,15 @@ from __future__ import annotations
 
 from bisect import bisect_left, insort
 from functools import partial
+from itertools import islice
 from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 from twisted.internet.defer import DeferredLock
 
 from cartnet.shop.order_lists import calls, queries
+from cartnet.shop.orders.search.interrupted import InterruptedSearches
+from cartnet.shop.orders.search.page_search import COMMIT_SECONDS_MAX
 
 if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
@@ -22,8 +25,8 @@ if TYPE_CHECKING:
 _LISTS_MAX: Final = 4
 _LIST_SECONDS_MAX: Final = 600
 
-_COMMIT_SECONDS_MAX: Final = 60
-"""On PostgreSQL, an event can commit this long after one with a higher number."""
+_RECHECKED_MAX: Final = 1000
+"""A resumed search tests this many matches again, because an erasure has no event."""
 
 
 class KeyCache:
@@ -32,6 +35,7 @@ class KeyCache:
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
         self._lists: dict[calls.OrderKeysArgs, _KeyList] = {}
+        self._searches = InterruptedSearches[_KeyList]()
         dispatcher.serve(calls.LIST_ORDER_KEYS, self._list_keys)
 
     async def _list_keys(
@@ -42,20 +46,27 @@ class KeyCache:
             key: each for key, each in self._lists.items() if now < each.expires_at
         }
         criteria = replace(args, offset=0, limit=1, count=0, stride=1, after=None)
+        new = _KeyList(now + _LIST_SECONDS_MAX)
+        if args.text is not None:
+            # A search is kept only if it runs out of time, because erasing a customer's
+            # data or numbering a document changes its result without an event.
+            with self._searches.resume(criteria, new, now) as keys:
+                return await self._update_and_select(keys, context)
         is_early_page = args.after is None and args.stride == 1
-        if is_early_page and args.text is None and criteria not in lists:
+        if is_early_page and criteria not in lists:
             query = partial(queries.list_keys, args=args)
             return await self._dispatcher.read_linearizable(context, query)
-        keys = lists.pop(criteria, None) or _KeyList(now + _LIST_SECONDS_MAX)
-        # A search is read in slices too. It is not kept, because erasing a customer's
-        # data or numbering a document changes its result without an event.
-        if args.text is None:
-            lists[criteria] = keys
-            if len(lists) > _LISTS_MAX:
-                del lists[next(iter(lists))]
+        keys = lists[criteria] = lists.pop(criteria, new)
+        if len(lists) > _LISTS_MAX:
+            del lists[next(iter(lists))]
+        return await self._update_and_select(keys, context)
+
+    async def _update_and_select(
+        self, keys: _KeyList, context: RequestContext[calls.OrderKeysArgs]
+    ) -> queries.OrderKeys:
         async with keys.lock:
             await keys.update(self._dispatcher, context)
-            return keys.select(args)
+            return keys.select(context.args)
 
 
 class _KeyList:
@@ -83,7 +94,7 @@ class _KeyList:
     ) -> None:
         """Read the keys of the orders that are new, or have had an event."""
         read, args = partial(dispatcher.read_linearizable, context), context.args
-        settled_at = dispatcher.store.now() - _COMMIT_SECONDS_MAX
+        settled_at = dispatcher.store.now() - COMMIT_SECONDS_MAX
         settled, events = await read(
             partial(queries.read_events, settled_at=settled_at, first=self._settled)
         )
@@ -95,8 +106,11 @@ class _KeyList:
         changed = sorted(
             {index for *_, index in events - self._events if index <= scanned}
         )
-        for start in range(0, len(changed), queries.ORDERS_PER_READ):
-            among = changed[start : start + queries.ORDERS_PER_READ]
+        size = queries.ORDERS_PER_READ
+        batches = [changed[at : at + size] for at in range(0, len(changed), size)]
+        if args.text is not None and self._by_order:
+            batches.append(list(islice(self._by_order, _RECHECKED_MAX)))
+        for among in batches:
             keys = await read(partial(queries.read_keys, args=args, among=among))
             self._remove(among)
             self._add(keys)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hmac
+from functools import partial
 from hashlib import sha256
 from typing import TYPE_CHECKING, Protocol
 
@@ -29,8 +30,9 @@ from cartnet.shop.orders.results import (
     PlacedOrder,
     as_placed,
 )
-from cartnet.shop.orders.search import finder
 from cartnet.shop.orders.search.criteria import OrderFilter
+from cartnet.shop.orders.search.interrupted import InterruptedSearches
+from cartnet.shop.orders.search.page_search import PageSearch
 from cartnet.shop.orders.views import for_customer, for_staff
 from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.refunds.commands import MovePayment
@@ -59,6 +61,7 @@ class OrderHandlers:
         """:param coordinator: Restocks cancelled orders."""
         self._dispatcher = dispatcher
         self._coordinator = coordinator
+        self._searches = InterruptedSearches[PageSearch]()
         dispatcher.serve(calls.LIST_ORDERS, self._list_orders)
         dispatcher.serve(calls.GET_ORDER, self._get_order)
         dispatcher.serve(calls.CANCEL_ORDER, self._change_order)
@@ -221,19 +224,11 @@ class OrderHandlers:
         self, context: RequestContext[calls.FindOrders]
     ) -> calls.FoundOrders:
         order_filter = msgspec.convert(context.args, OrderFilter, from_attributes=True)
-
-        page = finder.Page((), order_filter.before, is_partial=True)
-
-        def query(tables: Tables) -> finder.Page:
-            try:
-                return finder.find(tables, order_filter, page)
-            except ValueError:
-                raise ApiError(
-                    "not_found", "There is no such page of orders."
-                ) from None
-
-        while page.is_partial:
-            page = await self._dispatcher.read_linearizable(context, query)
+        dispatcher = self._dispatcher
+        new = PageSearch(order_filter, dispatcher.store.now())
+        now = dispatcher.environment.clock.seconds()
+        with self._searches.resume(order_filter, new, now) as search:
+            page = await search.run(partial(dispatcher.read_linearizable, context))
         return calls.FoundOrders(tuple(map(for_staff, page.orders)), page.next)
 
     async def _list_events(

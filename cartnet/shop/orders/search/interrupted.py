@@ -1,0 +1,44 @@
+"""Keeps the progress of searches that ran out of time, so that retries continue."""
+
+from __future__ import annotations
+
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Final, Generic, TypeVar
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable, Iterator
+
+T = TypeVar("T")
+
+_SEARCHES_MAX: Final = 8
+
+_SEARCH_SECONDS_MAX: Final = 60
+"""This limits how long a search can miss a change that has no order event."""
+
+
+class InterruptedSearches(Generic[T]):
+    """A shard's latest searches whose first attempt failed.
+
+    A search stays here after it has finished, because its caller repeats it until the
+    other shards have finished too.
+    """
+
+    def __init__(self) -> None:
+        self._searches: dict[Hashable, tuple[float, T]] = {}
+
+    @contextmanager
+    def resume(self, criteria: Hashable, new: T, now: float) -> Iterator[T]:
+        """Provide the earlier search, or else ``new``. Keep it if the block fails."""
+        self._searches = {
+            key: (started_at, search)
+            for key, (started_at, search) in self._searches.items()
+            if now < started_at + _SEARCH_SECONDS_MAX
+        }
+        started_at, search = self._searches.get(criteria, (now, new))
+        try:
+            yield search
+        except Exception:
+            self._searches.setdefault(criteria, (started_at, search))
+            if len(self._searches) > _SEARCHES_MAX:
+                del self._searches[next(iter(self._searches))]
+            raise
