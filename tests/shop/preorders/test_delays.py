@@ -47,6 +47,19 @@ def test_mail_has_both_dates_and_the_way_to_a_refund(shop):
     assert shop.holders(order) == ["preorder:vase"]
 
 
+def test_later_mail_has_the_date_that_was_last_announced(shop):
+    shop.put("jug", preorder_date=DATE)
+    order = shop.enter(vase=1, jug=1)
+    announce(shop, LATER)
+    announce(shop, LATEST)
+    shop.staff("correct_order", order=order, contact={"email": "new@example.org"})
+
+    mail = customer_mail(shop.settings, latest(shop, {"id": order}))
+
+    assert mail.text.count("Pre-order: expected on May 7, 2099") == 1
+    assert mail.text.count("Pre-order: originally expected on March 1, 2099") == 1
+
+
 def test_customer_sees_the_new_date_but_not_who_announced_it(shop):
     shop.add("", item="vase")
     order = shop.ask("checkout", shop.ann, contact={"email": "a@example.org"})["id"]

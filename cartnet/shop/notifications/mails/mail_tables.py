@@ -72,19 +72,33 @@ def unrefunded_lines(order: Order, mail: MailContext) -> list[str]:
 def _notes(order: Order, line: ShownLine, mail: MailContext) -> Iterator[str]:
     """Yield the date of a pre-order that is still awaited, and the personal texts."""
     if line.preorder_date and line.waiting and order.status != "cancelled":
-        if line.preorder_date < mail.today:
+        announced = _announced_date(order, line)
+        expected = announced or line.preorder_date
+        if expected < mail.today:
             text = _("Pre-order: delayed, was expected on %(date)s")
-        elif mail.is_first:
+        elif announced or mail.is_first:
             text = _("Pre-order: expected on %(date)s")
         else:  # The owner may have changed the item's date since.
             text = _("Pre-order: originally expected on %(date)s")
-        yield text % {"date": format_date(date.fromisoformat(line.preorder_date))}
+        yield text % {"date": format_date(date.fromisoformat(expected))}
     if line.texts and not mail.with_texts:
         yield _("Your personal text is saved with the order.")
     for each in line.texts if mail.with_texts else ():
         note = _("Personal text: %(text)s") % {"text": isolate_bidi(each.text)}
         is_for_all = each.quantity == line.quantity
         yield note if is_for_all else f"{each.quantity} \N{MULTIPLICATION SIGN} {note}"
+
+
+def _announced_date(order: Order, line: ShownLine) -> str | None:
+    """Return the date that was last announced for a delayed line.
+
+    Return None in the announcement itself, whose table shows the original date.
+    """
+    changes = order.changes or ()
+    delays = [each for each in changes if each.item == line.item and each.preorder_date]
+    if not delays or delays[-1] is changes[-1]:
+        return None
+    return delays[-1].preorder_date
 
 
 def refund_rows(order: Order, refund: Refund, currency: Currency) -> list[Row]:
