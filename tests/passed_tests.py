@@ -40,12 +40,16 @@ class PassedTests:
         self._not_passed: set[str] = set()
         self._passed_with_shared_fixtures: list[str] = []
         self._shared_fixtures_passed = True
+        self._ends_shared_fixture = False
 
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
         passed = set(self._path.read_text("utf-8").splitlines())
         deselected = [item for item in items if item.nodeid in passed]
         items[:] = [item for item in items if item.nodeid not in passed]
         self._config.hook.pytest_deselected(items=deselected)
+
+    def pytest_fixture_post_finalizer(self, fixturedef: pytest.FixtureDef) -> None:
+        self._ends_shared_fixture |= fixturedef.scope in SHARED_SCOPES
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(
@@ -54,6 +58,8 @@ class PassedTests:
         report = yield
         fixtures = item._fixtureinfo.name2fixturedefs.values()
         report.shares_fixture = any(e[-1].scope in SHARED_SCOPES for e in fixtures)
+        report.ends_shared_fixture = self._ends_shared_fixture
+        self._ends_shared_fixture = False
         return report
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
@@ -61,7 +67,8 @@ class PassedTests:
             return  # xdist's controller gets the same report.
         if not report.passed:
             self._not_passed.add(report.nodeid)
-            if report.when not in ("setup", "call"):  # A teardown, or a worker's crash.
+            # The report of a worker's crash lacks the attribute.
+            if getattr(report, "ends_shared_fixture", True):
                 self._shared_fixtures_passed = False
         if report.when == "teardown" and report.nodeid not in self._not_passed:
             if report.shares_fixture:

@@ -31,6 +31,12 @@ def test_{name}():
     assert not os.path.exists("{name}.fails")
 """
 
+OWN_FIXTURE = """
+@pytest.fixture(autouse=True)
+def own(request):
+    yield
+    assert not os.path.exists(request.node.name + ".fails")
+"""
 SHARED_FIXTURE = """
 import os, pytest
 @pytest.fixture(scope="module", autouse=True)
@@ -328,6 +334,18 @@ def test_tests_are_repeated_if_their_shared_fixture_failed(
     failure.unlink()
 
     assert repository.full("--resume", "second") == (0, repeated)
+
+
+@pytest.mark.full
+def test_a_failed_teardown_of_one_test_repeats_only_that_test(repository):
+    tests = "".join(LOGGED_TEST.format(name=name) for name in "defghijkl")
+    source = SHARED_FIXTURE + OWN_FIXTURE + tests
+    repository.write("tests/second/test_shared.py", source)
+    failure = repository.write("test_d.fails", "")
+    assert repository.full("second") == (1, "cdefghijkl")
+    failure.unlink()
+
+    assert repository.full("--resume", "second") == (0, "d")
 
 
 @pytest.mark.full
