@@ -21,7 +21,6 @@ from cartnet.shop.search.patterns import BOUNDARY, word_expression
 from cartnet.shop.search.schema import (
     INDEXES,
     TABLES,
-    TEXT_VERSION,
     UPGRADES,
     IndexDamaged,
     read_state,
@@ -113,7 +112,7 @@ class DatabaseIndex:
                     run_all([each.format_map(_TYPES) for each in statements], sql)
             # The catalogue is never replaced without the index, because both are in the
             # same database.
-            return read_state(sql).row_format != (TEXT_VERSION, True, True)
+            return read_state(sql).has_older_rows
 
         return await self.write(prepare)
 

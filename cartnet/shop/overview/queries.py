@@ -13,7 +13,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.orders.responses import decode_entry, stored_currency
-from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE, find_held, on_hold_sql
+from cartnet.shop.orders.search.conditions import (
+    HAS_REFUND_DUE,
+    build_held_query,
+    on_hold_sql,
+)
 from cartnet.shop.orders.statuses import IS_TEST_PAYMENT
 from cartnet.shop.orders.tables import PAYMENT_METHOD, OrderRow
 from cartnet.shop.overview.results import OrderListCounts, SalesPart, Subtotal
@@ -81,7 +85,7 @@ def count_orders(tables: Tables) -> OrderListCounts:
         )
         return int(tables.cursor.fetchone()[0])
 
-    held = find_held(tables)
+    held = build_held_query(tables)
     has_packed_index = group.version(tables) >= versions.V11
     return OrderListCounts(
         to_pack=count(f"{_TO_PACK} AND log_index NOT IN ({held})"),

@@ -173,6 +173,12 @@ class State(msgspec.Struct):
         """The fields that tell whether an older release has written rows."""
         return self.text_version, self.has_reductions, self.has_options
 
+    @property
+    def has_older_rows(self) -> bool:
+        """Whether an older release has written rows that no pass is correcting."""
+        is_current = self.text_version == TEXT_VERSION
+        return not (is_current and self.has_reductions and self.has_options)
+
 
 class IndexDamaged(Exception):
     """The index is damaged, missing or not this catalogue's, and must be rebuilt."""

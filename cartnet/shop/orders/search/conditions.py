@@ -91,9 +91,9 @@ def sql_conditions(
     is_to_pack = (criteria.status, criteria.delivery) == ("placed", "open")
     if is_to_pack and not criteria.on_hold:
         # This search lists the orders to pack, so leave out those on hold.
-        conditions.append(f"log_index NOT IN ({find_held(tables)})")
+        conditions.append(f"log_index NOT IN ({build_held_query(tables)})")
     if criteria.on_hold:
-        conditions.append(on_hold_sql(find_held(tables)))
+        conditions.append(on_hold_sql(build_held_query(tables)))
     if criteria.user is not None:
         conditions.append("username = ?")
         values.append(criteria.user)
@@ -135,14 +135,14 @@ def sql_conditions(
     return conditions, values
 
 
-def find_held(tables: Tables) -> str:
+def build_held_query(tables: Tables) -> str:
     """Return an SQL query for the orders that are on hold for any reason."""
     free = f"SELECT log_index FROM orders WHERE {exchanges.held_sql(tables)}"  # noqa: S608 (only integers)
     return f"{held_orders(group.version(tables))} UNION ALL {free}"
 
 
 def on_hold_sql(held: str) -> str:
-    """Return the SQL condition for the unshipped orders among :func:`find_held`'s."""
+    """Return the SQL condition for the unshipped orders that ``held`` selects."""
     return f"{_IS_UNSHIPPED} AND log_index IN ({held})"
 
 

@@ -160,6 +160,7 @@ function copiesNotice(/** @type {Api.ListedCopy[]} */ copies) {
   return warningNotice("This order has been copied before", "Check that you need another.", list);
 }
 
+/** Parse the lines that a link gives as JSON. */
 function parseLines(/** @type {string} */ text) {
   try {
     /** @type {any[]} */
@@ -167,7 +168,9 @@ function parseLines(/** @type {string} */ text) {
     const hasUnits = (/** @type {any} */ entry, /** @type {string} */ name) =>
       typeof entry[name] === "string" && Number.isInteger(entry.quantity);
     const texts = lines.flatMap((line) => line.texts?.map(Object) ?? []);
-    if (lines.every((line) => hasUnits(line, "item")) && texts.every((t) => hasUnits(t, "text")))
+    const areLinesValid = lines.every((line) => hasUnits(line, "item"));
+    const areTextsValid = texts.every((each) => hasUnits(each, "text"));
+    if (areLinesValid && areTextsValid)
       return lines.map(({ item, quantity, texts }) => ({ item, quantity, texts }));
   } catch {
     // The error below covers this case too.

@@ -29,11 +29,11 @@ import {
   buyerUrl,
   customerUrl,
   displayName,
-  followedId,
   hadServerError,
   isGuest,
   mayNotBeOwed,
   orderName,
+  originalId,
   PAID_BY,
   paymentBadge,
   refundLabel,
@@ -621,6 +621,6 @@ export function card(name, title, ...children) {
 
 /** Follow a replacement or an exchange back to the first order, and resolve to the ids on the way. */
 async function findEarlierIds(order) {
-  const id = followedId(order);
+  const id = originalId(order);
   return id ? [id, ...(await findEarlierIds(await getOrder(id)))] : [];
 }

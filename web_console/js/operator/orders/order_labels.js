@@ -168,13 +168,13 @@ function disputeBadge(order) {
 }
 
 /** Return the id of the order that an order replaces, or is an exchange for, if there is one. */
-export function followedId({ staff_entry: entry }) {
+export function originalId({ staff_entry: entry }) {
   return entry?.replaces || entry?.returned ? entry.copied_from : undefined;
 }
 
 /** Return whether a purchase is withdrawn. The customer may know only its first order's number. */
 export function isWithdrawn(order, withdrawn) {
-  const followed = followedId(order);
+  const followed = originalId(order);
   return withdrawn.has(order.id) || (followed !== undefined && withdrawn.has(followed));
 }
 
@@ -225,7 +225,7 @@ export function listOrders(orders) {
 function refundBadge(order) {
   const { status, total, refunds = [] } = order;
   const isOwed = refunds.length > 0 ? refunds.some((r) => isToBePaid(order, r)) : owesRefund(order);
-  if (isOwed) return badge(doubtfulMatch(order) ? "Check payment" : "Refund due", "bad");
+  if (isOwed) return badge(doubtfulMatchNumber(order) ? "Check payment" : "Refund due", "bad");
   if (order.refunding) return badge("Refund pending");
   const held = refunds.find((r) => r.status === "due" || isStuck(r));
   if (held) return badge(...refundLabel(order, held));
@@ -249,7 +249,7 @@ export function mayNotBeOwed(order, refund) {
 }
 
 /** Return the number of the order that may have this order's payment, until staff have decided. */
-export function doubtfulMatch({ payment }) {
+export function doubtfulMatchNumber({ payment }) {
   return payment?.matched_by === "amount" && payment.refund === "due" && payment.matched_order;
 }
 

@@ -3,7 +3,7 @@
 import { h, icon } from "../../lib/dom.js";
 import { formatIsoDate, formatMoney } from "../../lib/format.js";
 import { warningNotice } from "../widgets/error_notice.js";
-import { doubtfulMatch, isPreorderHold, mayNotBeOwed } from "./order_labels.js";
+import { doubtfulMatchNumber, isPreorderHold, mayNotBeOwed } from "./order_labels.js";
 
 /** Create the notices about an order's payment that staff must see before they act. */
 export function paymentNotices(order, shop) {
@@ -71,7 +71,7 @@ function notOwedNotice(order) {
 }
 
 function doublePaymentNotice(order) {
-  const number = doubtfulMatch(order);
+  const number = doubtfulMatchNumber(order);
   return (
     number &&
     warningNotice(

@@ -29,7 +29,7 @@ import {
 import {
   awaitedLine,
   awaitsPaymentOnDelivery,
-  doubtfulMatch,
+  doubtfulMatchNumber,
   hadServerError,
   handOverWarnings,
   isBlocked,
@@ -71,7 +71,7 @@ const PAYMENT_STEPS = [
 export function mainSteps(order, account) {
   const [arrival, ...laterArrivals] = account.hasPermission("catalogue") ? arrivalSteps(order) : [];
   const awaited = bindSteps([...awaitedSteps(order), arrival], order, account);
-  if (awaited.length > 0 && !isDisputed(order) && !doubtfulMatch(order))
+  if (awaited.length > 0 && !isDisputed(order) && !doubtfulMatchNumber(order))
     awaited[0].className = "primary";
   const others = bindSteps([...laterArrivals, ...otherSteps(order)], order, account).filter(
     ({ name }) => !awaited.some((step) => step.name === name),
@@ -514,7 +514,7 @@ function confirmPayment(order, done) {
 function movePayment(order, done) {
   const missing = "Enter the number of the new order.";
   const field = integerField("to", "New order's number", { min: 1, max: 10 ** 15, missing });
-  const match = doubtfulMatch(order);
+  const match = doubtfulMatchNumber(order);
   if (match) field.input.value = String(match);
   openFormDialog({
     title: `Move the payment of order ${orderName(order)}`,
