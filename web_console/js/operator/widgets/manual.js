@@ -5,7 +5,7 @@ import { h } from "../../lib/dom.js";
 
 const MANUAL_PATH = "/operator/manual/";
 
-/** Matches a citation in a message of the server: "docs/PAGE.md" or "`HEADING` in docs/PAGE.md". */
+/** Matches a citation in a message of the server: "PATH" or "`HEADING` in PATH", under docs/. */
 const CITATION = /(?:`([^`]+)` in )?docs\/([\w/-]+)\.md/;
 
 /**
