@@ -191,7 +191,7 @@ def _parse_row(header: Header, number: int, cells: Row) -> ProductRow:
     texts: dict[str, str] = {}
     lists: dict[str, list[str]] = {}
     for role, positions in header.positions.items():
-        if role in LIST_ROLES:
+        if role in LIST_ROLES or (role == "option" and header.joins_options):
             lists[role] = [
                 cell_text(cells[at], exact) if at < length else "" for at in positions
             ]
@@ -202,6 +202,8 @@ def _parse_row(header: Header, number: int, cells: Row) -> ProductRow:
                 texts[role] = text = "" if cell == "" else cell_text(cell, exact)
                 if text:
                     break
+    if header.joins_options:
+        texts["option"] = " / ".join(filter(None, lists["option"]))
     if exact and texts.get("tax") and str(cells[header.positions["tax"][0]])[0] == "'":
         texts["tax"] += "%"  # An exported 0.25 is no fraction that stands for 25 %.
     if header.digest_column is not None and header.digest_column < length:
@@ -241,7 +243,8 @@ def _has_one_cell(row: ProductRow, header: Header) -> bool:
     return _filled_cells(texts) == 1 and not any(
         any(found)
         for role, found in row.lists.items()
-        if role not in ignored and (role != "name_suffix" or texts.get("price"))
+        if role not in (*ignored, "option")
+        and (role != "name_suffix" or texts.get("price"))
     )
 
 

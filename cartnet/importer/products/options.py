@@ -60,6 +60,19 @@ def platform_options(row: ProductRow, header: Header) -> list[Option]:
     return [option for option in options if option.value]
 
 
+def chosen_options(row: ProductRow, header: Header) -> list[Option]:
+    """Return the options in a row's several ``option`` columns, named by their titles.
+
+    The list is empty if an option would have no name, because its column has no title
+    or it comes from one of several price columns.
+    """
+    columns = header.positions.get("option", ())
+    if header.variants or not header.untitled.isdisjoint(columns):
+        return []
+    cells = row.titled("option", header)
+    return [Option(one_line(title), one_line(cell)) for title, cell in cells]
+
+
 def has_open_option(row: ProductRow) -> bool:
     """Return whether a row names an option, but gives it no value."""
     names, values = row.lists.get("option name", ()), row.lists.get("option value", ())

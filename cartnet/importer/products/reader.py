@@ -42,9 +42,13 @@ _NUMBERED: Final = Note(
     " nothing else tells them apart. Remove any duplicates, or give them SKUs",
     is_warning=True,
 )
+_CHOOSE_OPTIONS: Final = (
+    'If they are variants, choose each column in which they differ as "Size or colour"'
+    " (on the command line, --columns option=Size+Colour)."
+)
 _SAME_NAME: Final = Note(
-    "Several products have the same name, and are imported separately. If a column such"
-    " as a size or a pack tells them apart, add it to the name",
+    "Several products have the same name, and are imported separately."
+    f" {_CHOOSE_OPTIONS} Otherwise, add such a column to the name",
     is_warning=True,
     option=("columns", "name_suffix=TITLE"),
 )
@@ -54,8 +58,9 @@ _SAME_NAME_WITHOUT_SKU: Final = _SAME_NAME._replace(
 )
 _SEPARATED: Final = Note(
     "These rows are not all variants of one product, because their brands differ or a"
-    " size or colour occurs twice. Unless you tell them apart, such as by putting their"
-    " headings before their names, they are imported as separate products",
+    f" size or colour occurs twice. {_CHOOSE_OPTIONS} Unless you tell them apart, in"
+    " this way or by putting their headings before their names, they are imported as"
+    " separate products",
     is_warning=True,
 )
 _MEANINGS: Final = {

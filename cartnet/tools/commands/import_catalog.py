@@ -84,7 +84,8 @@ def add_parser(commands: Subparsers) -> None:
         metavar="NAMES",
         help="the title or the letter of the column that holds each item field, such"
         " as name=Titel,price=C; leave the column empty, as in stock=, to skip"
-        " that field; name_suffix=B+C appends columns to the name, and price=C+D"
+        " that field; name_suffix=B+C appends columns to the name, option=Size+Colour"
+        " makes variants with these named options, and price=C+D"
         " makes one variant for each price column; give the option once, or once"
         " for each --sheet",
     )

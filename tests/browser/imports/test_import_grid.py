@@ -141,6 +141,28 @@ def test_several_columns_are_added_to_the_name(browsers, shop):
     expect(field(page, "C")).to_have_value("name_suffix")
 
 
+def test_size_and_colour_columns_give_variants(browsers, shop):
+    page = open_page(browsers, shop, "import")
+    products = page.get_by_role("table", name="Products in the file")
+    advice = page.get_by_text('as "Size or colour"')
+    content = b"SKU,Name,Size,Colour,Price\nt-s,Top,S,Blue,9.50\nt-m,Top,M,Blue,9.50\n"
+
+    choose_file(page, "clothes.csv", content)
+    expect(advice).to_be_visible()
+    field(page, "D").select_option(label="Size or colour")
+    field(page, "C").select_option(label="Size or colour")
+    expect(products).to_contain_text("Top - M / Blue")
+    expect(advice).to_have_count(0)
+
+    page.reload()
+    choose_file(page, "clothes-2.csv", content)
+    expect(page.get_by_text("Size or colour: C + D")).to_be_visible()
+    field(page, "C").select_option("")
+    expect(products).to_contain_text("Top - Blue")
+    field(page, "D").select_option("")
+    expect(products).not_to_contain_text("Blue")
+
+
 def test_sheets_with_the_same_titles_can_have_different_columns(browsers, shop):
     page = open_page(browsers, shop, "import")
     products = page.get_by_role("table", name="Products in the file")

@@ -47,12 +47,12 @@ def locate_columns(
 ) -> list[int] | None:
     """Return the positions of the columns that the user chose for a field, or None.
 
-    ``name_suffix`` and a price list's ``price`` can have several columns, as in
-    ``Size+D``.
+    ``name_suffix``, ``option`` and a price list's ``price`` can have several columns,
+    as in ``Size+D``.
     """
     whole = _locate_column(reference, title_rows, width)
     is_list_price = name == "price" and platform is PRICE_LIST
-    if whole is not None or not (name == "name_suffix" or is_list_price):
+    if whole is not None or not (name in ("name_suffix", "option") or is_list_price):
         return whole
     positions: list[int] = []
     for part in reference.split("+"):

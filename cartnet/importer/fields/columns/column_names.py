@@ -91,7 +91,8 @@ overlong name, description, category or option is shortened.
 :column handle: The product's name in the old shop's addresses. Rows with the same
     handle are variants of one product if they have an ``option``. A row without a name
     gets the name of the first row with its handle.
-:column option: A variant's label, such as ``M / Blue``.
+:column option: A variant's label, such as ``M / Blue``. If you choose several columns,
+    as in ``option=Size+Colour``, each also becomes an option named after its title.
 :column options: A variant's named options, such as ``Size: M | Colour: Blue``. A
     backslash escapes a colon, a bar or a backslash.
 :column variant_position: A variant's place in its product. Without it, a new product's

@@ -87,6 +87,7 @@ class Header:
     :ivar variants: a variant name for each price column, if the user has chosen several
         price columns, such as one for each size.
     :ivar has_only_sale_prices: whether a column of sale prices has the role ``price``.
+    :ivar joins_options: whether the user has chosen several columns for ``option``.
     :ivar optional: the roles whose invalid cells are left out. See ``labels.py``.
     """
 
@@ -103,6 +104,7 @@ class Header:
     is_workbook: bool
     variants: tuple[str, ...]
     has_only_sale_prices: bool
+    joins_options: bool
     optional: frozenset[str]
 
     @property
@@ -169,6 +171,8 @@ class Header:
         reads_all = {*LIST_ROLES, "price"} if self.variants else {*LIST_ROLES}
         if self.platform.categories.adds_further:
             reads_all.add("category")
+        if self.joins_options:
+            reads_all.add("option")
         found = self.positions.items()
         return {role: at for role, at in found if len(at) > 1 and role not in reads_all}
 
@@ -294,6 +298,7 @@ def parse_header(
         is_workbook,
         _variant_names({at: titles[at] for at in variant_columns}),
         "price" in positions and not prices and "price" not in chosen,
+        len(chosen.get("option", ())) > 1,
         frozenset(optional.keys() & positions.keys()) - {"name", *chosen},
     )
 

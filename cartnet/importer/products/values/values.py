@@ -15,7 +15,7 @@ from cartnet.base.limits import (
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.products.errors import InvalidCell
-from cartnet.importer.products.options import parse_options
+from cartnet.importer.products.options import chosen_options, parse_options
 from cartnet.importer.products.values.addresses import read_handle
 from cartnet.importer.products.values.categories import (
     main_levels,
@@ -152,11 +152,12 @@ def _options(item: ItemRow, header: Header) -> dict[str, str] | None:
         except ValueError as error:
             raise InvalidCell("options", str(error)) from None
         return options if options or header.is_own_export else None
+    pairs = item.options or chosen_options(item.row, header)
     options = {
         shorten(name, LABEL_CHARACTERS_MAX): shorten(value, LABEL_CHARACTERS_MAX)
-        for name, value in item.options
+        for name, value in pairs
     }
-    if not item.label or "" in options or len(options) < len(item.options):
+    if not item.label or "" in options or len(options) < len(pairs):
         return None
     if len(options) > ITEM_OPTIONS_MAX:
         item.row.note(

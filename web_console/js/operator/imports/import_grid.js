@@ -44,6 +44,7 @@ const FIELD_LABELS = {
 
 const HINT = "Choose above each column what it contains.";
 const HINTS = {
+  option: "You can choose several columns, such as one for the size and one for the colour.",
   name_suffix: "Columns are added to the name in the order in which you choose them.",
   [VARIANT_PRICE]: "Each column of prices gives a variant, which is named after its title.",
 };

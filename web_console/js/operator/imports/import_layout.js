@@ -23,7 +23,7 @@ export class ImportLayout {
   /**
    * By sheet name: `{ chosen, headerRow, omitRows, corrections, columns }`. `columns` has the
    * position of each field's column, or null if the field is not imported. `name_suffix` has a
-   * list of positions, and so has `price` if the prices are those of variants.
+   * list of positions. So may `option`, and so has `price` if the prices are those of variants.
    * `ownColumns` lists the columns that were chosen on this sheet, and not on a similar one.
    * `headerFrom` names the sheet on which the header row was chosen.
    * The map is empty until the first choice.
@@ -154,7 +154,8 @@ export class ImportLayout {
     const at = other.hidden ? null : matchingColumn(source, position, other);
     // What the owner has chosen on the other sheet itself stays as it is.
     const { columns, ownColumns = [] } = this.#edit(other);
-    return ownColumns.includes(at) || ownColumns.includes(columns[field]) ? null : at;
+    const current = field === "option" ? [columns.option].flat() : [columns[field]];
+    return [at, ...current].some((each) => ownColumns.includes(each)) ? null : at;
   }
 
   /** Return the positions of a field's columns, in the order in which they are read. */
@@ -239,6 +240,8 @@ function assign(columns, fields, position, field) {
   const price = columns.price === undefined ? fields.indexOf("price") : columns.price;
   const prices = [price].flat().filter((at) => at !== null && at >= 0 && at !== position);
   if (Array.isArray(price)) columns.price = prices.length ? prices : null;
+  const options = [columns.option ?? []].flat().filter((at) => at !== position);
+  if (Array.isArray(columns.option)) columns.option = options.length > 1 ? options : options[0];
   const chosen = Object.keys(columns).find((name) => columns[name] === position);
   const former = chosen ?? fields[position];
   if (chosen) delete columns[chosen];
@@ -249,6 +252,8 @@ function assign(columns, fields, position, field) {
   if (field === "name_suffix") return;
   if (field === VARIANT_PRICE) {
     columns.price = [...prices, position].sort((a, b) => a - b);
+  } else if (field === "option" && options.length) {
+    columns.option = [...options, position].sort((a, b) => a - b);
   } else if (field) {
     columns[field] = position;
   } else if (former && former !== "name_suffix") {
