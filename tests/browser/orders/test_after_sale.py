@@ -545,6 +545,7 @@ def test_a_unit_that_was_not_exchanged_is_restocked(visit, shop):
     expect(restock).to_be_checked()
     refund.get_by_label("Red cap").fill("2")
     expect(restock).not_to_be_checked()
+    expect(refund).to_contain_text("refund those first")
 
 
 def test_staff_can_leave_an_exchange_as_it_is(visit, shop):
@@ -556,6 +557,8 @@ def test_staff_can_leave_an_exchange_as_it_is(visit, shop):
     row = f'\n"{free["number"]}",'
     assert row not in page.request.get(ADDRESSES).text()
     expect(page.locator(".slip-stamp")).to_have_text("Refunded: do not ship")
+    pack = page.get_by_role("button", name="Mark as packed")
+    expect(pack).not_to_have_class(re.compile("primary"))
 
     page.get_by_role("button", name="Leave as it is").click()
     modal = dialog(page, "Leave this exchange")

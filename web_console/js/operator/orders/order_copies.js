@@ -187,7 +187,12 @@ export class RestockField extends CheckboxField {
     const hint = reason
       ? `This starts unticked because ${reason}.`
       : "Untick this if the items cannot be sold again.";
-    setText(this.element.querySelector(".hint"), hint);
+    const isSeveral = units.length > 1 || units.some(({ quantity }) => quantity > 1);
+    const advice =
+      reason && isSeveral && this.exchanges.some(({ status }) => status !== "cancelled")
+        ? " It applies to all of these items. To restock only some, refund those first, on their own."
+        : "";
+    setText(this.element.querySelector(".hint"), hint + advice);
     if (!this.#isTouched) this.showValue(!reason);
   }
 

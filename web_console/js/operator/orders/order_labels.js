@@ -60,7 +60,12 @@ function statusLabel(order) {
 }
 
 /** Return whether an order is an exchange that is unsettled, or wholly refunded. */
-function isHeldExchange({ staff_entry: entry, exchange_problem: problem, lines, refunds = [] }) {
+export function isHeldExchange({
+  staff_entry: entry,
+  exchange_problem: problem,
+  lines,
+  refunds = [],
+}) {
   if (!entry?.returned) return false;
   const count = (units) => units.reduce((sum, { quantity }) => sum + quantity, 0);
   return Boolean(problem) || count(refunds.flatMap((each) => each.lines)) === count(lines);

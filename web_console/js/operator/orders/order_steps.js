@@ -34,6 +34,7 @@ import {
   handOverWarnings,
   isBlocked,
   isDisputed,
+  isHeldExchange,
   isPickup,
   isPreorderHold,
   isToBePaid,
@@ -71,8 +72,8 @@ const PAYMENT_STEPS = [
 export function mainSteps(order, account) {
   const [arrival, ...laterArrivals] = account.hasPermission("catalogue") ? arrivalSteps(order) : [];
   const awaited = bindSteps([...awaitedSteps(order), arrival], order, account);
-  if (awaited.length > 0 && !isDisputed(order) && !doubtfulMatchNumber(order))
-    awaited[0].className = "primary";
+  const needsChecking = isDisputed(order) || isHeldExchange(order) || doubtfulMatchNumber(order);
+  if (awaited.length > 0 && !needsChecking) awaited[0].className = "primary";
   const others = bindSteps([...laterArrivals, ...otherSteps(order)], order, account).filter(
     ({ name }) => !awaited.some((step) => step.name === name),
   );
