@@ -107,6 +107,16 @@ def test_search_is_forgotten_after_a_minute(shop):
     assert shop.attempt() is None
 
 
+def test_repeated_search_is_kept_for_ten_minutes(shop):
+    started_at = shop.clock.seconds()
+    shop.search()
+    for seconds in range(50, 600, 50):
+        shop.clock.advance(started_at + seconds - shop.clock.seconds())
+        assert shop.attempt() == [1, 9]
+    shop.clock.advance(50)
+    assert shop.attempt() is None
+
+
 def test_only_the_latest_searches_are_kept(shop):
     shop.search()
     for number in range(8):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextlib import contextmanager
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final, Generic, TypeVar
 
 if TYPE_CHECKING:
@@ -12,8 +13,17 @@ T = TypeVar("T")
 
 _SEARCHES_MAX: Final = 8
 
-_SEARCH_SECONDS_MAX: Final = 60
+_IDLE_SECONDS_MAX: Final = 60
+
+_SEARCH_SECONDS_MAX: Final = 600
 """This limits how long a search can miss a change that has no order event."""
+
+
+@dataclass
+class _Entry(Generic[T]):
+    search: T
+    started_at: float
+    used_at: float
 
 
 class InterruptedSearches(Generic[T]):
@@ -24,21 +34,23 @@ class InterruptedSearches(Generic[T]):
     """
 
     def __init__(self) -> None:
-        self._searches: dict[Hashable, tuple[float, T]] = {}
+        self._searches: dict[Hashable, _Entry[T]] = {}
 
     @contextmanager
     def resume(self, criteria: Hashable, new: T, now: float) -> Iterator[T]:
         """Provide the earlier search, or else ``new``. Keep it if the block fails."""
         self._searches = {
-            key: (started_at, search)
-            for key, (started_at, search) in self._searches.items()
-            if now < started_at + _SEARCH_SECONDS_MAX
+            key: entry
+            for key, entry in self._searches.items()
+            if now < entry.used_at + _IDLE_SECONDS_MAX
+            and now < entry.started_at + _SEARCH_SECONDS_MAX
         }
-        started_at, search = self._searches.get(criteria, (now, new))
+        entry = self._searches.get(criteria, _Entry(new, now, now))
+        entry.used_at = now
         try:
-            yield search
+            yield entry.search
         except Exception:
-            self._searches.setdefault(criteria, (started_at, search))
+            self._searches.setdefault(criteria, entry)
             if len(self._searches) > _SEARCHES_MAX:
                 del self._searches[next(iter(self._searches))]
             raise
