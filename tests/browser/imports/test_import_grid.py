@@ -163,6 +163,17 @@ def test_size_and_colour_columns_give_variants(browsers, shop):
     expect(products).not_to_contain_text("Blue")
 
 
+def test_chosen_option_column_joins_a_detected_one(browsers, shop):
+    page = open_page(browsers, shop, "import")
+    products = page.get_by_role("table", name="Products in the file")
+    content = b"SKU,Name,Variant,Colour,Price\nt-s,Top,S,Red,9.50\nt-m,Top,M,Red,9.50\n"
+
+    choose_file(page, "clothes.csv", content)
+    expect(field(page, "C")).to_have_value("option")
+    field(page, "D").select_option("option")
+    expect(products).to_contain_text("Top - M / Red")
+
+
 def test_sheets_with_the_same_titles_can_have_different_columns(browsers, shop):
     page = open_page(browsers, shop, "import")
     products = page.get_by_role("table", name="Products in the file")

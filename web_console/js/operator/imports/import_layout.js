@@ -240,7 +240,9 @@ function assign(columns, fields, position, field) {
   const price = columns.price === undefined ? fields.indexOf("price") : columns.price;
   const prices = [price].flat().filter((at) => at !== null && at >= 0 && at !== position);
   if (Array.isArray(price)) columns.price = prices.length ? prices : null;
-  const options = [columns.option ?? []].flat().filter((at) => at !== position);
+  const detected = [...fields.keys()].filter((at) => fields[at] === "option");
+  const option = columns.option === undefined ? detected : columns.option;
+  const options = [option ?? []].flat().filter((at) => at !== position);
   if (Array.isArray(columns.option)) columns.option = options.length > 1 ? options : options[0];
   const chosen = Object.keys(columns).find((name) => columns[name] === position);
   const former = chosen ?? fields[position];
