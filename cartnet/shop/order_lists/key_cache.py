@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from twisted.internet.defer import DeferredLock
 
 from cartnet.shop.order_lists import calls, queries
+from cartnet.shop.orders.exchanges import find_possibly_held
 from cartnet.shop.orders.search.interrupted import InterruptedSearches
 from cartnet.shop.orders.search.page_search import COMMIT_SECONDS_MAX
 
@@ -88,11 +89,12 @@ class _KeyList:
         self._by_order: dict[int, queries.Key] = {}
         self._scanned_through = 0
         self._events: set[queries.Event] = set()
+        self._exchanges: list[int] = []
 
     async def update(
         self, dispatcher: Dispatcher, context: RequestContext[calls.OrderKeysArgs]
     ) -> None:
-        """Read the keys of the orders that are new, or have had an event."""
+        """Read the keys of the orders that are new, or may have changed."""
         read, args = partial(dispatcher.read_linearizable, context), context.args
         settled_at = dispatcher.store.now() - COMMIT_SECONDS_MAX
         settled, events = await read(
@@ -102,10 +104,11 @@ class _KeyList:
             self._clear()
             await self.update(dispatcher, context)
             return
-        scanned = self._scanned_through
-        changed = sorted(
-            {index for *_, index in events - self._events if index <= scanned}
-        )
+        # An exchange's hold can begin or end without an event of its own.
+        exchanges = await read(find_possibly_held) if args.statuses else []
+        stale = {index for *_, index in events - self._events}
+        stale.update(exchanges, self._exchanges)
+        changed = sorted(index for index in stale if index <= self._scanned_through)
         size = queries.ORDERS_PER_READ
         batches = [changed[at : at + size] for at in range(0, len(changed), size)]
         if args.text is not None and self._by_order:
@@ -115,6 +118,7 @@ class _KeyList:
             self._remove(among)
             self._add(keys)
         self._settled = settled
+        self._exchanges = exchanges
         self._events = {event for event in events if event[0] >= settled}
         has_more = True
         while has_more:

@@ -114,7 +114,8 @@ class FindOrders(Arguments, frozen=True):
     :ivar partial: Leaves out the shards that do not respond, instead of failing. The
         response names them in ``missing_shards``.
     :ivar on_hold: Selects the unshipped orders that an app, a dispute or a pending
-        refund has put on hold.
+        refund has put on hold, and the unshipped exchanges that are unsettled or wholly
+        refunded.
     :ivar exact: Matches ``text`` only as a whole number, id, SKU, reference or email
         address.
     :ivar buyer: Selects the orders with this email address, in any letter case.

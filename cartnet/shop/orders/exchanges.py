@@ -19,7 +19,7 @@ from cartnet.shop.orders import events
 from cartnet.shop.orders.copies import find_copies
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.results import ExchangeProblem
-from cartnet.shop.orders.statuses import is_held_exchange
+from cartnet.shop.orders.statuses import UNSHIPPED, is_held_exchange
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
@@ -46,6 +46,12 @@ _MAY_HAVE_PROBLEM: Final = """
 _MAY_BE_HELD: Final = f"""{_MAY_HAVE_PROBLEM} AND free.status IS NULL
   AND COALESCE(free.delivery, 'packed') = 'packed' AND free.placed_at IS NOT NULL"""
 
+_AMONG_UNSHIPPED: Final = f"free.log_index + 0 IN ({' UNION ALL '.join(UNSHIPPED)})"
+"""Rules out finished exchanges from indexes alone, without reading their rows.
+
+Adding 0 keeps the database from reading the row of every unshipped order instead.
+"""
+
 
 def candidates_sql(version: int) -> str:
     """Return a cheap SQL condition that every free order with a problem meets."""
@@ -53,19 +59,29 @@ def candidates_sql(version: int) -> str:
     return f"log_index IN ({_MAY_HAVE_PROBLEM})" if has_exchanges else "FALSE"
 
 
-def held_sql(tables: Tables, scope: str = "", bounds: Sequence[int] = ()) -> str:
-    """Find the unshipped exchanges on hold, and return an SQL condition for them.
+def find_possibly_held(
+    tables: Tables, scope: str = "", bounds: Sequence[int] = ()
+) -> list[int]:
+    """Return the log indexes of the unshipped exchanges that may be on hold.
 
     :param scope: Limits the log indexes to examine, such as ``BETWEEN ? AND ?``.
     :param bounds: The parameters of ``scope``.
     """
     if not versions.LISTED_COPIES.is_available(group.version(tables)):
-        return "FALSE"
-    query = f"{_MAY_BE_HELD} AND free.log_index {scope}" if scope else _MAY_BE_HELD
-    tables.cursor.execute(query, bounds)
+        return []
+    among = f"free.log_index {scope}" if scope else _AMONG_UNSHIPPED
+    tables.cursor.execute(f"{_MAY_BE_HELD} AND {among}", bounds)
+    return [index for (index,) in tables.cursor.fetchall()]
+
+
+def held_sql(tables: Tables, scope: str = "", bounds: Sequence[int] = ()) -> str:
+    """Find the unshipped exchanges on hold, and return an SQL condition for them.
+
+    The parameters are those of :func:`find_possibly_held`.
+    """
     held = [
         str(index)
-        for (index,) in tables.cursor.fetchall()
+        for index in find_possibly_held(tables, scope, bounds)
         if (row := tables.get(OrderRow, index)) is not None
         if is_held_exchange(with_problem(tables, row, to_response(tables, row)))
     ]

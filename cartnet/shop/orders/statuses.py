@@ -51,15 +51,15 @@ _HELD_SQL: Final = f"""WHEN held_by IS NOT NULL AND (status IS NULL
 """The WHEN clause for held orders. A pre-order's hold does not count while unpaid."""
 
 _UNPAID: Final = "SELECT log_index FROM holds"
-_UNSHIPPED: Final = (
+UNSHIPPED: Final = (
     "SELECT log_index FROM orders WHERE delivery IS NULL AND status IS NULL",
     "SELECT log_index FROM orders WHERE delivery = 'packed' AND status IS NULL",
 )
 
 OPEN_ORDERS: Final[dict[Status, tuple[str, ...]]] = {
     "pending": (_UNPAID,),
-    "on-hold": (_UNPAID, *_UNSHIPPED),
-    "processing": _UNSHIPPED,
+    "on-hold": (_UNPAID, *UNSHIPPED),
+    "processing": UNSHIPPED,
 }
 """For each open status, SQL queries that together find all orders that may have it.
 

@@ -64,7 +64,7 @@ class WebhooksJob(QueueJob):
             from cartnet.shop.notifications.delivery import SubscriberDelivery
             from cartnet.shop.webhooks.subscriber import StoredSubscriber
 
-            target = StoredSubscriber(self._context, row)
+            target = StoredSubscriber(self._context, row, self._feed)
             self._deliveries[row] = SubscriberDelivery(
                 self._context, target, self._feed
             )

@@ -9,6 +9,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 
 import msgspec
+from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
@@ -18,6 +19,7 @@ from cartnet.shop.api.sender import send
 from cartnet.shop.notifications.errors import DeliveryHeld, Undelivered
 from cartnet.shop.notifications.private_networks import PublicOnlyReactor
 from cartnet.shop.notifications.webhook import deliver, signature_headers
+from cartnet.shop.orders.calls import GET_ORDER
 from cartnet.shop.orders.results import NOTED, Order
 from cartnet.shop.orders.statuses import status_of
 from cartnet.shop.sessions.users import OPERATOR
@@ -26,7 +28,7 @@ from cartnet.shop.webhooks.machine import find, subscriber_name
 if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.orders.feed import FeedEvent
+    from cartnet.shop.orders.feed import FeedEvent, OrderFeed
     from cartnet.shop.webhooks.tables import WebhookRow
 
 _decode_order: Final = msgspec.json.Decoder(Order | None).decode
@@ -35,10 +37,11 @@ _decode_order: Final = msgspec.json.Decoder(Order | None).decode
 class StoredSubscriber:
     """The order feed's subscriber for one stored webhook."""
 
-    def __init__(self, context: JobContext, row: WebhookRow) -> None:
+    def __init__(self, context: JobContext, row: WebhookRow, feed: OrderFeed) -> None:
         self.name = subscriber_name(row.id)
         self._context = context
         self._row = row
+        self._feed = feed
         self._owners_shards: list[Client] = []
         self._network = context.reactor
         if not context.configuration.private_webhooks:
@@ -53,6 +56,7 @@ class StoredSubscriber:
             headers = signature_headers(key, event.cursor, wall(), body)
         elif (order := _decode_order(event.order)) and row.topic in _topics_of(order):
             assert context.encode_for_app is not None, "the server supplies it"
+            order = await self._add_exchange_problem(order)
             body = await context.encode_for_app(context, order)
             headers = self._woocommerce_headers(row.topic, event.cursor, body)
         else:
@@ -69,6 +73,20 @@ class StoredSubscriber:
                 "name, and repeat put_webhook with it"
             )
         await deliver(self._network, row.url, body, headers, wall)
+
+    async def _add_exchange_problem(self, order: Order) -> Order:
+        """Add an exchange's current problem, which the feed's events do not have."""
+        if not (order.staff_entry and order.staff_entry.returned):
+            return order
+        call = GET_ORDER(order=order.id)
+        deadline = self._context.clock.seconds() + self._context.timeout
+        try:
+            current = await self._feed.ask_shard(call, order.id, deadline) or order
+        except ApiError as error:
+            if error.code != "not_found":
+                raise
+            return order  # Its shard has been wiped or restored.
+        return replace(order, exchange_problem=current.exchange_problem)
 
     async def _require_second_factor(self) -> None:
         """Hold the event unless the owner's shard confirms a second factor."""

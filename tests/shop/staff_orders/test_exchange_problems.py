@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import msgspec
 import pytest
 
 from cartnet.base import versions
@@ -218,3 +219,21 @@ def test_shard_of_an_older_version_still_ships_a_refunded_free_order():
 
     assert shop.staff("ship_order", order=free["id"])["delivery"] == "shipped"
     shop.stop()
+
+
+def test_cached_status_list_follows_the_hold(shop):
+    def count_on_hold():
+        args = {"statuses": ["on-hold"], "stride": 2}  # The stride has it cached.
+        call = shop.clients["s1"].call("list_order_keys", args, resend=True)
+        return msgspec.json.decode(shop.wait(call))["total"]
+
+    original = sell(shop)
+    free = exchange(shop, original)["id"]
+    assert count_on_hold() == 0
+
+    shop.refund(original, lines=[MUG])
+    assert count_on_hold() == 1
+
+    meta = [["exchange_settled", '"original_refunded"']]
+    shop.staff("annotate_order", order=free, meta=meta)
+    assert count_on_hold() == 0

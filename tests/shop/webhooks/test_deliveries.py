@@ -13,11 +13,12 @@ from twisted.internet.defer import fail
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.notifications.delivery import DELIVERY_SUSPEND_SECONDS
+from cartnet.shop.orders.statuses import status_of
 from cartnet.shop.webhooks.job import WebhooksJob
 from cartnet.shop.webhooks.succession import BOOKMARK_SECONDS
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.market import PASSWORD
-from tests.shop.staff_orders.entries import CASH_SALE, enter
+from tests.shop.staff_orders.entries import CASH_SALE, MUG, cancel, enter
 
 pytestmark = pytest.mark.standard
 
@@ -30,8 +31,10 @@ class HookShop(Bookshop):
     def __init__(self, monkeypatch, **options):
         super().__init__(**options)
         self.received = []
+        self.statuses = []
 
         async def encode(context, order):
+            self.statuses.append(status_of(order))
             return str(order.number).encode()
 
         async def deliver(network, url, body, headers, wall):
@@ -188,3 +191,19 @@ def test_an_order_that_is_handed_over_sends_both_topics(shop):
     shop.run(7)
 
     assert sorted(shop.received) == [("created", 1), ("updated", 1)]
+
+
+def test_unsettled_exchange_is_delivered_as_on_hold(shop):
+    original = shop.staff("ship_order", order=shop.pay(shop.buy())["id"])
+    units = {"returned": [MUG], "lines": [MUG]}
+    quote = shop.staff("quote_exchange", order=original["id"], **units)
+    shop.run(3)
+    shop.connect("erp", topic="order.updated")
+    free = enter(shop, quote["arguments"])
+    shop.run(3)
+
+    cancel(shop, original)
+    shop.staff("correct_order", order=free["id"], contact={"email": "new@x.org"})
+    shop.run(3)
+
+    assert (shop.statuses[0], shop.statuses[-1]) == ("processing", "on-hold")
