@@ -86,10 +86,11 @@ def create(
                     cursor.execute(statement)
 
 
-def refuse_older_backups(connection: Connection[Any]) -> bool:
-    """Create the schema that stops older releases' backups, if it is due and missing.
+def create_decoy_schema(connection: Connection[Any]) -> bool:
+    """Create the decoy schema, which makes backups by releases before 0.10.0 fail.
 
-    A dump of only the shop's own schemas leaves it out.
+    Do nothing if it exists, or if those releases are not shut out yet. It can be
+    missing after the restore of a dump that had only the shop's own schemas.
 
     :return: False if the database's user may not create a schema.
     """

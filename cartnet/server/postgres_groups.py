@@ -23,7 +23,7 @@ from cartnet.postgres.schema import (
     LostSchema,
     ShardMismatch,
     create,
-    refuse_older_backups,
+    create_decoy_schema,
 )
 from cartnet.postgres.search_index import DatabaseIndex
 from cartnet.postgres.store import DatabaseStore
@@ -234,7 +234,7 @@ class DatabaseGroups:
 
     def _create_tables(self, connection: Any) -> None:
         create(self._topology, connection, expect_data=self._expect_data)
-        self._refuses_older_backups = refuse_older_backups(connection)
+        self._refuses_older_backups = create_decoy_schema(connection)
 
     async def _open(self) -> None:
         prepare = self._mark.prepare

@@ -131,7 +131,7 @@ class TableReader:
 
     def _has_discount(self, row: list[str]) -> bool:
         ships_free = any(map(yes_or_no, self._select(row, "free shipping")))
-        return ships_free or any(map(_is_number, self._select(row, *_VALUES)))
+        return ships_free or any(map(_is_data, self._select(row, *_VALUES)))
 
     def _begin_table(self, number: int, row: list[str]) -> bool:
         """Begin a new table at a row of titles. Return False for any other row."""
@@ -150,7 +150,7 @@ class TableReader:
         """Tell unknown titles, such as ``Card,Worth``, from a code without discount."""
         terms = self._select(row, "minimum", "usage limit", "start", "end", "last day")
         code = "".join(self._select(row, "code"))
-        if re.fullmatch(r"\S*\d\S*", code) or any(map(_is_number, terms)):
+        if re.fullmatch(r"\S*\d\S*", code) or any(map(_is_data, terms)):
             return any(map(_is_title, self._select(row, *_VALUES)))
         texts = set(row).difference(self._select(row, *_WORDS))
         values = self._select(row, *_VALUES)
@@ -170,7 +170,7 @@ class TableReader:
         """
         code, has_new_title = "".join(self._select(row, "code")), False
         for at, (column, text) in enumerate(zip(self._columns, row, strict=False)):
-            is_term = _is_number(text) or yes_or_no(text) is not None
+            is_term = _is_data(text) or yes_or_no(text) is not None
             if not text or is_term or column in ("code", *_WORDS, column_of(text)):
                 continue
             self._units.pop(at, None)
@@ -221,8 +221,11 @@ class TableReader:
             self._remarks[kind].setdefault(text, []).extend(codes)
 
 
-def _is_number(text: str) -> bool:
-    """Return whether a text is an amount, a date or an error, unlike ``1st use``."""
+def _is_data(text: str) -> bool:
+    """Return whether a cell holds an amount, a date or a spreadsheet error.
+
+    A title that only starts with a digit, such as ``1st use``, is none of these.
+    """
     found = _NUMBER.match(text)
     if found and all(currency_in(t) or t.lower() == t.upper() for t in found.groups()):
         return True
@@ -244,7 +247,11 @@ def _is_title(text: str) -> bool:
 
 
 def _are_capitalised_alike(code: str, value: str) -> bool:
-    """Return whether a row's code and discount are words written as titles would be."""
+    """Return whether a row's code and discount cells have the same capitalisation.
+
+    That suggests a row of titles, such as ``Card,Worth``. It is False if the discount
+    cell has a known meaning: a placeholder, a column's name, yes or no.
+    """
     if PLACEHOLDER.fullmatch(value) or column_of(value) or yes_or_no(value) is not None:
         return False
     styles = {(text[:1].isupper(), text.isupper()) for text in (code, value)}

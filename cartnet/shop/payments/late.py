@@ -74,9 +74,10 @@ def _successors_paid_with(
 def _reference_proves_match(
     tables: Tables, successor: OrderRow, reference: str, reporter: str
 ) -> bool:
-    """Return whether a successor's payment has this reference, from another person.
+    """Return whether someone else recorded a successor's payment with this reference.
 
-    Two from ``reporter`` prove nothing: some programs give all payments the same one.
+    If ``reporter`` also recorded that payment, equal references prove nothing, because
+    some programs give every payment the same reference.
     """
     order = to_response(tables, successor)
     entry, payment = order.staff_entry, order.payment

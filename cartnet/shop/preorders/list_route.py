@@ -115,7 +115,7 @@ class PreorderListRoute:
         others = sorted(ids.difference(first_due))
         items += await read_items(inventory, others, deadline)
         awaited = _sum_by_item(waiting, items)
-        listed = _most_urgent(awaited)
+        listed = _limit_items_with_orders(awaited)
         result = Preorders(
             listed,
             unsettled=any(part.unsettled for part in parts),
@@ -168,8 +168,11 @@ def _sum_by_item(waiting: list[Total], items: list[Item]) -> list[AwaitedItem]:
     return sorted(totals.values(), key=lambda it: (it.preorder_date or "", it.item))
 
 
-def _most_urgent(items: list[AwaitedItem]) -> list[AwaitedItem]:
-    """Shorten a sorted list. Due items that nobody has ordered have their own limit."""
+def _limit_items_with_orders(items: list[AwaitedItem]) -> list[AwaitedItem]:
+    """Keep the first page of the items that have orders, and all that have none.
+
+    The caller has already limited the number of items without orders.
+    """
     ordered = [each.item for each in items if each.orders]
     left_out = set(ordered[PREORDERS_PER_PAGE_MAX:])
     return [each for each in items if each.item not in left_out]

@@ -64,7 +64,11 @@ class ShardTotals(msgspec.Struct):
 
 
 def add_up(tables: Tables, item: str | None, after: str) -> ShardTotals:
-    """Return the totals of ``item``, or else of the items that follow ``after``."""
+    """Add up a shard's waiting pre-orders by item.
+
+    :param item: The only item to count. Its unpacked orders are then added up too.
+    :param after: Without ``item``, the result is a page of the items after this id.
+    """
     if not versions.PREORDERS.is_available(group.version(tables)):
         return ShardTotals([])
     if item is None:

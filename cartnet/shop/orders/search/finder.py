@@ -69,7 +69,10 @@ def _to_response(tables: Tables, order: OrderRow) -> Order:
 def _find_exchange_problems(
     tables: Tables, criteria: OrderFilter
 ) -> tuple[list[OrderRow], str | None]:
-    """Work like :func:`find_rows`, for the filter that SQL cannot fully decide."""
+    """Return the unsettled exchanges in one slice, and its end unless it is the last.
+
+    SQL selects only candidates, so each one is then compared with its original order.
+    """
     rows, end = find_rows(tables, replace(criteria, limit=_EXCHANGES_PER_SLICE))
     shown = [_to_response(tables, row) for row in rows]
     if len(rows) == _EXCHANGES_PER_SLICE:

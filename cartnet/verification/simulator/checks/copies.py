@@ -56,7 +56,10 @@ def check_totals(
 
 
 def _find_cancelled_exchanges(history: OperationHistory) -> set[str]:
-    """Return the ids of the exchanges that may be cancelled, whose copies cost more."""
+    """Return the ids of the exchanges that may have been cancelled, or have expired.
+
+    A copy of a cancelled exchange is not free, so its total can differ.
+    """
     calls = history.operations
     cancelled = {each.args["order"] for each in calls if each.call == "cancel_order"}
     return {
