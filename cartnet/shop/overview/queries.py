@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
-from cartnet.shop.orders.responses import decode_entry, stored_currency
+from cartnet.shop.orders.responses import stored_currency
 from cartnet.shop.orders.search.conditions import (
     HAS_REFUND_DUE,
     build_held_query,
@@ -47,7 +47,7 @@ _SALES: Final = (
     "EXISTS (SELECT 1 FROM payments WHERE payments.log_index = orders.log_index)"
     f" OR {PAYMENT_METHOD} IS NULL)"
     " THEN 1 ELSE 0 END, (SELECT COUNT(*) FROM payments AS p"
-    " WHERE p.log_index = orders.log_index AND ({is_test})), {staff_entry}"
+    " WHERE p.log_index = orders.log_index AND ({is_test}))"
     " FROM orders WHERE placed_at >= ? AND placed_at < ?"
     " AND (placed_at > ? OR log_index > ?) ORDER BY placed_at, log_index LIMIT ?"
 )
@@ -67,12 +67,6 @@ class _Sale(NamedTuple):
     refunded: int | None
     is_paid: int
     is_test: int
-    staff_entry: str | None
-
-    @property
-    def is_free_exchange(self) -> bool:
-        entry = self.staff_entry
-        return bool(self.total == 0 and entry and decode_entry(entry).returned)
 
 
 def count_orders(tables: Tables) -> OrderListCounts:
@@ -113,16 +107,12 @@ def sum_sales(
     """
     since, last_index = after or (midnights[0], -1)
     knows_tests = versions.TEST_PAYMENTS.is_available(group.version(tables))
-    has_entries = versions.STAFF_ORDERS.is_available(group.version(tables))
-    sql = _SALES.format(
-        is_test=IS_TEST_PAYMENT if knows_tests else "FALSE",
-        staff_entry="staff_entry" if has_entries else "NULL",
-    )
+    sql = _SALES.format(is_test=IS_TEST_PAYMENT if knows_tests else "FALSE")
     tables.cursor.execute(
         sql, (since, midnights[-1], since, last_index, ORDERS_PER_PART)
     )
     rows = [*map(_Sale._make, tables.cursor.fetchall())]
-    paid = [row for row in rows if row.is_paid and not row.is_free_exchange]
+    paid = [row for row in rows if row.is_paid]
     has_more = len(rows) == ORDERS_PER_PART
     return SalesPart(
         _add_up(tables, midnights, paid),

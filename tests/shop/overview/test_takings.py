@@ -98,15 +98,6 @@ def test_best_sellers_are_paid_and_kept(shop, monkeypatch):
     assert sold(shop) == [("Book", 3)]
 
 
-def test_revenue_does_not_count_a_free_exchange_as_an_order(shop):
-    sale = enter(shop, CASH_SALE)
-    quote = shop.staff("quote_exchange", order=sale["id"], returned=[MUG], lines=[MUG])
-    enter(shop, quote["arguments"])
-
-    today = shop.staff("get_overview")["sales"][0]["days"][-1]
-    assert (today["orders"], today["amount"]) == (1, 1990)
-
-
 def test_currencies_stay_apart(shop):
     enter(shop, CASH_SALE)
     shop.change_settings(currency="CHF")
