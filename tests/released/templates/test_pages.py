@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
-from cartnet.shop.search import finder
+from cartnet.shop.search import finder, option_cache
 from cartnet.shop.search import options as search_options
 from cartnet.shop.settings.model import MenuLink, ShopPage, Swatch
 from cartnet.web.pages import item_page, listings
@@ -185,6 +185,7 @@ def test_every_page(release, tmp_path, monkeypatch, request):
     shop.set(**SETTINGS)
     monkeypatch.setattr(listings, "HOME_CATEGORIES_MAX", 2)
     monkeypatch.setattr(listings, "CATEGORIES_PER_PAGE", 2)
+    monkeypatch.setattr(option_cache, "_LISTS_MAX", 0)  # A limit changes below.
     shop.visit_all()
     shop.page("/withdraw")
     refused = shop.page("/products?options=Size", 400)
