@@ -15,7 +15,7 @@ Read in this order::
     worker_process.py  runs functions in such a child, one call at a time
     disk_room.py       refuses a copy that would fill a disk
     escapes.py         makes untrusted text safe for messages and logs
-    folding.py         removes case and accents from text, for comparisons
+    folded_text.py     removes case and accents from text, for comparisons
     arithmetic.py      percentages, and rounding and splitting of amounts
     counters.py        a helper for counting open connections and the like
     currencies.py      the decimals of each currency, and amount formatting

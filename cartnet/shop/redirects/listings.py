@@ -24,7 +24,7 @@ from typing import Final
 from urllib.parse import unquote
 
 from cartnet.base.categories import category_levels, category_url
-from cartnet.base.folding import fold
+from cartnet.base.folded_text import fold
 from cartnet.shop.redirects.paths import LANGUAGE, handles_in, path_of
 
 _LISTING: Final = re.compile(

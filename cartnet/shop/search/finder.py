@@ -474,7 +474,8 @@ class _Finder:
                 f" AND i.price BETWEEN {low} AND {high}"
             )
             hits = self._select(Rank.ANY_MATCH, condition, limit, numbers=numbers)
-            # A product with a match in the range may show another one, outside it.
+            # A product is sorted by the variant that it shows. That variant's price
+            # can be outside the range, even if another variant's is inside.
             hits = [hit for hit in hits if low <= int(hit.cursor.value) <= high]
             if len(hits) == limit or len(prices) < count:
                 return hits

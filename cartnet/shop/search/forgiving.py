@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from msgspec.structs import replace
 
-from cartnet.base.folding import fold
+from cartnet.base.folded_text import fold
 from cartnet.shop.search import finder
 from cartnet.shop.search.languages import NEGATIONS, Language
 from cartnet.shop.search.patterns import Pattern, Position

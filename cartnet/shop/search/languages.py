@@ -6,7 +6,7 @@ import unicodedata
 from collections.abc import Callable
 from typing import Final
 
-from cartnet.base.folding import fold
+from cartnet.base.folded_text import fold
 
 _FORM_LETTERS_MIN: Final = 3
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
-from cartnet.base.folding import FOLDED_OPTION_CHARACTERS, fold_option
+from cartnet.base.folded_text import FOLDED_OPTION_CHARACTERS, fold_option
 from cartnet.shop.search.patterns import split_at_boundaries
 from cartnet.shop.search.results import OptionValues
 from cartnet.shop.search.schema import Text

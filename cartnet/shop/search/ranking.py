@@ -5,7 +5,7 @@ from __future__ import annotations
 from enum import IntEnum
 from typing import TYPE_CHECKING, Any, Final
 
-from cartnet.base.folding import fold
+from cartnet.base.folded_text import fold
 from cartnet.shop.search.languages import Language
 from cartnet.shop.search.patterns import BOUNDARY, split_at_boundaries, word_expression
 from cartnet.shop.search.schema import Text

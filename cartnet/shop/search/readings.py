@@ -11,7 +11,7 @@ import unicodedata
 from itertools import groupby
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from cartnet.base.folding import fold
+from cartnet.base.folded_text import fold
 from cartnet.shop.search.patterns import Pattern, Position
 
 if TYPE_CHECKING:

@@ -175,7 +175,7 @@ class State(msgspec.Struct):
 
     @property
     def has_older_rows(self) -> bool:
-        """Whether an older release has written rows that no pass is correcting."""
+        """Whether the index needs a new pass, because an older release wrote to it."""
         is_current = self.text_version == TEXT_VERSION
         return not (is_current and self.has_reductions and self.has_options)
 

@@ -11,7 +11,7 @@ import unicodedata
 from typing import Final
 
 from cartnet.base.categories import CATEGORY_SEPARATOR
-from cartnet.base.folding import fold
+from cartnet.base.folded_text import fold
 
 SEARCH_WORDS_MAX: Final = 16
 """The most words of a search text that count. Further words are ignored."""

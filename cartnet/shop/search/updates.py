@@ -12,7 +12,7 @@ from cartnet.base.categories import (
     category_paths,
     path_and_ancestors,
 )
-from cartnet.base.folding import fold
+from cartnet.base.folded_text import fold
 from cartnet.shop.search.options import encode_options
 from cartnet.shop.search.schema import Availability, Text
 from cartnet.shop.search.text import category_key, name_key, option_key

@@ -18,7 +18,7 @@ from cartnet.base.arithmetic import normalise_percent
 from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
-from cartnet.base.folding import fold_option
+from cartnet.base.folded_text import fold_option
 from cartnet.shop.addresses.countries import (
     address_form,
     country_codes,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from cartnet.base.folding import fold_option
+from cartnet.base.folded_text import fold_option
 from cartnet.base.i18n import _
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.search.calls import OPTION_FILTERS_MAX, OptionFilter

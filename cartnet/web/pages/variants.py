@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from math import prod
 from typing import TYPE_CHECKING
 
-from cartnet.base.folding import fold_option
+from cartnet.base.folded_text import fold_option
 from cartnet.base.i18n import _
 from cartnet.shop.search.text import is_size, option_key
 from cartnet.web.pages.urls import item_url

@@ -6,7 +6,7 @@ import re
 from random import Random
 from typing import Any
 
-from cartnet.base.folding import fold
+from cartnet.base.folded_text import fold
 from tests.shop.search import model
 from tests.shop.search.model import Item
 

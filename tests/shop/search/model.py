@@ -9,7 +9,7 @@ from random import Random
 from string import punctuation
 from typing import Any
 
-from cartnet.base.folding import fold
+from cartnet.base.folded_text import fold
 from cartnet.shop.search.languages import Language
 from cartnet.shop.search.text import name_key, option_key
 

@@ -82,6 +82,7 @@ class PageSearch:
             )
             tests.append(by_text)
             values += text_values
+        # The conditions are constant SQL, and their values are bound parameters.
         tables.cursor.execute(
             "SELECT number FROM order_events AS recent WHERE at >= ? AND"  # noqa: S608
             f" (SELECT {' AND '.join(tests)} FROM orders"
