@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import re
+import time
 from functools import partial
 
 import pytest
 from playwright.sync_api import expect
 
+from cartnet.shop.withdrawals.calls import WITHDRAWALS_PER_PAGE_MAX
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browsers
 from tests.browser.german_shop import card, confirm, open_refund_dialog
 from tests.browser.keyboard import press
-from tests.browser.operator_page import dialog, stored
+from tests.browser.operator_page import choose_files, dialog, stored
 from tests.browser.order_pages import click_action, fetch_order, order_action
 from tests.browser.shops import BERLIN, GERMANY, set_up
 from tests.browser.storefront.steps import mail_with
@@ -532,7 +534,23 @@ def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(visit, sho
 
     warning = f"an open withdrawal for order {free['number']}."
     expect(page.get_by_text(warning)).to_be_visible()
-    call("resolve_withdrawal", {"withdrawal": listed()["withdrawals"][0]["id"]})
+
+    # Newer statements push this one off the first page of the list.
+    (withdrawal,) = listed()["withdrawals"]
+    eventually(lambda: time.time() > withdrawal["received_at"] + 1, "the next second")
+    junk = {"name": "B", "email": "junk@example.org", "contract": "none"}
+    ids = [call("withdraw", junk)["id"] for _ in range(WITHDRAWALS_PER_PAGE_MAX)]
+    page.keyboard.press("Escape")
+    page.goto("/operator#orders")
+    row = page.get_by_role("row").filter(
+        has=page.get_by_label(f"Select order {free['number']}", exact=True)
+    )
+    expect(row).to_contain_text("Withdrawal")
+    page.get_by_role("link", name="Upload tracking numbers").click()
+    choose_files(page, {"labels.csv": f"Order,Tracking\n{free['number']},A1".encode()})
+    expect(page.get_by_text(warning)).to_be_visible()
+    call("discard_withdrawals", {"withdrawals": ids})
+    call("resolve_withdrawal", {"withdrawal": withdrawal["id"]})
 
 
 def test_a_unit_that_was_not_exchanged_is_restocked(visit, shop):

@@ -21,7 +21,7 @@ import { OrderSelection } from "./order_selection.js";
 import { downloadAddresses } from "./shipments.js";
 import { backlogNotice, heldBackNotice } from "./undelivered_mail.js";
 import { UnmatchedPayments } from "./unmatched_payments.js";
-import { openWithdrawalsNotice } from "./withdrawals.js";
+import { findWithdrawnOrders, openWithdrawalsNotice } from "./withdrawals.js";
 
 const REFRESH_MS = 15_000; // The polling interval, which picks up changes by other staff.
 // The delay before reloading after a stock change, which may be a new order.
@@ -73,7 +73,7 @@ export class Orders {
     this.incomplete = h("div", { role: "status" });
     this.heldBack = heldBackNotice(shop);
     this.backlog = backlogNotice();
-    this.withdrawals = openWithdrawalsNotice();
+    this.withdrawals = openWithdrawalsNotice(findWithdrawnOrders);
     this.exchanges = new UnsettledExchanges();
     this.#makeActions();
     const parts = { slips, account, withdrawals: this.withdrawals, mainButton: this.mainButton };
@@ -225,6 +225,7 @@ export class Orders {
     clearInterval(this.#timer);
     clearTimeout(this.#searchTimer);
     this.selection.stop();
+    this.withdrawals.invalidate();
     this.slips.show([]);
   }
 

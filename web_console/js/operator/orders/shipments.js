@@ -22,7 +22,7 @@ import {
   listOrders,
   orderName,
 } from "./order_labels.js";
-import { openWithdrawalsNotice } from "./withdrawals.js";
+import { findWithdrawnOrders, openWithdrawalsNotice } from "./withdrawals.js";
 
 const COLUMNS = { order_column: "Order column", tracking_column: "Tracking number column" };
 
@@ -174,7 +174,7 @@ export class TrackingUpload {
 async function withdrawalWarnings({ rows }) {
   const shipping = rows.filter(({ outcome }) => outcome === "ship");
   if (shipping.length === 0) return [];
-  const withdrawals = openWithdrawalsNotice();
+  const withdrawals = openWithdrawalsNotice(findWithdrawnOrders);
   const error = await withdrawals.load();
   if (error) throw error;
   const orders = new Map(shipping.map(({ order_id: id, order: number }) => [id, { id, number }]));

@@ -5,41 +5,88 @@ import { h, setAttribute, setChildren } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { errorNotice, warningNotice } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
-import { RequestSequence } from "../widgets/requests.js";
+import { attempt, RequestSequence } from "../widgets/requests.js";
 import { todoRow } from "../widgets/todo.js";
+import { getOrder } from "./order_api.js";
 import { withdrawalCard } from "./withdrawal_card.js";
 import { WithdrawalSelection } from "./withdrawal_selection.js";
 
 const REFRESH_MS = 15_000;
 const FILTERS = { open: "Open", resolved: "Resolved" };
 
+function listWithdrawals(query) {
+  return api("GET", `/withdrawals?${new URLSearchParams(query)}`);
+}
+
+/** Return the ids of the orders that the open statements on a page name. */
+function namedOrders({ withdrawals }) {
+  return withdrawals.filter((each) => each.order && !each.resolved_at).map(({ order }) => order);
+}
+
+/**
+ * Resolve to the ids of all withdrawn orders, and of their replacements and exchanges.
+ *
+ * @param page the first page of the open statements
+ */
+export async function findWithdrawnOrders(page) {
+  const ids = new Set(namedOrders(page));
+  for (let before = page.next; before; ) {
+    const older = await listWithdrawals({ resolved: false, before });
+    for (const id of namedOrders(older)) ids.add(id);
+    before = older.next;
+  }
+  const addFollowUps = async (id) => {
+    // An order and its follow-ups share a shard. While that is down, none of them can be shipped.
+    const order = await attempt(() => getOrder(id));
+    for (const copy of order?.copies ?? []) {
+      if (!copy.replaces && !copy.returned) continue;
+      ids.add(copy.id);
+      await addFollowUps(copy.id);
+    }
+  };
+  await Promise.all([...ids].map(addFollowUps));
+  return ids;
+}
+
 /** An element that shows one page of statements. It is hidden while it has nothing to show. */
 class WithdrawalsPanel {
   element = h("div", { class: "stack", hidden: true });
-  /** The ids of the orders that the open statements on the page name. */
+  /** The ids of the withdrawn orders, as `findOrders` has found them. */
   withdrawn = new Set();
   #shownSignature = "";
   #loads = new RequestSequence();
 
-  /** @param draw a function that turns a response of GET /withdrawals into elements */
-  constructor(query, draw) {
-    Object.assign(this, { query, draw });
+  /**
+   * @param draw a function that turns a response of GET /withdrawals into elements
+   * @param findOrders a function that turns the same response into the ids of orders
+   */
+  constructor(query, draw, findOrders = namedOrders) {
+    Object.assign(this, { query, draw, findOrders });
+  }
+
+  /** Make the next load look for the orders again, even if the statements are the same. */
+  invalidate() {
+    this.#shownSignature = "";
   }
 
   /** Refresh the element, and resolve to the error if that fails. */
   async load() {
     const isOutdated = this.#loads.start();
     try {
-      const page = await api("GET", `/withdrawals?${new URLSearchParams(this.query)}`);
-      if (isOutdated() || JSON.stringify(page) === this.#shownSignature) return null;
-      this.#shownSignature = JSON.stringify(page);
-      const open = page.withdrawals.filter((each) => !each.resolved_at);
-      this.withdrawn = new Set(open.map(({ order }) => order));
+      const page = await listWithdrawals(this.query);
+      const signature = JSON.stringify(page);
+      if (isOutdated() || signature === this.#shownSignature) return null;
+      this.#shownSignature = signature;
       setChildren(this.element, this.draw(page));
       this.element.hidden = !this.element.hasChildNodes();
+      // The search can take a while, and the named orders must have their warning at once.
+      for (const id of namedOrders(page)) this.withdrawn.add(id);
+      const found = await this.findOrders(page);
+      if (signature === this.#shownSignature) this.withdrawn = new Set(found);
       return null;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
+      this.invalidate();
       return error;
     }
   }
@@ -53,8 +100,12 @@ export function orderWithdrawals(shop, order) {
   return panel;
 }
 
-/** Create the to-do row that warns of open statements. */
-export function openWithdrawalsNotice() {
+/**
+ * Create the to-do row that warns of open statements.
+ *
+ * @param [findOrders] see `WithdrawalsPanel`
+ */
+export function openWithdrawalsNotice(findOrders) {
   return new WithdrawalsPanel(
     { resolved: false },
     ({ withdrawals: { length }, next }) =>
@@ -65,6 +116,7 @@ export function openWithdrawalsNotice() {
         label: "View withdrawals",
         href: "#withdrawals",
       }),
+    findOrders,
   );
 }
 
