@@ -60,7 +60,7 @@ class OptionFilterTests(PagesTestCase):
         for url, text in (
             ("/", "4 options"),
             ("/?options=Size:M", "2 options"),
-            ("/?options=Size:S", "1 option"),
+            ("/?options=Size:S", "View"),
         ):
             self.assertEqual(self.page(url).texts("div[@class='item-buy']/a"), [text])
 
