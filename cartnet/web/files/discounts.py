@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+
 import msgspec
 
 from cartnet.base.environment import Environment
@@ -31,11 +33,20 @@ async def upload_discounts(
     shop = ShopClient(calls, environment.clock, request)
     settings = await shop.send(GET_SETTINGS(), first=True, waits=False)
     stored = {each.code for each in (await shop.send(LIST_DISCOUNTS())).discounts}
-    dearest = await shop.send(FIND_ITEMS(sort="-price", ungrouped=True, limit=1))
-    highest_price = max((each.price for each in dearest.items), default=None)
+    dearest = None
+    with suppress(ApiError):  # The search index may not be ready.
+        dearest = await shop.send_once(
+            FIND_ITEMS(sort="-price", ungrouped=True, limit=1)
+        )
+    highest_price = dearest.items[0].price if dearest and dearest.items else None
     trusts_minimums = parse_flag(query, "trust_minimums")
     context = settings, stored, environment.wall(), trusts_minimums, highest_price
     report = await read_upload(environment, plan_upload, data, *context)
+    if dearest is None and any(each.amount for each in report.discounts):
+        report.notices.append(
+            "The amounts could not be compared with the shop's prices. If the file"
+            " counts cents, divide its amounts by 100."
+        )
     if not parse_flag(query, "check"):
         planned, report.discounts, report.imported = report.discounts, [], True
         for discount in planned:

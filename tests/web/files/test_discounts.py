@@ -71,6 +71,21 @@ def test_amounts_are_compared_with_the_highest_price(send):
     assert "every price in the shop: B." in notices[0]
 
 
+def test_an_upload_does_not_need_the_search_index(console, send, monkeypatch):
+    original = console.calls.call
+
+    def call(request, caller):
+        if request.call == "find_items":
+            raise ApiError("unavailable", "the search index is being built")
+        return original(request, caller)
+
+    monkeypatch.setattr(console.calls, "call", call)
+    response = send("POST", "discounts.csv", b"Code,Amount\na,900")
+    assert response.json["imported"]
+    assert b"could not be compared" in response.body
+    assert b"could not be compared" not in send("POST", "discounts.csv", FILE).body
+
+
 def test_only_a_preview_works_during_an_upgrade(console, send):
     console.shop.inventory.version = versions.V10
     assert len(percentages(send("POST", "discounts.csv?check=true", FILE))) == 2
