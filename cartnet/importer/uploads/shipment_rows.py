@@ -98,6 +98,8 @@ class Parcel(msgspec.Struct):
     :ivar order_recipient: The name in the order's address, which ``order_postcode``
         belongs to.
     :ivar warning: A doubt about a row that is not skipped.
+    :ivar original_id: The id of the order that the matched one replaces, or is an
+        exchange for.
     """
 
     row: int
@@ -112,6 +114,7 @@ class Parcel(msgspec.Struct):
     order_recipient: str | None = None
     order_postcode: str | None = None
     warning: str | None = None
+    original_id: str | None = None
 
 
 class ShipmentReport(msgspec.Struct):

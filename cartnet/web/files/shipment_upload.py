@@ -141,6 +141,8 @@ def _plan(order: Order | None, parcels: list[Parcel], shared: set[str]) -> list[
     due = []
     for parcel in parcels:
         parcel.order_id = order.id
+        if (entry := order.staff_entry) and (entry.replaces or entry.returned):
+            parcel.original_id = entry.copied_from
         parcel.customer = order.contact.name if order.contact else None
         parcel.order_recipient = recipient.name or None
         parcel.order_postcode = recipient.postcode or None

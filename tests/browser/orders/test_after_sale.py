@@ -546,11 +546,29 @@ def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(visit, sho
         has=page.get_by_label(f"Select order {free['number']}", exact=True)
     )
     expect(row).to_contain_text("Withdrawal")
+    row.get_by_role("checkbox").check()
+    page.get_by_role("button", name="Download addresses").click()
+    expect(page.get_by_text(warning)).to_be_visible()
+    page.keyboard.press("Escape")
     page.get_by_role("link", name="Upload tracking numbers").click()
     choose_files(page, {"labels.csv": f"Order,Tracking\n{free['number']},A1".encode()})
     expect(page.get_by_text(warning)).to_be_visible()
     call("discard_withdrawals", {"withdrawals": ids})
     call("resolve_withdrawal", {"withdrawal": withdrawal["id"]})
+
+
+def test_bulk_shipping_says_when_withdrawals_cannot_be_checked(visit, shop):
+    free = exchange_by_api(shop, ship(shop))
+    shop.operator.call("mark_order", {"order": free["id"], "delivery": "packed"})
+    page = visit(free)
+    page.goto("/operator#orders?show=packed")
+    page.get_by_label(f"Select order {free['number']}", exact=True).check()
+    incomplete = {"withdrawals": [], "next": None, "missing_shards": ["shard-1"]}
+    page.route(re.compile(r"/withdrawals\?"), lambda r: r.fulfill(json=incomplete))
+
+    page.get_by_role("button", name="Mark as shipped").click()
+
+    expect(page.get_by_text("Withdrawals could not be checked")).to_be_visible()
 
 
 def test_a_unit_that_was_not_exchanged_is_restocked(visit, shop):

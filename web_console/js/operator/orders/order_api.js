@@ -2,10 +2,12 @@
 
 import { ApiError, api } from "../../lib/api.js";
 import { normaliseText, parseInteger } from "../../lib/input.js";
-import { describeChange } from "./order_labels.js";
+import { describeChange, originalId } from "./order_labels.js";
 import { listUnmatchedPayments } from "./unmatched_payments.js";
 
 const NUMBER_PREFIX = /^(order ?)?(n[or]\.?|№)? ?#?/i;
+/** The result of `originalId` for each order that was traced, by id. It never changes. */
+const knownOriginals = new Map();
 
 async function find(query) {
   try {
@@ -65,6 +67,13 @@ export async function countOrders(account) {
 
 export function getOrder(id) {
   return api("GET", `/orders/${encodeURIComponent(id)}`);
+}
+
+/** Resolve to `id`, if it is given, and the ids of the earlier orders of the same purchase. */
+export async function tracePurchase(id) {
+  if (!id) return [];
+  if (!knownOriginals.has(id)) knownOriginals.set(id, originalId(await getOrder(id)));
+  return [id, ...(await tracePurchase(knownOriginals.get(id)))];
 }
 
 /**

@@ -18,7 +18,7 @@ import { errorNotice } from "../widgets/error_notice.js";
 import { MoreMenu } from "../widgets/more_menu.js";
 import { attempt, Submission } from "../widgets/requests.js";
 import { requestName, resumeExchange } from "./exchange_request.js";
-import { getOrder } from "./order_api.js";
+import { getOrder, tracePurchase } from "./order_api.js";
 import { copiesNotice, exchangeProblems, listUnits, problemNotice } from "./order_copies.js";
 import { customerSteps, noteSteps, parcelSteps, textSteps } from "./order_corrections.js";
 import { orderDataButtons } from "./order_data.js";
@@ -130,7 +130,7 @@ export class OrderDetail {
 
   /** Load the order's own withdrawals, and those of the earlier orders of the same purchase. */
   async #loadWithdrawals(order) {
-    this.#earlierIds ??= await findEarlierIds(order);
+    this.#earlierIds ??= await tracePurchase(originalId(order));
     for (const id of this.#earlierIds.slice(this.#earlierWithdrawals.length)) {
       const panel = orderWithdrawals(this.shop, id);
       this.withdrawals.element.after(panel.element);
@@ -141,7 +141,7 @@ export class OrderDetail {
   }
 
   get #isWithdrawn() {
-    return [this.withdrawals, ...this.#earlierWithdrawals].some((each) => each.withdrawn.size > 0);
+    return [this.withdrawals, ...this.#earlierWithdrawals].some((each) => each.hasOpen);
   }
 
   async #loadOriginal({ staff_entry: entry }) {
@@ -617,10 +617,4 @@ export function card(name, title, ...children) {
     h("header", { class: "card-head" }, h("h2", { id, class: "card-title" }, title)),
     children,
   );
-}
-
-/** Follow a replacement or an exchange back to the first order, and resolve to the ids on the way. */
-async function findEarlierIds(order) {
-  const id = originalId(order);
-  return id ? [id, ...(await findEarlierIds(await getOrder(id)))] : [];
 }

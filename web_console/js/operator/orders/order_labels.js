@@ -177,19 +177,13 @@ export function originalId({ staff_entry: entry }) {
   return entry?.replaces || entry?.returned ? entry.copied_from : undefined;
 }
 
-/** Return whether a purchase is withdrawn. The customer may know only its first order's number. */
-export function isWithdrawn(order, withdrawn) {
-  const followed = originalId(order);
-  return withdrawn.has(order.id) || (followed !== undefined && withdrawn.has(followed));
-}
-
 /**
  * Create the warnings against handing over orders.
  *
- * @param withdrawn the ids of the orders that have an open withdrawal
+ * @param withdrawn the ids of the orders whose purchase has an open withdrawal
  */
 export function handOverWarnings(orders, withdrawn) {
-  const found = orders.filter((each) => isWithdrawn(each, withdrawn));
+  const found = orders.filter((each) => withdrawn.has(each.id));
   const unsettled = orders.filter((each) => each.exchange_problem?.reason === "original_refunded");
   return [
     paymentWarning(orders),

@@ -3,7 +3,7 @@
 import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
 import { thumbnail } from "../items/thumbnails.js";
-import { displayName, isWithdrawn, orderName, statusBadges } from "./order_labels.js";
+import { displayName, orderName, statusBadges } from "./order_labels.js";
 
 const THUMBNAILS_MAX = 3;
 
@@ -21,8 +21,8 @@ function packingBadges({ lines, staff_entry: entry, exchange_problem: problem })
 export class OrderRow {
   #shownSignature = "";
 
-  constructor(order, { shop, withdrawals, account }, onselect) {
-    Object.assign(this, { shop, withdrawals });
+  constructor(order, { shop, withdrawn, account }, onselect) {
+    Object.assign(this, { shop, withdrawn });
     this.checkbox = h("input", {
       type: "checkbox",
       "aria-label": `Select order ${orderName(order)}`,
@@ -54,7 +54,7 @@ export class OrderRow {
 
   update(order) {
     this.order = order;
-    const withdrawn = isWithdrawn(order, this.withdrawals.withdrawn);
+    const withdrawn = this.withdrawn.has(order.id);
     const signature = JSON.stringify([order, withdrawn]);
     if (signature === this.#shownSignature) return;
     this.#shownSignature = signature;

@@ -6,9 +6,10 @@ import { plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { icon } from "../widgets/icons.js";
-import { attempt } from "../widgets/requests.js";
-import { handOverWarnings, isBlocked, orderName } from "./order_labels.js";
+import { attempt, attemptAsBusy, isBusy } from "../widgets/requests.js";
+import { isBlocked, orderName } from "./order_labels.js";
 import { setDelivery } from "./order_steps.js";
+import { loadHandOverWarnings } from "./withdrawals.js";
 
 /** The selection. `element` is the action bar above the list, and `errors` lists failed orders. */
 export class OrderSelection {
@@ -18,12 +19,11 @@ export class OrderSelection {
   #dismissUndo = () => {}; // Dismisses the toast that offers to undo.
 
   /**
-   * @param withdrawals the panel of open withdrawals
    * @param mainButton the page's primary button, which gives up that style to Pack or Ship
    * @param reload an async function that reloads the order list
    */
-  constructor({ slips, withdrawals, account, mainButton }, reload) {
-    Object.assign(this, { slips, withdrawals, account, mainButton, reload });
+  constructor({ slips, account, mainButton }, reload) {
+    Object.assign(this, { slips, account, mainButton, reload });
     this.all = h("input", {
       type: "checkbox",
       onchange: () => this.select(this.#orders, this.all.checked),
@@ -43,7 +43,7 @@ export class OrderSelection {
       {
         type: "button",
         class: "button small",
-        onclick: () => this.#ship(),
+        onclick: () => isBusy(this.ship) || attemptAsBusy(this.ship, () => this.#ship()),
       },
       "Mark as shipped …",
     );
@@ -130,12 +130,12 @@ export class OrderSelection {
   }
 
   /** Ask for confirmation first, because shipping notifies the customers and cannot be undone. */
-  #ship() {
+  async #ship() {
     const orders = this.#selectedOrders("packed");
     const count = plural(orders.length, "packed order");
     openFormDialog({
       title: `Ship ${count}?`,
-      notice: handOverWarnings(orders, this.withdrawals.withdrawn),
+      notice: await loadHandOverWarnings(orders),
       description:
         "Customers will see that their order has shipped, and get an email if email is set up. " +
         "You can add a tracking number on each order's page.",

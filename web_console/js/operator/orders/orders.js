@@ -9,7 +9,7 @@ import { SelectField } from "../widgets/fields.js";
 import { FilterTabs } from "../widgets/filter_tabs.js";
 import { icon } from "../widgets/icons.js";
 import { MoreMenu } from "../widgets/more_menu.js";
-import { attempt, attemptAsBusy, RequestSequence } from "../widgets/requests.js";
+import { attempt, attemptAsBusy, isBusy, RequestSequence } from "../widgets/requests.js";
 import { searchField } from "../widgets/sections.js";
 import { countOrders, findOrders } from "./order_api.js";
 import { UnsettledExchanges } from "./order_copies.js";
@@ -21,7 +21,7 @@ import { OrderSelection } from "./order_selection.js";
 import { downloadAddresses } from "./shipments.js";
 import { backlogNotice, heldBackNotice } from "./undelivered_mail.js";
 import { UnmatchedPayments } from "./unmatched_payments.js";
-import { findWithdrawnOrders, openWithdrawalsNotice } from "./withdrawals.js";
+import { findWithdrawn, openWithdrawalsNotice } from "./withdrawals.js";
 
 const REFRESH_MS = 15_000; // The polling interval, which picks up changes by other staff.
 // The delay before reloading after a stock change, which may be a new order.
@@ -43,6 +43,8 @@ export class Orders {
   #timer = 0;
   #loads = new RequestSequence();
   #countLoads = new RequestSequence();
+  #withdrawalChecks = new RequestSequence();
+  #isWithdrawalCheckDue = false;
   #searchTimer = 0;
   #shownMissingShards = "";
 
@@ -73,10 +75,11 @@ export class Orders {
     this.incomplete = h("div", { role: "status" });
     this.heldBack = heldBackNotice(shop);
     this.backlog = backlogNotice();
-    this.withdrawals = openWithdrawalsNotice(findWithdrawnOrders);
+    this.withdrawals = openWithdrawalsNotice();
+    this.withdrawn = new Set(); // The ids of the orders whose rows warn of a withdrawal.
     this.exchanges = new UnsettledExchanges();
     this.#makeActions();
-    const parts = { slips, account, withdrawals: this.withdrawals, mainButton: this.mainButton };
+    const parts = { slips, account, mainButton: this.mainButton };
     this.selection = new OrderSelection(parts, () => this.#load());
     this.#makeTable();
     const todos = [this.withdrawals, this.exchanges, this.backlog, this.heldBack];
@@ -107,9 +110,10 @@ export class Orders {
   #makeActions() {
     const button = (label, onclick) =>
       h("button", { type: "button", class: "button", onclick }, label);
-    const download = button("Download addresses …", () =>
-      downloadAddresses(this.selection.selected, this.method, this.withdrawals.withdrawn),
-    );
+    const download = button("Download addresses …", () => {
+      if (isBusy(download)) return;
+      attemptAsBusy(download, () => downloadAddresses(this.selection.selected, this.method));
+    });
     const upload = h(
       "a",
       { class: "button", href: "#tracking" },
@@ -210,10 +214,21 @@ export class Orders {
     this.#timer = setInterval(() => this.#refresh(), REFRESH_MS);
   }
 
-  /** Reload the orders, and also the exchanges, which are too costly to reload after each sale. */
+  /** Reload the orders, and also what is too costly to reload after each sale. */
   #refresh() {
+    this.#isWithdrawalCheckDue = true;
     this.#load();
     if (!document.hidden) this.exchanges.load();
+  }
+
+  async #markWithdrawn() {
+    this.#isWithdrawalCheckDue = false;
+    const isOutdated = this.#withdrawalChecks.start();
+    const { withdrawn, isComplete } = await findWithdrawn(this.pages.orders);
+    if (isOutdated()) return;
+    if (isComplete) this.withdrawn.clear();
+    for (const id of withdrawn) this.withdrawn.add(id);
+    for (const order of this.pages.orders) this.rows.get(order.id)?.update(order);
   }
 
   /** The URL of the current filter and search. */
@@ -225,7 +240,6 @@ export class Orders {
     clearInterval(this.#timer);
     clearTimeout(this.#searchTimer);
     this.selection.stop();
-    this.withdrawals.invalidate();
     this.slips.show([]);
   }
 
@@ -277,9 +291,7 @@ export class Orders {
     if (this.filter === REFUND_FILTER) this.unmatched.load();
     this.heldBack.load();
     this.backlog.load();
-    this.withdrawals.load().then(() => {
-      for (const order of this.pages.orders) this.rows.get(order.id)?.update(order);
-    });
+    this.withdrawals.load();
     const firstPage = await this.#fetchPage(this.#query());
     if (isOutdated()) return;
     if (!firstPage) {
@@ -291,6 +303,7 @@ export class Orders {
     if (pages.missingShards.length) this.#scheduleReload(RETRY_MS);
     this.#draw();
     this.#loadCounts();
+    if (this.#isWithdrawalCheckDue) this.#markWithdrawn();
     if (newOrders.length && newOrders.length < 10) {
       for (const { id } of newOrders) this.rows.get(id)?.element.classList.add("changed");
       announce(`${plural(newOrders.length, "new order")}.`);
@@ -311,6 +324,7 @@ export class Orders {
     if (!older || pages !== this.pages) return;
     pages.add(older);
     this.#draw();
+    this.#markWithdrawn();
     if (this.more.hidden && older.orders.length) this.rows.get(older.orders[0].id).link.focus();
   }
 

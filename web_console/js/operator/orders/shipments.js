@@ -14,15 +14,8 @@ import { backLink, table } from "../widgets/sections.js";
 import { upload } from "../widgets/upload.js";
 import { UploadPreview } from "../widgets/upload_preview.js";
 import { csvFormatFields } from "./order_export.js";
-import {
-  handOverWarnings,
-  isBlocked,
-  isDisputed,
-  isPickup,
-  listOrders,
-  orderName,
-} from "./order_labels.js";
-import { findWithdrawnOrders, openWithdrawalsNotice } from "./withdrawals.js";
+import { isBlocked, isDisputed, isPickup, listOrders, orderName } from "./order_labels.js";
+import { loadHandOverWarnings } from "./withdrawals.js";
 
 const COLUMNS = { order_column: "Order column", tracking_column: "Tracking number column" };
 
@@ -68,9 +61,8 @@ function leftOutWarning(orders) {
  * Open the dialog that downloads the selected orders or, without any, the orders to pack.
  * @param {Api.Order[]} selected
  * @param {string} method the id of the shipping method that the list is filtered by, if any
- * @param {Set<string>} withdrawn the ids of the orders that have an open withdrawal
  */
-export function downloadAddresses(selected, method, withdrawn) {
+export async function downloadAddresses(selected, method) {
   const leftOut = selected.filter(reasonLeftOut);
   const count = selected.length - leftOut.length;
   const [scope, filter] = selected.length
@@ -88,7 +80,7 @@ export function downloadAddresses(selected, method, withdrawn) {
     title: "Download addresses",
     notice: [
       leftOut.length > 0 && leftOutWarning(leftOut),
-      ...handOverWarnings(selected, withdrawn),
+      ...(await loadHandOverWarnings(selected)),
       labelled.length > 0 &&
         warningNotice(
           "Check before you buy another label",
@@ -171,14 +163,14 @@ export class TrackingUpload {
  * Warn of open withdrawals from the orders that a file would ship.
  * @param {Api.ShipmentReport} report
  */
-async function withdrawalWarnings({ rows }) {
+function withdrawalWarnings({ rows }) {
   const shipping = rows.filter(({ outcome }) => outcome === "ship");
-  if (shipping.length === 0) return [];
-  const withdrawals = openWithdrawalsNotice(findWithdrawnOrders);
-  const error = await withdrawals.load();
-  if (error) throw error;
-  const orders = new Map(shipping.map(({ order_id: id, order: number }) => [id, { id, number }]));
-  return handOverWarnings([...orders.values()], withdrawals.withdrawn);
+  const byId = new Map(shipping.map((row) => [row.order_id, row]));
+  const orders = [...byId].map(([id, row]) => ({ id, number: row.order }));
+  return loadHandOverWarnings(
+    orders,
+    (/** @type {{ id: string }} */ { id }) => byId.get(id)?.original_id,
+  );
 }
 
 /** @param {(string | null)[]} texts */

@@ -1,4 +1,4 @@
-// The Withdrawals view, the statements on an order's page, and the notice about open ones.
+// The Withdrawals view, the statements on an order's page, and the warnings of open ones.
 
 import { ApiError, api } from "../../lib/api.js";
 import { h, setAttribute, setChildren } from "../../lib/dom.js";
@@ -7,7 +7,8 @@ import { errorNotice, warningNotice } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
 import { attempt, RequestSequence } from "../widgets/requests.js";
 import { todoRow } from "../widgets/todo.js";
-import { getOrder } from "./order_api.js";
+import { tracePurchase } from "./order_api.js";
+import { handOverWarnings, originalId } from "./order_labels.js";
 import { withdrawalCard } from "./withdrawal_card.js";
 import { WithdrawalSelection } from "./withdrawal_selection.js";
 
@@ -18,55 +19,65 @@ function listWithdrawals(query) {
   return api("GET", `/withdrawals?${new URLSearchParams(query)}`);
 }
 
-/** Return the ids of the orders that the open statements on a page name. */
-function namedOrders({ withdrawals }) {
-  return withdrawals.filter((each) => each.order && !each.resolved_at).map(({ order }) => order);
+/** Resolve to the ids of the orders that open statements name, and whether all were listed. */
+async function listNamedOrders() {
+  const named = new Set();
+  let isComplete = true;
+  let query = { resolved: false };
+  while (query) {
+    const page = await attempt(() => listWithdrawals(query));
+    if (!page || page.missing_shards?.length) isComplete = false;
+    for (const { order } of page?.withdrawals ?? []) if (order) named.add(order);
+    query = page?.next && { ...query, before: page.next };
+  }
+  return { named, isComplete };
 }
 
 /**
- * Resolve to the ids of all withdrawn orders, and of their replacements and exchanges.
+ * Find the orders whose purchase has an open withdrawal. A customer may name any earlier order of
+ * the purchase, because she may not know the number of a replacement or an exchange.
  *
- * @param page the first page of the open statements
+ * Resolve to their ids in `withdrawn`. If `isComplete` is false, there may be more.
  */
-export async function findWithdrawnOrders(page) {
-  const ids = new Set(namedOrders(page));
-  for (let before = page.next; before; ) {
-    const older = await listWithdrawals({ resolved: false, before });
-    for (const id of namedOrders(older)) ids.add(id);
-    before = older.next;
+export async function findWithdrawn(orders, getOriginalId = originalId) {
+  const withdrawn = new Set();
+  if (orders.length === 0) return { withdrawn, isComplete: true };
+  let { named, isComplete } = await listNamedOrders();
+  if (named.size === 0) return { withdrawn, isComplete };
+  for (const order of orders) {
+    const original = getOriginalId(order);
+    // Stop tracing after a failure, because each further request could wait for a timeout.
+    const earlier = isComplete && (await attempt(() => tracePurchase(original)));
+    if (!earlier) isComplete = false;
+    if ([order.id, ...(earlier || [original])].some((id) => named.has(id))) withdrawn.add(order.id);
   }
-  const addFollowUps = async (id) => {
-    // An order and its follow-ups share a shard. While that is down, none of them can be shipped.
-    const order = await attempt(() => getOrder(id));
-    for (const copy of order?.copies ?? []) {
-      if (!copy.replaces && !copy.returned) continue;
-      ids.add(copy.id);
-      await addFollowUps(copy.id);
-    }
-  };
-  await Promise.all([...ids].map(addFollowUps));
-  return ids;
+  return { withdrawn, isComplete };
+}
+
+/** Look for withdrawals, and resolve to all warnings against handing over the orders. */
+export async function loadHandOverWarnings(orders, getOriginalId) {
+  const { withdrawn, isComplete } = await findWithdrawn(orders, getOriginalId);
+  return [
+    ...handOverWarnings(orders, withdrawn),
+    !isComplete &&
+      warningNotice(
+        "Withdrawals could not be checked",
+        "Part of the shop is not responding. To be sure that no order is withdrawn, try again later.",
+      ),
+  ];
 }
 
 /** An element that shows one page of statements. It is hidden while it has nothing to show. */
 class WithdrawalsPanel {
   element = h("div", { class: "stack", hidden: true });
-  /** The ids of the withdrawn orders, as `findOrders` has found them. */
-  withdrawn = new Set();
+  /** Whether a statement on the page is open. */
+  hasOpen = false;
   #shownSignature = "";
   #loads = new RequestSequence();
 
-  /**
-   * @param draw a function that turns a response of GET /withdrawals into elements
-   * @param findOrders a function that turns the same response into the ids of orders
-   */
-  constructor(query, draw, findOrders = namedOrders) {
-    Object.assign(this, { query, draw, findOrders });
-  }
-
-  /** Make the next load look for the orders again, even if the statements are the same. */
-  invalidate() {
-    this.#shownSignature = "";
+  /** @param draw a function that turns a response of GET /withdrawals into elements */
+  constructor(query, draw) {
+    Object.assign(this, { query, draw });
   }
 
   /** Refresh the element, and resolve to the error if that fails. */
@@ -74,19 +85,14 @@ class WithdrawalsPanel {
     const isOutdated = this.#loads.start();
     try {
       const page = await listWithdrawals(this.query);
-      const signature = JSON.stringify(page);
-      if (isOutdated() || signature === this.#shownSignature) return null;
-      this.#shownSignature = signature;
+      if (isOutdated() || JSON.stringify(page) === this.#shownSignature) return null;
+      this.#shownSignature = JSON.stringify(page);
+      this.hasOpen = page.withdrawals.some((each) => !each.resolved_at);
       setChildren(this.element, this.draw(page));
       this.element.hidden = !this.element.hasChildNodes();
-      // The search can take a while, and the named orders must have their warning at once.
-      for (const id of namedOrders(page)) this.withdrawn.add(id);
-      const found = await this.findOrders(page);
-      if (signature === this.#shownSignature) this.withdrawn = new Set(found);
       return null;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      this.invalidate();
       return error;
     }
   }
@@ -100,12 +106,8 @@ export function orderWithdrawals(shop, order) {
   return panel;
 }
 
-/**
- * Create the to-do row that warns of open statements.
- *
- * @param [findOrders] see `WithdrawalsPanel`
- */
-export function openWithdrawalsNotice(findOrders) {
+/** Create the to-do row that warns of open statements. */
+export function openWithdrawalsNotice() {
   return new WithdrawalsPanel(
     { resolved: false },
     ({ withdrawals: { length }, next }) =>
@@ -116,7 +118,6 @@ export function openWithdrawalsNotice(findOrders) {
         label: "View withdrawals",
         href: "#withdrawals",
       }),
-    findOrders,
   );
 }
 
