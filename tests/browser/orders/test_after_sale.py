@@ -541,15 +541,21 @@ def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(visit, sho
     junk = {"name": "B", "email": "junk@example.org", "contract": "none"}
     ids = [call("withdraw", junk)["id"] for _ in range(WITHDRAWALS_PER_PAGE_MAX)]
     page.keyboard.press("Escape")
-    page.goto("/operator#orders")
+    call("mark_order", {"order": free["id"], "delivery": "packed"})
+    page.goto("/operator#orders?show=packed")
     row = page.get_by_role("row").filter(
         has=page.get_by_label(f"Select order {free['number']}", exact=True)
     )
     expect(row).to_contain_text("Withdrawal")
-    row.get_by_role("checkbox").check()
     page.get_by_role("button", name="Download addresses").click()
-    expect(page.get_by_text(warning)).to_be_visible()
+    expect(page.get_by_text("in the list are not left out")).to_be_visible()
     page.keyboard.press("Escape")
+    row.get_by_role("checkbox").check()
+    for action in "Download addresses", "Mark as shipped":
+        page.get_by_role("button", name=action).click()
+        expect(page.get_by_text(warning)).to_be_visible()
+        page.keyboard.press("Escape")
+        expect(page.get_by_role("dialog")).to_have_count(0)
     page.get_by_role("link", name="Upload tracking numbers").click()
     choose_files(page, {"labels.csv": f"Order,Tracking\n{free['number']},A1".encode()})
     expect(page.get_by_text(warning)).to_be_visible()
@@ -557,18 +563,30 @@ def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(visit, sho
     call("resolve_withdrawal", {"withdrawal": withdrawal["id"]})
 
 
-def test_bulk_shipping_says_when_withdrawals_cannot_be_checked(visit, shop):
+def test_bulk_shipping_while_a_shard_does_not_list_its_withdrawals(visit, shop):
     free = exchange_by_api(shop, ship(shop))
     shop.operator.call("mark_order", {"order": free["id"], "delivery": "packed"})
     page = visit(free)
     page.goto("/operator#orders?show=packed")
-    page.get_by_label(f"Select order {free['number']}", exact=True).check()
+    checkbox = page.get_by_label(f"Select order {free['number']}", exact=True)
+    button = page.get_by_role("button", name="Mark as shipped")
     incomplete = {"withdrawals": [], "next": None, "missing_shards": ["shard-1"]}
-    page.route(re.compile(r"/withdrawals\?"), lambda r: r.fulfill(json=incomplete))
+    url, held = re.compile(r"/withdrawals\?"), []
 
-    page.get_by_role("button", name="Mark as shipped").click()
+    # No dialog opens for an order that was deselected during the wait.
+    page.route(url, lambda route: held.append(route))
+    checkbox.check()
+    button.click()
+    checkbox.uncheck()
+    page.route(url, lambda route: route.fulfill(json=incomplete))
+    for route in held:
+        route.fulfill(json=incomplete)
+    expect(page.locator(".orders-bar [aria-busy]")).to_have_count(0)
+    expect(page.get_by_role("dialog")).to_have_count(0)
 
-    expect(page.get_by_text("Withdrawals could not be checked")).to_be_visible()
+    checkbox.check()
+    button.click()
+    expect(page.get_by_text("Some withdrawals could not be checked")).to_be_visible()
 
 
 def test_a_unit_that_was_not_exchanged_is_restocked(visit, shop):

@@ -6,8 +6,6 @@ import { describeChange, originalId } from "./order_labels.js";
 import { listUnmatchedPayments } from "./unmatched_payments.js";
 
 const NUMBER_PREFIX = /^(order ?)?(n[or]\.?|№)? ?#?/i;
-/** The result of `originalId` for each order that was traced, by id. It never changes. */
-const knownOriginals = new Map();
 
 async function find(query) {
   try {
@@ -71,9 +69,7 @@ export function getOrder(id) {
 
 /** Resolve to `id`, if it is given, and the ids of the earlier orders of the same purchase. */
 export async function tracePurchase(id) {
-  if (!id) return [];
-  if (!knownOriginals.has(id)) knownOriginals.set(id, originalId(await getOrder(id)));
-  return [id, ...(await tracePurchase(knownOriginals.get(id)))];
+  return id ? [id, ...(await tracePurchase(originalId(await getOrder(id))))] : [];
 }
 
 /**

@@ -21,8 +21,8 @@ function packingBadges({ lines, staff_entry: entry, exchange_problem: problem })
 export class OrderRow {
   #shownSignature = "";
 
-  constructor(order, { shop, withdrawn, account }, onselect) {
-    Object.assign(this, { shop, withdrawn });
+  constructor(order, { shop, withdrawalCheck, account }, onselect) {
+    Object.assign(this, { shop, withdrawalCheck });
     this.checkbox = h("input", {
       type: "checkbox",
       "aria-label": `Select order ${orderName(order)}`,
@@ -54,7 +54,7 @@ export class OrderRow {
 
   update(order) {
     this.order = order;
-    const withdrawn = this.withdrawn.has(order.id);
+    const withdrawn = this.withdrawalCheck.isWithdrawn(order);
     const signature = JSON.stringify([order, withdrawn]);
     if (signature === this.#shownSignature) return;
     this.#shownSignature = signature;

@@ -6,24 +6,24 @@ import { plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { icon } from "../widgets/icons.js";
-import { attempt, attemptAsBusy, isBusy } from "../widgets/requests.js";
+import { attempt, attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { isBlocked, orderName } from "./order_labels.js";
 import { setDelivery } from "./order_steps.js";
-import { loadHandOverWarnings } from "./withdrawals.js";
 
 /** The selection. `element` is the action bar above the list, and `errors` lists failed orders. */
 export class OrderSelection {
   busy = false;
   #ids = new Set();
   #orders = [];
+  #warningLoads = new RequestSequence();
   #dismissUndo = () => {}; // Dismisses the toast that offers to undo.
 
   /**
    * @param mainButton the page's primary button, which gives up that style to Pack or Ship
    * @param reload an async function that reloads the order list
    */
-  constructor({ slips, account, mainButton }, reload) {
-    Object.assign(this, { slips, account, mainButton, reload });
+  constructor({ slips, withdrawalCheck, account, mainButton }, reload) {
+    Object.assign(this, { slips, withdrawalCheck, account, mainButton, reload });
     this.all = h("input", {
       type: "checkbox",
       onchange: () => this.select(this.#orders, this.all.checked),
@@ -43,7 +43,7 @@ export class OrderSelection {
       {
         type: "button",
         class: "button small",
-        onclick: () => isBusy(this.ship) || attemptAsBusy(this.ship, () => this.#ship()),
+        onclick: () => this.#ship(),
       },
       "Mark as shipped …",
     );
@@ -129,13 +129,29 @@ export class OrderSelection {
     }
   }
 
+  /**
+   * Resolve to the warnings for a dialog about the orders, with `button` marked as busy meanwhile.
+   *
+   * Resolve to null if the user has moved on by then. A late dialog could be confirmed by accident.
+   */
+  async loadWarnings(button, orders) {
+    const describeSelection = () => this.selected.map(({ id }) => id).join();
+    const before = describeSelection();
+    const isOutdated = this.#warningLoads.start();
+    const warnings = await attemptAsBusy(button, () => this.withdrawalCheck.loadWarnings(orders));
+    const isVisible = this.element.isConnected && !document.querySelector("dialog[open]");
+    return isVisible && !isOutdated() && describeSelection() === before ? warnings : null;
+  }
+
   /** Ask for confirmation first, because shipping notifies the customers and cannot be undone. */
   async #ship() {
     const orders = this.#selectedOrders("packed");
     const count = plural(orders.length, "packed order");
+    const notice = await this.loadWarnings(this.ship, orders);
+    if (!notice) return;
     openFormDialog({
       title: `Ship ${count}?`,
-      notice: await loadHandOverWarnings(orders),
+      notice,
       description:
         "Customers will see that their order has shipped, and get an email if email is set up. " +
         "You can add a tracking number on each order's page.",

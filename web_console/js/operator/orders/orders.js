@@ -9,7 +9,7 @@ import { SelectField } from "../widgets/fields.js";
 import { FilterTabs } from "../widgets/filter_tabs.js";
 import { icon } from "../widgets/icons.js";
 import { MoreMenu } from "../widgets/more_menu.js";
-import { attempt, attemptAsBusy, isBusy, RequestSequence } from "../widgets/requests.js";
+import { attempt, attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { searchField } from "../widgets/sections.js";
 import { countOrders, findOrders } from "./order_api.js";
 import { UnsettledExchanges } from "./order_copies.js";
@@ -21,7 +21,7 @@ import { OrderSelection } from "./order_selection.js";
 import { downloadAddresses } from "./shipments.js";
 import { backlogNotice, heldBackNotice } from "./undelivered_mail.js";
 import { UnmatchedPayments } from "./unmatched_payments.js";
-import { findWithdrawn, openWithdrawalsNotice } from "./withdrawals.js";
+import { openWithdrawalsNotice, WithdrawalCheck } from "./withdrawals.js";
 
 const REFRESH_MS = 15_000; // The polling interval, which picks up changes by other staff.
 // The delay before reloading after a stock change, which may be a new order.
@@ -43,7 +43,7 @@ export class Orders {
   #timer = 0;
   #loads = new RequestSequence();
   #countLoads = new RequestSequence();
-  #withdrawalChecks = new RequestSequence();
+  #isMarkingWithdrawn = false;
   #isWithdrawalCheckDue = false;
   #searchTimer = 0;
   #shownMissingShards = "";
@@ -76,10 +76,11 @@ export class Orders {
     this.heldBack = heldBackNotice(shop);
     this.backlog = backlogNotice();
     this.withdrawals = openWithdrawalsNotice();
-    this.withdrawn = new Set(); // The ids of the orders whose rows warn of a withdrawal.
+    this.withdrawalCheck = new WithdrawalCheck();
     this.exchanges = new UnsettledExchanges();
     this.#makeActions();
-    const parts = { slips, account, mainButton: this.mainButton };
+    const { withdrawalCheck, mainButton } = this;
+    const parts = { slips, account, withdrawalCheck, mainButton };
     this.selection = new OrderSelection(parts, () => this.#load());
     this.#makeTable();
     const todos = [this.withdrawals, this.exchanges, this.backlog, this.heldBack];
@@ -110,9 +111,10 @@ export class Orders {
   #makeActions() {
     const button = (label, onclick) =>
       h("button", { type: "button", class: "button", onclick }, label);
-    const download = button("Download addresses …", () => {
-      if (isBusy(download)) return;
-      attemptAsBusy(download, () => downloadAddresses(this.selection.selected, this.method));
+    const download = button("Download addresses …", async () => {
+      const { selected } = this.selection;
+      const warnings = await this.selection.loadWarnings(download, selected);
+      if (warnings) downloadAddresses(selected, this.method, warnings);
     });
     const upload = h(
       "a",
@@ -214,7 +216,7 @@ export class Orders {
     this.#timer = setInterval(() => this.#refresh(), REFRESH_MS);
   }
 
-  /** Reload the orders, and also what is too costly to reload after each sale. */
+  /** Reload the orders, exchanges and withdrawals. After a sale, only the orders are reloaded. */
   #refresh() {
     this.#isWithdrawalCheckDue = true;
     this.#load();
@@ -222,12 +224,11 @@ export class Orders {
   }
 
   async #markWithdrawn() {
+    if (this.#isMarkingWithdrawn) return;
     this.#isWithdrawalCheckDue = false;
-    const isOutdated = this.#withdrawalChecks.start();
-    const { withdrawn, isComplete } = await findWithdrawn(this.pages.orders);
-    if (isOutdated()) return;
-    if (isComplete) this.withdrawn.clear();
-    for (const id of withdrawn) this.withdrawn.add(id);
+    this.#isMarkingWithdrawn = true;
+    await this.withdrawalCheck.load(this.pages.orders);
+    this.#isMarkingWithdrawn = false;
     for (const order of this.pages.orders) this.rows.get(order.id)?.update(order);
   }
 

@@ -15,7 +15,7 @@ import { upload } from "../widgets/upload.js";
 import { UploadPreview } from "../widgets/upload_preview.js";
 import { csvFormatFields } from "./order_export.js";
 import { isBlocked, isDisputed, isPickup, listOrders, orderName } from "./order_labels.js";
-import { loadHandOverWarnings } from "./withdrawals.js";
+import { WithdrawalCheck } from "./withdrawals.js";
 
 const COLUMNS = { order_column: "Order column", tracking_column: "Tracking number column" };
 
@@ -61,8 +61,9 @@ function leftOutWarning(orders) {
  * Open the dialog that downloads the selected orders or, without any, the orders to pack.
  * @param {Api.Order[]} selected
  * @param {string} method the id of the shipping method that the list is filtered by, if any
+ * @param {(Element | false)[]} warnings the warnings against handing over these orders
  */
-export async function downloadAddresses(selected, method) {
+export function downloadAddresses(selected, method, warnings) {
   const leftOut = selected.filter(reasonLeftOut);
   const count = selected.length - leftOut.length;
   const [scope, filter] = selected.length
@@ -80,7 +81,7 @@ export async function downloadAddresses(selected, method) {
     title: "Download addresses",
     notice: [
       leftOut.length > 0 && leftOutWarning(leftOut),
-      ...(await loadHandOverWarnings(selected)),
+      ...warnings,
       labelled.length > 0 &&
         warningNotice(
           "Check before you buy another label",
@@ -163,14 +164,18 @@ export class TrackingUpload {
  * Warn of open withdrawals from the orders that a file would ship.
  * @param {Api.ShipmentReport} report
  */
-function withdrawalWarnings({ rows }) {
+async function withdrawalWarnings({ rows }) {
   const shipping = rows.filter(({ outcome }) => outcome === "ship");
-  const byId = new Map(shipping.map((row) => [row.order_id, row]));
-  const orders = [...byId].map(([id, row]) => ({ id, number: row.order }));
-  return loadHandOverWarnings(
-    orders,
-    (/** @type {{ id: string }} */ { id }) => byId.get(id)?.original_id,
+  if (shipping.length === 0) return [];
+  const orders = new Map(
+    shipping.map(({ order_id: id, order: number, original_id }) => [
+      id,
+      { id, number, original_id },
+    ]),
   );
+  /** @type {WithdrawalCheck<Pick<Api.Parcel, "original_id">>} */
+  const check = new WithdrawalCheck((order) => order.original_id);
+  return check.loadWarnings([...orders.values()]);
 }
 
 /** @param {(string | null)[]} texts */

@@ -19,52 +19,79 @@ function listWithdrawals(query) {
   return api("GET", `/withdrawals?${new URLSearchParams(query)}`);
 }
 
-/** Resolve to the ids of the orders that open statements name, and whether all were listed. */
-async function listNamedOrders() {
-  const named = new Set();
-  let isComplete = true;
-  let query = { resolved: false };
-  while (query) {
-    const page = await attempt(() => listWithdrawals(query));
-    if (!page || page.missing_shards?.length) isComplete = false;
-    for (const { order } of page?.withdrawals ?? []) if (order) named.add(order);
-    query = page?.next && { ...query, before: page.next };
-  }
-  return { named, isComplete };
-}
-
 /**
- * Find the orders whose purchase has an open withdrawal. A customer may name any earlier order of
- * the purchase, because she may not know the number of a replacement or an exchange.
+ * Tells which orders belong to a purchase with an open withdrawal.
  *
- * Resolve to their ids in `withdrawn`. If `isComplete` is false, there may be more.
+ * A customer may name any earlier order of her purchase, because she may not know the number of a
+ * replacement or an exchange.
+ *
+ * @template T the type of the orders
  */
-export async function findWithdrawn(orders, getOriginalId = originalId) {
-  const withdrawn = new Set();
-  if (orders.length === 0) return { withdrawn, isComplete: true };
-  let { named, isComplete } = await listNamedOrders();
-  if (named.size === 0) return { withdrawn, isComplete };
-  for (const order of orders) {
-    const original = getOriginalId(order);
-    // Stop tracing after a failure, because each further request could wait for a timeout.
-    const earlier = isComplete && (await attempt(() => tracePurchase(original)));
-    if (!earlier) isComplete = false;
-    if ([order.id, ...(earlier || [original])].some((id) => named.has(id))) withdrawn.add(order.id);
-  }
-  return { withdrawn, isComplete };
-}
+export class WithdrawalCheck {
+  /** The ids of the orders that open statements name. */
+  #named = new Set();
+  /** The result of `tracePurchase` for each original order, by id. Such a result never changes. */
+  #purchases = new Map();
+  #getOriginalId;
 
-/** Look for withdrawals, and resolve to all warnings against handing over the orders. */
-export async function loadHandOverWarnings(orders, getOriginalId) {
-  const { withdrawn, isComplete } = await findWithdrawn(orders, getOriginalId);
-  return [
-    ...handOverWarnings(orders, withdrawn),
-    !isComplete &&
-      warningNotice(
-        "Withdrawals could not be checked",
-        "Part of the shop is not responding. To be sure that no order is withdrawn, try again later.",
-      ),
-  ];
+  /**
+   * @param {(order: T) => string | null | undefined} getOriginalId returns the id of the order
+   *   that an order replaces, or is an exchange for
+   */
+  constructor(getOriginalId = originalId) {
+    this.#getOriginalId = getOriginalId;
+  }
+
+  /** Return whether an order is withdrawn, according to what has been loaded. */
+  isWithdrawn(order) {
+    const original = this.#getOriginalId(order);
+    const earlier = this.#purchases.get(original) ?? [original];
+    return [order.id, ...earlier].some((id) => this.#named.has(id));
+  }
+
+  /** Load what is needed to check the orders, and resolve to whether all of it could be loaded. */
+  async load(orders) {
+    const isComplete = await this.#loadStatements();
+    if (this.#named.size === 0) return isComplete;
+    for (const id of orders.map(this.#getOriginalId)) {
+      if (!id || this.#purchases.has(id)) continue;
+      const earlier = await attempt(() => tracePurchase(id));
+      if (!earlier) return false;
+      this.#purchases.set(id, earlier);
+    }
+    return isComplete;
+  }
+
+  async #loadStatements() {
+    const named = [];
+    let isComplete = true;
+    let query = { resolved: false };
+    while (query) {
+      const page = await attempt(() => listWithdrawals(query));
+      if (!page || page.missing_shards?.length) isComplete = false;
+      for (const { order } of page?.withdrawals ?? []) if (order) named.push(order);
+      query = page?.next && { ...query, before: page.next };
+    }
+    this.#named = new Set(isComplete ? named : [...this.#named, ...named]);
+    return isComplete;
+  }
+
+  /** Resolve to the warnings against handing over the orders, or any order if the list is empty. */
+  async loadWarnings(orders) {
+    const isComplete = await this.load(orders);
+    const withdrawn = new Set(orders.filter((each) => this.isWithdrawn(each)).map(({ id }) => id));
+    return [
+      ...handOverWarnings(orders, withdrawn),
+      orders.length === 0 &&
+        this.#named.size > 0 &&
+        warningNotice(
+          "Withdrawal: check before you ship",
+          "Orders that are marked “Withdrawal” in the list are not left out.",
+        ),
+      !isComplete &&
+        warningNotice("Some withdrawals could not be checked", "Try again before you ship."),
+    ];
+  }
 }
 
 /** An element that shows one page of statements. It is hidden while it has nothing to show. */

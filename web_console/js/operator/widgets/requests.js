@@ -31,14 +31,6 @@ export function attemptAsBusy(button, action, onError) {
   return attempt(action, onError).finally(() => button.removeAttribute("aria-busy"));
 }
 
-/**
- * Return whether `attemptAsBusy` is still running a button's action.
- * @param {Element} button
- */
-export function isBusy(button) {
-  return button.hasAttribute("aria-busy");
-}
-
 /** Numbers a view's requests, so that a late response does not replace a newer one. */
 export class RequestSequence {
   #count = 0;
