@@ -513,7 +513,14 @@ def test_cancelling_an_exchange_offers_to_refund_its_original(visit, shop):
     assert [each["amount"] for each in fetch_order(shop, original)["refunds"]] == [3600]
 
 
-def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(visit, shop):
+def order_row(page, order):
+    link = page.locator(f'a[href="#orders/{order["id"]}"]')
+    return page.get_by_role("row").filter(has=link)
+
+
+def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(
+    visit, shop, request
+):
     call, original = shop.operator.call, ship(shop)
     first = exchange_by_api(shop, original)
     call("mark_order", {"order": first["id"], "delivery": "shipped"})
@@ -527,6 +534,10 @@ def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(visit, sho
     call("withdraw", {"name": "A", **statement})
     listed = partial(call, "list_withdrawals", {"order": original["id"]})
     eventually(lambda: listed()["withdrawals"], "the withdrawal is matched")
+    (withdrawal,) = listed()["withdrawals"]
+    request.addfinalizer(
+        partial(call, "resolve_withdrawal", {"withdrawal": withdrawal["id"]})
+    )
     page = visit(free)
     expect(card(page, "Withdrawal")).to_be_visible()
 
@@ -536,16 +547,14 @@ def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(visit, sho
     expect(page.get_by_text(warning)).to_be_visible()
 
     # Newer statements push this one off the first page of the list.
-    (withdrawal,) = listed()["withdrawals"]
     eventually(lambda: time.time() > withdrawal["received_at"] + 1, "the next second")
     junk = {"name": "B", "email": "junk@example.org", "contract": "none"}
     ids = [call("withdraw", junk)["id"] for _ in range(WITHDRAWALS_PER_PAGE_MAX)]
+    request.addfinalizer(partial(call, "discard_withdrawals", {"withdrawals": ids}))
     page.keyboard.press("Escape")
     call("mark_order", {"order": free["id"], "delivery": "packed"})
     page.goto("/operator#orders?show=packed")
-    row = page.get_by_role("row").filter(
-        has=page.get_by_label(f"Select order {free['number']}", exact=True)
-    )
+    row = order_row(page, free)
     expect(row).to_contain_text("Withdrawal")
     page.get_by_role("button", name="Download addresses").click()
     expect(page.get_by_text("in the list are not left out")).to_be_visible()
@@ -559,8 +568,61 @@ def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(visit, sho
     page.get_by_role("link", name="Upload tracking numbers").click()
     choose_files(page, {"labels.csv": f"Order,Tracking\n{free['number']},A1".encode()})
     expect(page.get_by_text(warning)).to_be_visible()
-    call("discard_withdrawals", {"withdrawals": ids})
-    call("resolve_withdrawal", {"withdrawal": withdrawal["id"]})
+
+
+def test_a_tab_that_is_opened_during_a_slow_check_shows_withdrawals(visit, shop):
+    call, original = shop.operator.call, ship(shop)
+    first = exchange_by_api(shop, original)
+    call("mark_order", {"order": first["id"], "delivery": "shipped"})
+    free = exchange_by_api(shop, first, "BLUE", "RED")
+    call("mark_order", {"order": free["id"], "delivery": "packed"})
+    page = visit(free)
+    page.evaluate("() => { window.setInterval = () => 0; }")  # No poll may help.
+    url, held = re.compile(r"/withdrawals\?resolved"), []
+    page.route(url, lambda route: held.append(route))
+    for order, tab in (original, "shipped"), (free, "packed"):
+        page.goto(f"/operator#orders?show={tab}")
+        row = order_row(page, order)
+        expect(row).to_be_visible()
+
+    statements = {"withdrawals": [{"order": original["id"]}]}
+    page.route(url, lambda route: route.fulfill(json=statements))
+    for route in held:
+        route.fulfill(json=statements)
+
+    expect(row).to_contain_text("Withdrawal")
+
+
+def test_only_a_complete_and_current_list_clears_a_withdrawal(visit, shop):
+    results = visit(ship(shop)).evaluate(
+        """async () => {
+            const main = document.querySelector("script[type=module]").src;
+            const module = await import(new URL("orders/withdrawals.js", main));
+            const check = new module.WithdrawalCheck();
+            const realFetch = window.fetch;
+            const startLoad = () => {
+                const { promise, resolve } = Promise.withResolvers();
+                window.fetch = () => promise;
+                const loading = check.load([]);
+                window.fetch = realFetch;
+                return async (body, status = 200) => {
+                    resolve(Response.json(body, { status }));
+                    await loading;
+                    return check.isWithdrawn({ id: "a" });
+                };
+            };
+            const none = { withdrawals: [] };
+            const finishSlowLoad = startLoad();
+            return {
+                listed: await startLoad()({ withdrawals: [{ order: "a" }] }),
+                outdated: await finishSlowLoad(none),
+                failed: await startLoad()({ error: { code: "timeout" } }, 504),
+                partial: await startLoad()({ ...none, missing_shards: ["s1"] }),
+                resolved: await startLoad()(none),
+            };
+        }"""
+    )
+    assert [case for case, is_open in results.items() if not is_open] == ["resolved"]
 
 
 def test_bulk_shipping_while_a_shard_does_not_list_its_withdrawals(visit, shop):

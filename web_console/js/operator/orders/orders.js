@@ -223,13 +223,15 @@ export class Orders {
     if (!document.hidden) this.exchanges.load();
   }
 
+  /** Mark the withdrawn orders if a check is due. Only one check runs at a time. */
   async #markWithdrawn() {
-    if (this.#isMarkingWithdrawn) return;
+    if (!this.#isWithdrawalCheckDue || this.#isMarkingWithdrawn || !this.pages.loaded) return;
     this.#isWithdrawalCheckDue = false;
     this.#isMarkingWithdrawn = true;
     await this.withdrawalCheck.load(this.pages.orders);
     this.#isMarkingWithdrawn = false;
     for (const order of this.pages.orders) this.rows.get(order.id)?.update(order);
+    this.#markWithdrawn();
   }
 
   /** The URL of the current filter and search. */
@@ -304,7 +306,7 @@ export class Orders {
     if (pages.missingShards.length) this.#scheduleReload(RETRY_MS);
     this.#draw();
     this.#loadCounts();
-    if (this.#isWithdrawalCheckDue) this.#markWithdrawn();
+    this.#markWithdrawn();
     if (newOrders.length && newOrders.length < 10) {
       for (const { id } of newOrders) this.rows.get(id)?.element.classList.add("changed");
       announce(`${plural(newOrders.length, "new order")}.`);
@@ -325,6 +327,7 @@ export class Orders {
     if (!older || pages !== this.pages) return;
     pages.add(older);
     this.#draw();
+    this.#isWithdrawalCheckDue = true;
     this.#markWithdrawn();
     if (this.more.hidden && older.orders.length) this.rows.get(older.orders[0].id).link.focus();
   }

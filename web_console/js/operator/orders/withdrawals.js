@@ -32,6 +32,7 @@ export class WithdrawalCheck {
   #named = new Set();
   /** The result of `tracePurchase` for each original order, by id. Such a result never changes. */
   #purchases = new Map();
+  #loads = new RequestSequence();
   #getOriginalId;
 
   /**
@@ -63,6 +64,7 @@ export class WithdrawalCheck {
   }
 
   async #loadStatements() {
+    const isOutdated = this.#loads.start();
     const named = [];
     let isComplete = true;
     let query = { resolved: false };
@@ -72,7 +74,9 @@ export class WithdrawalCheck {
       for (const { order } of page?.withdrawals ?? []) if (order) named.push(order);
       query = page?.next && { ...query, before: page.next };
     }
-    this.#named = new Set(isComplete ? named : [...this.#named, ...named]);
+    // Only the latest complete list shows that a known statement has been resolved.
+    const kept = isComplete && !isOutdated() ? [] : this.#named;
+    this.#named = new Set([...kept, ...named]);
     return isComplete;
   }
 
