@@ -57,12 +57,14 @@ class OptionFilterTests(PagesTestCase):
             self.assertCountEqual(names, chosen)
 
     def test_a_card_counts_the_matching_variants(self):
-        for url, text in (
-            ("/", "4 options"),
-            ("/?options=Size:M", "2 options"),
-            ("/?options=Size:S", "View"),
+        for url, text, label in (
+            ("/", "4 options", "Choose Shirt: 4 options"),
+            ("/?options=Size:M", "2 options", "Choose Shirt: 2 options"),
+            ("/?options=Size:S", "View", "View: Shirt"),
         ):
-            self.assertEqual(self.page(url).texts("div[@class='item-buy']/a"), [text])
+            page, button = self.page(url), "div[@class='item-buy']/a"
+            self.assertEqual(page.texts(button), [text])
+            self.assertEqual(page.values(button, "aria-label"), [label])
 
     def test_the_next_page_keeps_the_selection(self):
         self.put("Apron", options={"Size": "L"})
