@@ -557,17 +557,40 @@ def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(
     row = order_row(page, free)
     expect(row).to_contain_text("Withdrawal")
     page.get_by_role("button", name="Download addresses").click()
-    expect(page.get_by_text("in the list are not left out")).to_be_visible()
+    expect(page.get_by_text("open withdrawal are not left out")).to_be_visible()
     page.keyboard.press("Escape")
     row.get_by_role("checkbox").check()
     for action in "Download addresses", "Mark as shipped":
         page.get_by_role("button", name=action).click()
         expect(page.get_by_text(warning)).to_be_visible()
+        expect(page.get_by_text("is not matched to an order")).to_be_visible()
         page.keyboard.press("Escape")
         expect(page.get_by_role("dialog")).to_have_count(0)
     page.get_by_role("link", name="Upload tracking numbers").click()
     choose_files(page, {"labels.csv": f"Order,Tracking\n{free['number']},A1".encode()})
     expect(page.get_by_text(warning)).to_be_visible()
+
+
+def test_a_withdrawal_that_arrives_after_the_preview_stops_the_upload(visit, shop):
+    free = exchange_by_api(shop, ship(shop))
+    page, statements = visit(free), []
+    page.route(
+        re.compile(r"/withdrawals\?resolved"),
+        lambda route: route.fulfill(json={"withdrawals": statements}),
+    )
+    page.goto("/operator#tracking")
+    choose_files(page, {"labels.csv": f"Order,Tracking\n{free['number']},B2".encode()})
+    button = page.get_by_role("button", name="Ship 1 order")
+    expect(button).to_be_visible()
+
+    statements.append({"order": free["id"]})
+    button.click()
+
+    expect(page.get_by_text("There is an open withdrawal")).to_be_visible()
+    expect(page.locator(".toast")).to_contain_text("Nothing was shipped")
+    assert fetch_order(shop, free)["delivery"] == "open"
+    button.click()
+    expect(page.get_by_text("1 order shipped.")).to_be_visible()
 
 
 def test_a_tab_that_is_opened_during_a_slow_check_shows_withdrawals(visit, shop):

@@ -135,6 +135,7 @@ export class OrderSelection {
    * Resolve to null if the user has moved on by then. A late dialog could be confirmed by accident.
    */
   async loadWarnings(button, orders) {
+    if (button.hasAttribute("aria-busy")) return null;
     const describeSelection = () => this.selected.map(({ id }) => id).join();
     const before = describeSelection();
     const isOutdated = this.#warningLoads.start();

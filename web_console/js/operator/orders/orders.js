@@ -216,7 +216,7 @@ export class Orders {
     this.#timer = setInterval(() => this.#refresh(), REFRESH_MS);
   }
 
-  /** Reload the orders, exchanges and withdrawals. After a sale, only the orders are reloaded. */
+  /** Reload the list. Unlike the reload after a sale, also check exchanges and withdrawals. */
   #refresh() {
     this.#isWithdrawalCheckDue = true;
     this.#load();

@@ -146,13 +146,20 @@ export class TrackingUpload {
         });
       return field;
     });
-    const ship = () => this.#send(content, { ...query, check: "false" });
+    const warnings = await withdrawalWarnings(report);
+    const ship = async () => {
+      if (!(await hasNewWarning(report, warnings)))
+        return this.#send(content, { ...query, check: "false" });
+      await this.#send(content, query);
+      this.file.preview.focus();
+      toast("Nothing was shipped, because the preview has a new warning.");
+    };
     const summary = report.orders
       ? "Nothing has changed yet. Check the recipients, because shipping notifies the customers."
       : "This file has nothing to ship.";
     this.file.show(
       fieldRow(...fields),
-      ...(await withdrawalWarnings(report)),
+      ...warnings,
       h("p", {}, report.question ?? summary),
       report.orders > 0 && this.file.confirmButton(`Ship ${orders}`, ship),
       parcelTable(report),
@@ -176,6 +183,16 @@ async function withdrawalWarnings({ rows }) {
   /** @type {WithdrawalCheck<Pick<Api.Parcel, "original_id">>} */
   const check = new WithdrawalCheck((order) => order.original_id);
   return check.loadWarnings([...orders.values()]);
+}
+
+/**
+ * Check the withdrawals again, because one may have arrived while the preview was open.
+ * @param {Api.ShipmentReport} report
+ * @param {(Element | false | null)[]} shown the preview's warnings
+ */
+async function hasNewWarning(report, shown) {
+  const current = await withdrawalWarnings(report);
+  return current.some((each) => each && !shown.some((old) => each.isEqualNode(old || null)));
 }
 
 /** @param {(string | null)[]} texts */

@@ -28,7 +28,7 @@ function listWithdrawals(query) {
  * @template T the type of the orders
  */
 export class WithdrawalCheck {
-  /** The ids of the orders that open statements name. */
+  /** The ids of the orders that open statements name, and null if one is not matched. */
   #named = new Set();
   /** The result of `tracePurchase` for each original order, by id. Such a result never changes. */
   #purchases = new Map();
@@ -47,7 +47,7 @@ export class WithdrawalCheck {
   isWithdrawn(order) {
     const original = this.#getOriginalId(order);
     const earlier = this.#purchases.get(original) ?? [original];
-    return [order.id, ...earlier].some((id) => this.#named.has(id));
+    return [order.id, ...earlier].some((id) => id && this.#named.has(id));
   }
 
   /** Load what is needed to check the orders, and resolve to whether all of it could be loaded. */
@@ -71,7 +71,7 @@ export class WithdrawalCheck {
     while (query) {
       const page = await attempt(() => listWithdrawals(query));
       if (!page || page.missing_shards?.length) isComplete = false;
-      for (const { order } of page?.withdrawals ?? []) if (order) named.push(order);
+      for (const { order } of page?.withdrawals ?? []) named.push(order ?? null);
       query = page?.next && { ...query, before: page.next };
     }
     // Only the latest complete list shows that a known statement has been resolved.
@@ -90,7 +90,13 @@ export class WithdrawalCheck {
         this.#named.size > 0 &&
         warningNotice(
           "Withdrawal: check before you ship",
-          "Orders that are marked “Withdrawal” in the list are not left out.",
+          "Orders with an open withdrawal are not left out. Check them under More → Withdrawals.",
+        ),
+      orders.length > 0 &&
+        this.#named.has(null) &&
+        warningNotice(
+          "An open withdrawal is not matched to an order",
+          "Before you ship, check it under Orders → More → Withdrawals.",
         ),
       !isComplete &&
         warningNotice("Some withdrawals could not be checked", "Try again before you ship."),
