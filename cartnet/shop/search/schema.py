@@ -175,7 +175,7 @@ class State(msgspec.Struct):
 
     @property
     def has_older_rows(self) -> bool:
-        """True if the index may have rows in the format of an older release."""
+        """True if an older release has written rows since the latest pass began."""
         is_current = self.text_version == TEXT_VERSION
         return not (is_current and self.has_reductions and self.has_options)
 

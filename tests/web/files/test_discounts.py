@@ -69,6 +69,7 @@ def test_amounts_are_compared_with_the_highest_price(send):
     file = b"Code,Amount\na,900\nb,901"
     notices = send("POST", "discounts.csv?check=true", file).json["notices"]
     assert "every price in the shop: B." in notices[0]
+    assert not any("could not be compared" in notice for notice in notices)
 
 
 def test_an_upload_does_not_need_the_search_index(console, send, monkeypatch):
