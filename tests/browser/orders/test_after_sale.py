@@ -587,6 +587,7 @@ def test_a_withdrawal_that_arrives_after_the_preview_stops_the_upload(visit, sho
     button.click()
 
     expect(page.get_by_text("There is an open withdrawal")).to_be_visible()
+    expect(page.get_by_role("row", name="Row 2")).to_contain_text("may have withdrawn")
     expect(page.locator(".toast")).to_contain_text("Nothing was shipped")
     assert fetch_order(shop, free)["delivery"] == "open"
     button.click()

@@ -18,6 +18,8 @@ import { isBlocked, isDisputed, isPickup, listOrders, orderName } from "./order_
 import { WithdrawalCheck } from "./withdrawals.js";
 
 const COLUMNS = { order_column: "Order column", tracking_column: "Tracking number column" };
+const WITHDRAWN =
+  "The customer may have withdrawn. To keep the order back, remove it from the file.";
 
 /** @type {Record<string, string[]>} The tone of each outcome, and its label before and after. */
 const OUTCOMES = {
@@ -90,8 +92,8 @@ export function downloadAddresses(selected, method, warnings) {
     ],
     description:
       `The file lists ${scope}. It leaves out orders that need no ` +
-      "parcel, have no address or must not be shipped. It includes any amount to collect " +
-      "on delivery. Import it into your label tool.",
+      "parcel or have no address, and those that are unpaid, cancelled or on hold. It " +
+      "includes any amount to collect on delivery. Import it into your label tool.",
     fields: [separator, decimal],
     confirmLabel: "Download",
     send(format) {
@@ -146,7 +148,7 @@ export class TrackingUpload {
         });
       return field;
     });
-    const warnings = await withdrawalWarnings(report);
+    const { warnings, rows } = await checkWithdrawals(report);
     const ship = async () => {
       if (!(await hasNewWarning(report, warnings)))
         return this.#send(content, { ...query, check: "false" });
@@ -162,27 +164,33 @@ export class TrackingUpload {
       ...warnings,
       h("p", {}, report.question ?? summary),
       report.orders > 0 && this.file.confirmButton(`Ship ${orders}`, ship),
-      parcelTable(report),
+      parcelTable({ ...report, rows }),
     );
   }
 }
 
 /**
- * Warn of open withdrawals from the orders that a file would ship.
+ * Check the orders that a file would ship for open withdrawals.
+ *
+ * Resolve to the warnings for the preview, and to the rows with a warning added to withdrawn ones.
  * @param {Api.ShipmentReport} report
  */
-async function withdrawalWarnings({ rows }) {
-  const shipping = rows.filter(({ outcome }) => outcome === "ship");
-  if (shipping.length === 0) return [];
+async function checkWithdrawals({ rows }) {
   const orders = new Map(
-    shipping.map(({ order_id: id, order: number, original_id }) => [
-      id,
-      { id, number, original_id },
-    ]),
+    rows
+      .filter(({ outcome }) => outcome === "ship")
+      .map(({ order_id: id, order: number, original_id }) => [id, { id, number, original_id }]),
   );
+  if (orders.size === 0) return { warnings: [], rows };
   /** @type {WithdrawalCheck<Pick<Api.Parcel, "original_id">>} */
   const check = new WithdrawalCheck((order) => order.original_id);
-  return check.loadWarnings([...orders.values()]);
+  const warnings = await check.loadWarnings([...orders.values()]);
+  /** @param {Api.Parcel} row */
+  const mark = (row) =>
+    row.outcome === "ship" && check.isWithdrawn(orders.get(row.order_id))
+      ? { ...row, warning: `${row.warning ?? ""} ${WITHDRAWN}`.trim() }
+      : row;
+  return { warnings, rows: rows.map(mark) };
 }
 
 /**
@@ -191,8 +199,8 @@ async function withdrawalWarnings({ rows }) {
  * @param {(Element | false | null)[]} shown the preview's warnings
  */
 async function hasNewWarning(report, shown) {
-  const current = await withdrawalWarnings(report);
-  return current.some((each) => each && !shown.some((old) => each.isEqualNode(old || null)));
+  const { warnings } = await checkWithdrawals(report);
+  return warnings.some((each) => each && !shown.some((old) => each.isEqualNode(old || null)));
 }
 
 /** @param {(string | null)[]} texts */
