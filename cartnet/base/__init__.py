@@ -11,6 +11,7 @@ Read in this order::
     manual.py          lets messages refer to the manual
     docstrings.py      reads the texts of classes and fields, for the API's reference
     timeouts.py        timeouts, sleeps, backoff and concurrency for Deferreds
+    process_clock.py   a clock that stands still while its process is stalled
     child_process.py   starts child processes with limited memory
     worker_process.py  runs functions in such a child, one call at a time
     disk_room.py       refuses a copy that would fill a disk

@@ -167,8 +167,12 @@ class OutsideAccess:
 class Environment:
     """The injected dependencies of one process or one simulated host.
 
-    :ivar clock: monotonic time in seconds, and timers. It may stop while the machine is
-        suspended.
+    :ivar clock: monotonic time in seconds, and timers, for deadlines and most other
+        waits. In a server it stands still while the process is stalled
+        (:mod:`cartnet.base.process_clock`).
+    :ivar real_clock: the same without regard to stalls, for times that matter to others
+        too, such as a lease or a peer's silence. Never compare the two clocks' times.
+        Both may stop while the machine is suspended.
     :ivar uptime: a monotonic clock that keeps running during suspension.
     :ivar wall: returns Unix time in seconds, which may jump.
     :ivar is_low_on_descriptors: returns whether the only free file descriptors are
@@ -185,6 +189,7 @@ class Environment:
     """
 
     clock: IReactorTime
+    real_clock: IReactorTime
     uptime: Stopwatch
     wall: Callable[[], float]
     is_low_on_descriptors: Callable[[], bool]

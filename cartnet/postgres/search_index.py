@@ -34,8 +34,9 @@ if TYPE_CHECKING:
 
     from twisted.logger import Logger
 
+    from cartnet.base.environment import Stopwatch
     from cartnet.postgres.connection import DatabaseConnection
-    from cartnet.postgres.pool import ConnectionPool
+    from cartnet.postgres.pool import ConnectionPool, Job
     from cartnet.shop.search.schema import Sql, Text
 
 T = TypeVar("T")
@@ -97,8 +98,11 @@ class DatabaseIndex:
 
     draft = None
 
-    def __init__(self, pool: ConnectionPool, schema: str, logger: Logger) -> None:
+    def __init__(
+        self, pool: ConnectionPool, schema: str, clock: Stopwatch, logger: Logger
+    ) -> None:
         self._pool = pool
+        self._clock = clock
         self._schema = schema
         self._logger = logger
 
@@ -194,7 +198,9 @@ class DatabaseIndex:
             return await Transaction(begin).run(connection, body)
 
         try:
-            return await self._pool.run(run, writes=begin == BEGIN_WRITE)
+            if begin == BEGIN_READ:
+                return await self._read_despite_stall(run)
+            return await self._pool.run(run, writes=True)
         except _DAMAGE as error:
             raise IndexDamaged(str(error).partition("\n")[0]) from None
         except (DatabaseLost, OperationalError) as error:
@@ -203,6 +209,20 @@ class DatabaseIndex:
             raise ApiError(
                 "unavailable", "the search index cannot be reached: try again"
             ) from None
+
+    async def _read_despite_stall(self, job: Job[T]) -> T:
+        """Run a read, and repeat it once if it fails before its time is up.
+
+        PostgreSQL counts a stall of this process towards the time limit, and closes the
+        connection during a long one.
+        """
+        started_at = self._clock.seconds()
+        try:
+            return await self._pool.run(job, writes=False)
+        except (DatabaseLost, errors.QueryCanceled):
+            if self._clock.seconds() - started_at > SEARCH_SECONDS_MAX / 2:
+                raise
+        return await self._pool.run(job, writes=False)
 
 
 def _drop(sql: Sql) -> None:

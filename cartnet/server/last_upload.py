@@ -47,7 +47,7 @@ async def upload_last_changes(
     """
     with suppress(OSError):  # Mark the folder first, in case the process is killed.
         (data / MISSED_UPLOAD).touch()
-    clock = environment.clock
+    clock = environment.real_clock
     progress: tuple[str, int, int] | None = None
     limit = clock.seconds() + _stop_seconds_max() - _REPLICAS_STOP_SECONDS
     deadline = clock.seconds() + _FIRST_STEP_SECONDS

@@ -105,7 +105,7 @@ class DatabaseGroups:
         self._notifier = ChangeNotifier(pool, clock, self._on_remote_change, logger)
         lossless = configuration.lossless_failover
         self.heartbeat = DatabaseHeartbeat(
-            topology, pool, clock, logger, lossless_failover=lossless
+            topology, pool, environment.real_clock, logger, lossless_failover=lossless
         )
         self._poll_count = 0
         self._poll_loop = LoopingCall(self._poll)
@@ -154,7 +154,9 @@ class DatabaseGroups:
                 logger,
                 on_fatal_error,
                 reset_mailer=reset_mailer,
-                search_index=DatabaseIndex(pool, topology.inventory.name, logger),
+                search_index=DatabaseIndex(
+                    pool, topology.inventory.name, clock, logger
+                ),
             )
         self.directory = self._stores[topology.balancers.name]
         self.balancers = self._calls[topology.balancers.name]
@@ -174,7 +176,7 @@ class DatabaseGroups:
             health=health,
         )
         self._election = LeaderElection(
-            pool, clock, jobs.on_elected, jobs.on_step_down, logger
+            pool, environment.real_clock, jobs.on_elected, jobs.on_step_down, logger
         )
 
     def _on_database_replaced(self, failure: Failure) -> None:

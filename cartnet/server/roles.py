@@ -35,7 +35,7 @@ from cartnet.server.clients import group_clients, with_stripe, with_tls
 from cartnet.server.pictures import connect_to_replicas, make_picture_library
 from cartnet.server.process import Process
 from cartnet.server.replicas import ReplicaFactory, log_file_error
-from cartnet.server.system_environment import system_environment
+from cartnet.server.system_environment import process_clock, system_environment
 from cartnet.shop.api.admin_commands import RUN_REPLICA
 from cartnet.shop.pictures.replicated_store import ReplicatedStore
 from cartnet.shop.shards.follower import ShardMap
@@ -54,6 +54,7 @@ from cartnet.supervisor.membership_admin import MembershipAdmin, warn_on_member_
 from cartnet.supervisor.shard_admin import ShardAdmin
 from cartnet.supervisor.shard_launcher import ShardLauncher
 from cartnet.supervisor.shop_section_check import ShopSectionCheck
+from cartnet.supervisor.stalls import StallLog
 from cartnet.supervisor.upgrade_admin import UpgradeAdmin
 
 if TYPE_CHECKING:
@@ -91,7 +92,9 @@ def make_service(
     for problem in install_translations(configuration.shop.translations):
         warn(logger, f"translations: {problem}")
     system = system_environment(reactor, plan.interfaces, plan.bind_addresses)
-    system = replace(system, outside=_make_outside_access(plan, logger))
+    stalls = StallLog(reactor, logger)
+    clock = process_clock(reactor, configuration.timing.request_timeout, stalls.record)
+    system = replace(system, clock=clock, outside=_make_outside_access(plan, logger))
     plain_environment = with_stripe(configuration, system, reactor, logger)
     membership = MembershipView(configuration.topology)
     environment = with_tls(

@@ -38,6 +38,7 @@ from cartnet.base.limits import (
     CONNECT_SECONDS_MAX,
     UNACKNOWLEDGED_SECONDS_MAX,
 )
+from cartnet.base.process_clock import ProcessClock
 from cartnet.replication.cluster.address import split
 from cartnet.replication.rpc.resolver import HostResolver
 from cartnet.replication.storage.database import ThreadedDisk
@@ -296,6 +297,15 @@ def use_monotonic_clock(reactor: Any) -> None:
     reactor.seconds = time.monotonic
 
 
+def process_clock(
+    reactor: Any, request_timeout: float, on_stall: Callable[[float], None]
+) -> ProcessClock:
+    """Return a server's clock, which leaves out stalls once the reactor runs."""
+    clock = ProcessClock(reactor, time.process_time, request_timeout, on_stall)
+    reactor.callWhenRunning(clock.start)
+    return clock
+
+
 def skip_log_context(reactor: Any) -> None:
     """Stop the reactor from setting up a legacy log context for each socket event.
 
@@ -329,6 +339,7 @@ def system_environment(
 
     return Environment(
         clock=reactor,
+        real_clock=reactor,
         uptime=Uptime(),
         wall=time.time,
         is_low_on_descriptors=DescriptorMonitor().is_near_limit,

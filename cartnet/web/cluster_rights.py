@@ -12,8 +12,7 @@ from cartnet.shop.shards.clients import ShardClients
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from twisted.internet.interfaces import IReactorTime
-
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.cluster.topology import Topology
     from cartnet.shop.shards.follower import ShardMap
@@ -46,13 +45,14 @@ class ClusterAuthorizer:
         self,
         topology: Topology,
         clients: Mapping[str, Client],
-        clock: IReactorTime,
+        environment: Environment,
         shard_map: ShardMap | None = None,
     ) -> None:
         """:param clients: a client for each group, by group name."""
         shards = ShardClients(topology, clients, shard_map)
         self._rights = RightsChecker(clients[topology.inventory.name], shards)
-        self._clock = clock
+        self._clock = environment.clock
+        self._real_clock = environment.real_clock
         # Maps a session's hash to the time of its last confirmation and its username,
         # oldest first.
         self._confirmed: dict[str, tuple[float, str]] = {}
@@ -88,12 +88,12 @@ class ClusterAuthorizer:
 
     def _cached_user(self, key: str) -> str | None:
         at, user = self._confirmed.get(key, (None, None))
-        if at is None or self._clock.seconds() - at > OPERATOR_TRUSTED_SECONDS:
+        if at is None or self._real_clock.seconds() - at > OPERATOR_TRUSTED_SECONDS:
             return None
         return user
 
     def _cache(self, key: str, user: str) -> None:
         self._confirmed.pop(key, None)
-        self._confirmed[key] = self._clock.seconds(), user
+        self._confirmed[key] = self._real_clock.seconds(), user
         if len(self._confirmed) > OPERATOR_SESSIONS_MAX:
             del self._confirmed[next(iter(self._confirmed))]

@@ -78,7 +78,7 @@ class Console:
         self._reactor = reactor
         self._clients = clients
         self._pictures = pictures
-        self._load = LoadMeter(environment.clock)
+        self._load = LoadMeter(environment.real_clock)
         self._clock = environment.clock
         self._inventory = inventory = clients[topology.inventory.name]
         self._settings = SettingsCache(configuration.shop)
@@ -120,7 +120,7 @@ class Console:
         self._settings.listen(self._carts.resend)
         calls = ConsoleDispatcher(
             self._router,
-            ClusterAuthorizer(topology, clients, environment.clock, health.shard_map),
+            ClusterAuthorizer(topology, clients, environment, health.shard_map),
             cluster,
             self._observer,
             lambda seconds: environment.in_thread(
@@ -145,7 +145,7 @@ class Console:
             configuration.shop.translations,
             partial(logos.for_document, self._settings),
         )
-        lease = PageLease(inventory, self._catalogue, self._settings, environment.clock)
+        lease = PageLease(inventory, self._catalogue, self._settings, environment)
         calls.add_call_listener(lease.on_call)
         approval = AppApproval(
             calls, environment, reactor, allow_private=configuration.private_webhooks

@@ -105,6 +105,7 @@ class ConsoleDispatcher:
         self._cluster = cluster
         self._observer = observer
         self._clock = environment.clock
+        self._real_clock = environment.real_clock
         self._request_timeout = request_timeout
         self._logger = logger
         self._history = history
@@ -144,7 +145,7 @@ class ConsoleDispatcher:
         on replicas misses its deadline, the call fails with ``timeout`` but the
         operation continues.
         """
-        started_at = self._clock.seconds()
+        started_at = self._real_clock.seconds()
         if request.call in self._methods or request.call in _REPLICA_ONLY_CALLS:
             result = Deferred.fromCoroutine(self._serve_here(request, caller))
         else:
@@ -202,7 +203,7 @@ class ConsoleDispatcher:
         if isinstance(outcome, Failure):
             error = outcome.value
             code = error.code if isinstance(error, ApiError) else "internal"
-        seconds = self._clock.seconds() - started_at
+        seconds = self._real_clock.seconds() - started_at
         for listener in self._call_listeners:
             listener(call, seconds, code)
         return outcome
@@ -232,7 +233,11 @@ class ConsoleDispatcher:
 
         return WatchResult(
             lambda sink: SessionCheckedSubscription(
-                sink, self._observer.subscribe(sink), confirm, self._clock, self._logger
+                sink,
+                self._observer.subscribe(sink),
+                confirm,
+                self._real_clock,
+                self._logger,
             )
         )
 

@@ -24,6 +24,7 @@ from cartnet.base.errors import ApiError
 from cartnet.config.shop import Terms
 from cartnet.postgres.search_index import DatabaseIndex
 from cartnet.replication.storage.database import ThreadedDisk
+from cartnet.server.system_environment import Uptime
 from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.search.calls import FindItemsArgs
 from cartnet.shop.search.forgiving import search
@@ -124,7 +125,7 @@ async def on_postgresql(options: argparse.Namespace, table: Table) -> None:
     with postgresql.running() as server:
         shop = DatabaseShop(server.database("shop"), Terms(payment_seconds=3_600))
         await shop.open()
-        index = DatabaseIndex(shop.pool, "it", Logger())
+        index = DatabaseIndex(shop.pool, "it", Uptime(), Logger())
         await fill(index, options.items)
         server.sql("VACUUM ANALYZE", "shop")
         await measure(index, table, SYSTEMS[1], time.perf_counter)

@@ -59,6 +59,7 @@ def memory_seams(clock: Clock, token_bytes: Callable[[int], bytes]) -> Environme
     """Return an environment without network, disk or threads."""
     return Environment(
         clock=cast(Any, clock),
+        real_clock=cast(Any, clock),
         uptime=clock,
         # The wall clock is a year ahead, to show that sessions and keys use only log
         # time.

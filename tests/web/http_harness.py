@@ -274,9 +274,7 @@ class ConsoleHarness:
         self.meters = ConsoleMetrics()
         calls = ConsoleDispatcher(
             self.router,
-            ClusterAuthorizer(
-                self.topology, cast("Any", clients), cast("Any", self.clock)
-            ),
+            ClusterAuthorizer(self.topology, cast("Any", clients), environment),
             cast("Any", self.cluster),
             self.observer,
             lambda seconds: succeed(HistoryReport([], [])),
@@ -296,7 +294,7 @@ class ConsoleHarness:
                 cast("Any", self.inventory),
                 self.catalogue,
                 self.settings,
-                environment.clock,
+                environment,
             )
             calls.add_call_listener(lease.on_call)
             caching = PageCaching(lease, self.router.rate_limits, self.catalogue)

@@ -130,7 +130,7 @@ class ConsoleTestCase(SynchronousTestCase):
         self.operators = ClusterAuthorizer(
             self.fixture.topology,
             self.fixture.clients,
-            self.fixture.environment.clock,
+            self.fixture.environment,
         )
         self.calls = ConsoleDispatcher(
             self.fixture.router,

@@ -70,7 +70,7 @@ class BackupSchedule:
         self._reactor = reactor
         self._environment = environment
         self._logger = logger
-        self._started_at = environment.clock.seconds()
+        self._started_at = environment.real_clock.seconds()
         self._leaders: set[BackupLeaderTask] = set()
         self._listing = Listing()
         self._checked = False
@@ -88,7 +88,7 @@ class BackupSchedule:
         if not self._checked:
             return None
         good = self._listing.good
-        waited = self._environment.clock.seconds() - self._started_at
+        waited = self._environment.real_clock.seconds() - self._started_at
         if due_at is not None:
             waited = max(waited, self._environment.wall() - due_at)
         return BackupStatus(
@@ -141,7 +141,7 @@ class BackupSchedule:
                 if MORE_SPACE in (self._failure or ""):
                     seconds *= NO_ROOM_CHECKS
             if not self._stopped and is_leader == bool(self._leaders):
-                self._sleep = pause(self._environment.clock, seconds)
+                self._sleep = pause(self._environment.real_clock, seconds)
                 await self._sleep.addErrback(lambda error: error.trap(CancelledError))
                 self._sleep = None
 

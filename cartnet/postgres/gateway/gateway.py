@@ -85,7 +85,7 @@ class Gateway:
             members=store.group.members_hash,
             incarnation=environment.token_bytes(8).hex(),
         )
-        self._started_at = environment.clock.seconds()
+        self._started_at = environment.real_clock.seconds()
         self._port: IListeningPort | None = None
         self._listener = Listener(
             self,
@@ -153,7 +153,7 @@ class Gateway:
             leader=self.name if is_reachable else None,
             connections=self._listener.connection_count,
             uptime_seconds=round(
-                self._environment.clock.seconds() - self._started_at, 3
+                self._environment.real_clock.seconds() - self._started_at, 3
             ),
             version=self._store.version,
             speaks=versions.NEWEST,

@@ -106,6 +106,7 @@ class GroupClient:
     ) -> None:
         self.group = group
         self._calls = calls
+        self._environment = environment
         self._clock = environment.clock
         self._random = environment.random
         self._request_timeout = request_timeout
@@ -164,11 +165,11 @@ class GroupClient:
             return Deferred.fromCoroutine(self._call_with_retry(pending))
         # Fast path: the first attempt nearly always succeeds, and a coroutine would
         # cost more than the rest of the call.
-        sent = self._send(pending, link, now)
+        sent = self._send(pending, link)
         self._in_flight_count += 1
         return sent.addBoth(self._on_first_reply, pending, link)
 
-    def _send(self, pending: _PendingCall, link: Link, now: float) -> Deferred[Reply]:
+    def _send(self, pending: _PendingCall, link: Link) -> Deferred[Reply]:
         request_id = next(self._members.ids)
         line = encode_request(
             request_id,
@@ -183,7 +184,6 @@ class GroupClient:
         return link.send(
             request_id,
             line,
-            now,
             pending.deadline,
             resend=pending.resend,
             stale=pending.stale,
@@ -221,7 +221,7 @@ class GroupClient:
             while link := link or await self._wait_for_link(
                 pending.stale, pending.deadline
             ):
-                sent = sent or self._send(pending, link, self._clock.seconds())
+                sent = sent or self._send(pending, link)
                 try:
                     reply = await sent
                 except (LinkLostError, UnansweredError):
@@ -298,9 +298,8 @@ class GroupClient:
         request_id = next(self._members.ids)
         args = self._calls.downgrade_arguments(link.peer_version, call, args)
         line = encode_request(request_id, call, args, session=session)
-        now = self._clock.seconds()
         try:
-            reply = await link.send(request_id, line, now, deadline, is_pinned=True)
+            reply = await link.send(request_id, line, deadline, is_pinned=True)
         except (LinkLostError, UnansweredError):
             raise ApiError("timeout", f"{name} did not reply") from None
         if reply.error is not None:
@@ -415,8 +414,7 @@ class GroupClient:
         watch = Watch(
             self._members,
             self._calls,
-            self._clock,
-            self._random,
+            self._environment,
             FeedRequest(call, resume, session),
             on_event,
             on_state or (lambda is_live: None),

@@ -61,6 +61,8 @@ def _describe_rejection(cause: HandshakeError) -> str:
 class Attempt(msgspec.Struct):
     """One request that was sent and awaits its reply.
 
+    :ivar sent_at: a time on the real clock.
+    :ivar deadline: a time on ``Environment.clock``, which leaves out stalls.
     :ivar resend: whether it may be sent again to another member.
     :ivar stale: whether that member need not be the leader.
     :ivar is_pinned: whether it is meant for this member, whoever leads.
@@ -204,7 +206,6 @@ class Link:
         self,
         request_id: int,
         line: bytes,
-        now: float,
         deadline: float,
         *,
         resend: bool = False,
@@ -219,7 +220,7 @@ class Link:
         assert request_id not in self.attempts
         result: Deferred[Reply] = Deferred()
         self.attempts[request_id] = Attempt(
-            result, now, deadline, resend, stale, is_pinned
+            result, self._clock.seconds(), deadline, resend, stale, is_pinned
         )
         self._connection.send(line)
         self._owner.schedule_sweep()

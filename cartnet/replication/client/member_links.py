@@ -85,12 +85,14 @@ class MemberLinks:
     ) -> None:
         self.ids = count(1)
         self._group = group
-        self._clock = environment.clock
+        # Stalls extend the calls' deadlines, but must not hide a dead member.
+        self._deadline_clock = environment.clock
+        self._clock = environment.real_clock
         self._random = environment.random
         self._leader_hint = LeaderHint()
         # In order of preference: in a healthy group the smallest address leads.
         self.links = {
-            name: Link(group.member(name), dial, environment.clock, self)
+            name: Link(group.member(name), dial, self._clock, self)
             for name in group.preference
         }
         # Also includes replicas that are no longer, or not yet, members.
@@ -361,7 +363,7 @@ class MemberLinks:
         self._sweep_timer = None
         now = self._clock.seconds()
         was_stalled = now - self._swept_at > SWEEP_SECONDS + PROBE_SECONDS
-        self._expire(now)
+        self._expire(self._deadline_clock.seconds())
         self._wake()  # A silent member may have replied to a call.
         self._wake_slot_waiters()
         self._close_removed_links()
@@ -404,6 +406,7 @@ class MemberLinks:
         A call that must not be resent then fails, so it leaves only a silent member.
         """
         is_stuck = False
+        deadline_now = self._deadline_clock.seconds()
         for request_id, attempt in list(link.attempts.items()):
             is_overdue = not link.is_responsive or (
                 attempt.resend
@@ -414,7 +417,7 @@ class MemberLinks:
             can_move = should_move and self.link(attempt.stale) not in (None, link)
             has_grace = link.is_responsive and not attempt.is_pinned
             grace = RESPONSE_GRACE_SECONDS if has_grace else 0
-            if can_move or now >= attempt.deadline + grace:
+            if can_move or deadline_now >= attempt.deadline + grace:
                 link.abandon(request_id, UnansweredError(link.name))
             elif should_move:
                 is_stuck = True

@@ -19,10 +19,9 @@ from cartnet.base.limits import (
 from cartnet.replication.rpc.requests import encode_request
 
 if TYPE_CHECKING:
-    from random import Random
+    from twisted.internet.interfaces import IDelayedCall
 
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-
+    from cartnet.base.environment import Environment
     from cartnet.base.errors import ApiError
     from cartnet.replication.client.link import Link
     from cartnet.replication.client.member_links import MemberLinks
@@ -59,8 +58,7 @@ class Watch:
         self,
         members: MemberLinks,
         calls: CallTable,
-        clock: IReactorTime,
-        random: Random,
+        environment: Environment,
         feed: FeedRequest,
         on_event: Callable[[msgspec.Raw], None],
         on_state: Callable[[bool], None],
@@ -69,13 +67,14 @@ class Watch:
     ) -> None:
         self._members = members
         self._calls = calls
-        self._clock = clock
+        self._clock = environment.clock
+        self._real_clock = environment.real_clock
         self._feed = feed
         self._on_event = on_event
         self._on_state = on_state
         self._on_end = on_end
         self._on_stop = on_stop
-        self._random = random
+        self._random = environment.random
         self._links: list[Link] = []
         self._turn = 0
         self._link: Link | None = None
@@ -113,7 +112,9 @@ class Watch:
         link.send_line(
             encode_request(request_id, feed.call, args, session=feed.session)
         )
-        self._timer = self._clock.callLater(FEED_SILENCE_SECONDS_MAX, self.fail_over)
+        self._timer = self._real_clock.callLater(
+            FEED_SILENCE_SECONDS_MAX, self.fail_over
+        )
 
     def _on_reply(self, reply: Reply | None) -> None:
         if reply is None or reply.error is not None:

@@ -45,6 +45,7 @@ def apply_gate(environment: Environment, gate: FaultGate) -> Environment:
     return replace(
         environment,
         clock=GatedClock(environment.clock, gate),
+        real_clock=GatedClock(environment.real_clock, gate),
         network=GatedNetwork(environment.network, gate),
         disk=GatedDisk(environment.disk, gate),
         in_thread=in_thread,

@@ -165,7 +165,7 @@ class Replica:
         self._ended = False
         self._ticks_unreported = 0
         self._ticker = Ticker(
-            environment.clock, TICK_SECONDS, self._tick, self.on_failure
+            environment.real_clock, TICK_SECONDS, self._tick, self.on_failure
         )
         self._handler = make_handler(self, self.on_failure)
         self._listener = Listener(

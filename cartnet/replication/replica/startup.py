@@ -150,7 +150,7 @@ def build_components(
         storage.files,
         recovered.recovery,
         connections,
-        environment.clock,
+        environment.real_clock,
         logger,
     )
     order = config.group.preference
@@ -160,7 +160,7 @@ def build_components(
         storage.scans.scrub,
         scrub_lock,
         schedule,
-        environment.clock,
+        environment.real_clock,
         callbacks.on_failure,
         logger,
     )

@@ -176,7 +176,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         self._mail_link = mail_link
         self._has_bought = has_bought
         self._mail_limit = RateLimit(
-            environment.clock,
+            environment.real_clock,
             count_max=RESET_MAILS_PER_HOUR_MAX,
             seconds=3600,
             keys_max=LOGIN_FAILURES_REMEMBERED_MAX,

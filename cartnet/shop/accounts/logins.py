@@ -66,7 +66,7 @@ class Logins:
         self._dispatcher = dispatcher
         self._passwords = passwords
         self._shard = shard
-        self._failures = LoginFailures(dispatcher.environment.clock)
+        self._failures = LoginFailures(dispatcher.environment.real_clock)
         self._logger = logger
         self._log_limit = LogRateLimit(logger, dispatcher.environment.clock)
 

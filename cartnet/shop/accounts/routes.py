@@ -61,7 +61,7 @@ class AccountRoutes:
         environment: Environment,
         locate_locally: LocalLookup | None,
     ) -> None:
-        clock, self._in_thread = environment.clock, environment.in_thread
+        clock, self._in_thread = environment.real_clock, environment.in_thread
         self._forwarder = routes.forwarder
         self._rights = routes.rights
         self._settings = settings

@@ -100,7 +100,7 @@ class Dispatcher:
             SessionUserCache(self._session_user), environment.clock, logger
         )
         self.session_keep_alive = SessionKeepAlive(
-            store, environment.clock, idle_minutes
+            store, environment.real_clock, idle_minutes
         )
         self.guard: Callable[[RequestContext], Awaitable[None] | None] | None = None
         self._served: dict[str, tuple[AnyCall, Handler]] = {}

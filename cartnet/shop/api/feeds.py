@@ -56,7 +56,10 @@ T = TypeVar("T")
 
 
 class Feed(ABC, Generic[S]):
-    """Keeps a feed's subscriptions, and runs a keep-alive timer while there are any."""
+    """Keeps a feed's subscriptions, and runs a keep-alive timer while there are any.
+
+    :param clock: The real clock, by which subscribers measure the feed's silence.
+    """
 
     keep_alive_seconds: ClassVar[float] = WATCH_KEEPALIVE_SECONDS
 

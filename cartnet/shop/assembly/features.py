@@ -198,7 +198,7 @@ FEATURES: Final = (
         inventory=catalogue_machine.INVENTORY,
         in_inventory=lambda i: CatalogueHandlers(i.dispatcher),
         in_router=lambda r: CatalogueRoutes(
-            r.routes, r.tracker, r.environment.clock, r.logger
+            r.routes, r.tracker, r.environment, r.logger
         ),
     ),
     Feature(
@@ -270,7 +270,7 @@ FEATURES: Final = (
         redirects_calls.CALLS,
         inventory=redirects_machine.INVENTORY,
         in_inventory=lambda i: RedirectHandlers(i.dispatcher),
-        in_router=lambda r: RedirectRoutes(r.routes, r.environment.clock),
+        in_router=lambda r: RedirectRoutes(r.routes, r.environment),
     ),
     Feature(
         "shopping",
@@ -313,7 +313,7 @@ FEATURES: Final = (
         in_shard=lambda s: OrderHandlers(s.dispatcher, s.coordinator),
         in_inventory=lambda i: OffsetHandlers(i.dispatcher, i.subscribers.register_new),
         in_router=lambda r: OrderRoutes(
-            r.routes, r.shard_ids, r.order_feed, r.environment.clock, r.logger
+            r.routes, r.shard_ids, r.order_feed, r.environment, r.logger
         ),
     ),
     Feature(
@@ -379,7 +379,7 @@ FEATURES: Final = (
         withdrawals_calls.CALLS,
         shard=withdrawals_machine.SHARD,
         in_shard=lambda s: WithdrawalHandlers(s.dispatcher),
-        in_router=lambda r: WithdrawalRoutes(r.routes, r.settings, r.environment.clock),
+        in_router=lambda r: WithdrawalRoutes(r.routes, r.settings, r.environment),
         jobs=[make_withdrawals_job],
     ),
     Feature(

@@ -114,7 +114,7 @@ class Router:
             mail=mail,
             tracker=self.tracker,
             pricer=self.pricer,
-            guesses=GuessLimit(clock),
+            guesses=GuessLimit(environment.real_clock),
             shard_ids=ids,
             order_feed=self._feed,
             payments=records,
@@ -127,7 +127,9 @@ class Router:
         self._create_guest = routes.replace(CREATE_GUEST, self._create_known_guest)
         gate = ReleaseGate(topology, groups, clock, shard_map)
         audit = Audit(self.users, clock, logger)
-        limits = CallRateLimits(settings.config, self.users, routes.rights, clock)
+        limits = CallRateLimits(
+            settings.config, self.users, routes.rights, environment.real_clock
+        )
         self.rate_limits = limits
         self._routed: dict[str, tuple[AnyCall, Handler]] = {}
         for name, call in ROUTED.items():

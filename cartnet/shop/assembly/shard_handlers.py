@@ -114,7 +114,7 @@ class ShardHandlers:
             carts=CartProposer(
                 dispatcher, self._coordinator.wait_for_checkout, inventory
             ),
-            guesses=GuessLimit(clock),
+            guesses=GuessLimit(environment.real_clock),
         )
         dispatcher.serve(GET_GROUP_ID, self._get_group_id)
         for feature in FEATURES:

@@ -62,7 +62,7 @@ class CartHandlers(Listener):
         self._checkout_arguments = checkout_arguments
         self._feed = CartFeed(
             dispatcher.store,
-            dispatcher.environment.clock,
+            dispatcher.environment.real_clock,
             dispatcher.request_timeout,
             dispatcher.logger,
             dispatcher.on_fatal_error,

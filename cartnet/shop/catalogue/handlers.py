@@ -77,13 +77,14 @@ class CatalogueHandlers(Listener):
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
         self._clock = dispatcher.environment.clock
+        self._real_clock = dispatcher.environment.real_clock
         self._auditor = stock_ledger.StockAuditor()
         self._merger = ImportMerger(dispatcher)
         # One feed for the public, and one for staff that includes hidden items.
         self._feeds = {
             hidden: CatalogueFeed(
                 dispatcher.store,
-                self._clock,
+                self._real_clock,
                 dispatcher.request_timeout,
                 dispatcher.logger,
                 dispatcher.on_fatal_error,
@@ -161,7 +162,7 @@ class CatalogueHandlers(Listener):
         logger = self._dispatcher.logger
         return WatchResult(
             lambda sink: SessionCheckedSubscription(
-                sink, subscribe(sink), confirm, self._clock, logger
+                sink, subscribe(sink), confirm, self._real_clock, logger
             )
         )
 

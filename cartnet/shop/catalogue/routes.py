@@ -29,9 +29,9 @@ from cartnet.shop.catalogue.results import (
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping
 
-    from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
+    from cartnet.base.environment import Environment
     from cartnet.replication.replica.interfaces import Sink, Subscription
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.catalogue.cache_tracker import ItemTracker
@@ -49,7 +49,7 @@ class CatalogueRoutes:
         self,
         routes: Routes,
         tracker: ItemTracker,
-        clock: IReactorTime,
+        environment: Environment,
         logger: Logger,
     ) -> None:
         self._logger = logger
@@ -58,13 +58,14 @@ class CatalogueRoutes:
         self._require_right = routes.require_right
         self._tracker = tracker
         self._catalogue = catalogue = tracker.cache
-        self._clock = clock
+        self._clock = clock = environment.clock
+        self._real_clock = real_clock = environment.real_clock
         # One feed for the public, and one for staff that includes hidden items.
         self._feeds = {
-            each: CachedCatalogueFeed(catalogue, clock, hidden=each)
+            each: CachedCatalogueFeed(catalogue, real_clock, hidden=each)
             for each in (False, True)
         }
-        self._item_feed = ItemFeed(tracker, clock)
+        self._item_feed = ItemFeed(tracker, real_clock)
         self._shared_reads = {
             each: SharedRead(clock, partial(self._read_items, each))
             for each in (False, True)
@@ -220,7 +221,7 @@ class CatalogueRoutes:
 
         return WatchResult(
             lambda sink: SessionCheckedSubscription(
-                sink, subscribe(sink), confirm, self._clock, self._logger
+                sink, subscribe(sink), confirm, self._real_clock, self._logger
             )
         )
 

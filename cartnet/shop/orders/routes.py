@@ -22,9 +22,9 @@ from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.shards.probe import is_response
 
 if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.api.request_context import RequestContext, Response
     from cartnet.shop.orders.shard_ids import ShardIds
@@ -73,14 +73,15 @@ class OrderRoutes:
         routes: Routes,
         ids: ShardIds,
         feed: OrderFeed,
-        clock: IReactorTime,
+        environment: Environment,
         logger: Logger,
     ) -> None:
         self._forwarder = routes.forwarder
         self._rights = routes.rights
         self._require_right = routes.require_right
         self._feed = feed
-        self._clock = clock
+        self._clock = environment.clock
+        self._real_clock = environment.real_clock
         self._logger = logger
         self._ids = ids
         routes.add_default("order", self._forward)
@@ -226,7 +227,7 @@ class OrderRoutes:
                 sink,
                 OrderSubscription(self._feed, after, sink, self._logger),
                 confirm,
-                self._clock,
+                self._real_clock,
                 self._logger,
             )
         )

@@ -22,8 +22,7 @@ from cartnet.shop.redirects.paths import handles_in, matching_digests
 from cartnet.shop.redirects.rules import UNKNOWN
 
 if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
+    from cartnet.base.environment import Environment
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.routing.routes import Routes
 
@@ -38,14 +37,14 @@ class RedirectRoutes:
     unknown addresses without asking the inventory.
     """
 
-    def __init__(self, routes: Routes, clock: IReactorTime) -> None:
+    def __init__(self, routes: Routes, environment: Environment) -> None:
         self._routes = routes
-        self._clock = clock
+        self._real_clock = environment.real_clock
         self._fingerprints: frozenset[str] = frozenset()
         self._revision = 0
         self._fresh_until = 0.0
         self._changes = 0  # The number of times that this process has stored redirects.
-        self._refresh = SharedRead(clock, self._read_fingerprints)
+        self._refresh = SharedRead(environment.clock, self._read_fingerprints)
         routes.add(calls.FIND_REDIRECT, self._find)
         routes.add(calls.PUT_REDIRECTS, self._put)
 
@@ -77,7 +76,7 @@ class RedirectRoutes:
     ) -> bool:
         if not context.request.stale:
             return True
-        if self._clock.seconds() >= self._fresh_until:
+        if self._real_clock.seconds() >= self._fresh_until:
             await self._refresh.get(context.deadline)
         return any(
             digest[:FINGERPRINT_DIGITS] in self._fingerprints
@@ -85,7 +84,7 @@ class RedirectRoutes:
         )
 
     async def _read_fingerprints(self, deadline: float) -> None:
-        asked_at, changes = self._clock.seconds(), self._changes
+        asked_at, changes = self._real_clock.seconds(), self._changes
         if asked_at < self._fresh_until:
             return  # The previous read has finished meanwhile.
         found = await send(

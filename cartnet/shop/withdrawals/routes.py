@@ -22,8 +22,7 @@ from cartnet.shop.withdrawals.results import DiscardedWithdrawals, Withdrawals
 from cartnet.shop.withdrawals.rules import UNKNOWN
 
 if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.api.call import BoundCall
     from cartnet.shop.api.request_context import RequestContext
@@ -47,14 +46,19 @@ class WithdrawalRoutes:
     """Stores each withdrawal on one shard, and sends staff calls to all shards."""
 
     def __init__(
-        self, routes: Routes, settings: SettingsCache, clock: IReactorTime
+        self, routes: Routes, settings: SettingsCache, environment: Environment
     ) -> None:
         self._routes = routes
         self._forwarder = routes.forwarder
         self._settings = settings
-        self._clock = clock
+        self._clock = environment.clock
         self._mailed, self._stored = (
-            RateLimit(clock, count_max=most, seconds=3600, keys_max=CALLERS_COUNTED_MAX)
+            RateLimit(
+                environment.real_clock,
+                count_max=most,
+                seconds=3600,
+                keys_max=CALLERS_COUNTED_MAX,
+            )
             for most in (WITHDRAWALS_MAILED_PER_HOUR_MAX, WITHDRAWALS_PER_HOUR_MAX)
         )
         routes.add(calls.WITHDRAW, self._withdraw)

@@ -17,6 +17,7 @@ from twisted.python.failure import Failure
 from zope.interface import implementer
 
 from cartnet.base.limits import STARTUP_SCRUB_BYTES_MAX
+from cartnet.base.process_clock import ProcessClock
 from cartnet.config.configuration import parse
 from cartnet.config.placement import ProcessPlan
 from cartnet.replication.client.discovery import Discovery
@@ -242,7 +243,7 @@ class SimulatedCluster:
         if name not in self.old_hosts:
             return ReplicaFactory(
                 self._plans[name],
-                environment,
+                replace(environment, clock=self._process_clock(environment)),
                 logs,
                 QuickHasher(),
                 startup_scrub_bytes=self.checked_first_bytes,
@@ -253,6 +254,13 @@ class SimulatedCluster:
         return self.old_release.adapter.replica(
             name, text, shop, environment, logs, QuickHasher()
         )
+
+    def _process_clock(self, environment: Environment) -> ProcessClock:
+        """Return a server's clock. Simulated code takes no CPU time."""
+        timeout = self.configuration.timing.request_timeout
+        clock = ProcessClock(environment.real_clock, lambda: 0, timeout, lambda _: None)
+        clock.start()
+        return clock
 
     def _membership_view(self, host: str, plan: ProcessPlan) -> MembershipView | None:
         """Return a host's membership view, and start discovery on first use."""

@@ -152,6 +152,7 @@ class Host:
         self._world.network.processes[self.name] = self.process
         self.environment = Environment(
             clock=self._clock,
+            real_clock=self._clock,
             uptime=self,
             wall=self._wall,
             is_low_on_descriptors=lambda: False,

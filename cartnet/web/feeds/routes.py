@@ -64,6 +64,7 @@ class FeedHandlers:
         self._inventory = inventory
         self._settings = settings
         self._clock = environment.clock
+        self._real_clock = environment.real_clock
         self._wall = environment.wall
         self._logger = logger
         self._lock = DeferredLock()
@@ -138,7 +139,7 @@ class FeedHandlers:
             raise ApiError("not_found", f"The feed needs a currency. {advice}")
         async with self._lock:
             age_max = FEED_SECONDS if self._feed else FEED_RETRY_SECONDS
-            is_due = self._clock.seconds() - self._built_at >= age_max
+            is_due = self._real_clock.seconds() - self._built_at >= age_max
             if is_due and not self._settings.is_loading:
                 self._feed = None
                 try:
@@ -150,7 +151,7 @@ class FeedHandlers:
                 except Exception:
                     # Whatever the cause, anonymous requests must not each start a pass.
                     self._logger.failure("cannot write the product feed")
-                self._built_at = self._clock.seconds()
+                self._built_at = self._real_clock.seconds()
             if self._feed is None:
                 message = "The feed cannot be built right now. Try again later."
                 details = {"retry_after": FEED_RETRY_SECONDS}

@@ -30,8 +30,7 @@ from cartnet.shop.catalogue.page_revision import PageRevision
 from cartnet.web.http.lru import SegmentedLru
 
 if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.catalogue.cache import CatalogueCache
     from cartnet.shop.settings.cache import SettingsCache
@@ -112,12 +111,14 @@ class PageLease:
         inventory: Client,
         items: CatalogueCache,
         settings: SettingsCache,
-        clock: IReactorTime,
+        environment: Environment,
     ) -> None:
         self._inventory = inventory
         self._settings = settings
-        self._clock = clock
-        self._polls = SharedRead(clock, self._poll)
+        self._clock = environment.clock
+        # The catalogue also changes while this process is stalled.
+        self._real_clock = environment.real_clock
+        self._polls = SharedRead(self._clock, self._poll)
         self._generation = Generation(0, 0, -math.inf)
         self._latest: PageRevision | None = None
         self._granted_at = self._retry_at = -math.inf
@@ -132,7 +133,7 @@ class PageLease:
 
     def current(self) -> Generation | None:
         """Return the page cache's current generation, or None if there is no lease."""
-        now = self._clock.seconds()
+        now = self._real_clock.seconds()
         age = now - self._granted_at
         if age >= PAGE_LEASE_SECONDS:
             return None
@@ -147,13 +148,12 @@ class PageLease:
         """
         if not fresh and (generation := self.current()):
             return generation
-        now = self._clock.seconds()
         if self._is_failing:
-            self._renew(now)
+            self._renew(self._real_clock.seconds())
             return None
         # A new poll has to wait for the one in flight, whose lease may be enough.
         replies = [observe(self._granted)] if self._is_polling and not fresh else []
-        replies.append(observe(self._start_poll(now)))
+        replies.append(observe(self._start_poll()))
         polled = race(replies)
         try:
             await with_timeout(
@@ -183,17 +183,17 @@ class PageLease:
 
     def _renew(self, now: float) -> None:
         if not self._is_polling and now >= self._retry_at:
-            self._start_poll(now)
+            self._start_poll()
 
-    def _start_poll(self, now: float) -> Deferred[None]:
+    def _start_poll(self) -> Deferred[None]:
         async def poll() -> None:
             with suppress(ApiError):
-                await self._polls.get(now + PAGE_LEASE_SECONDS)
+                await self._polls.get(self._clock.seconds() + PAGE_LEASE_SECONDS)
 
         return Deferred.fromCoroutine(poll())
 
     async def _poll(self, deadline: float) -> None:
-        sent_at, revocations = self._clock.seconds(), self._revocations
+        sent_at, revocations = self._real_clock.seconds(), self._revocations
         self._is_polling, self._granted = True, Deferred()
         try:
             revision = await send(
@@ -205,7 +205,7 @@ class PageLease:
         except ApiError:
             # After an outage, a new PostgreSQL server may reuse lost revisions.
             self._latest, self._is_failing = None, True
-            self._retry_at = self._clock.seconds() + PAGE_LEASE_RETRY_SECONDS
+            self._retry_at = self._real_clock.seconds() + PAGE_LEASE_RETRY_SECONDS
             return
         finally:
             self._is_polling = False
@@ -213,7 +213,7 @@ class PageLease:
         self._is_failing = False
         if revocations == self._revocations:
             self._granted_at = sent_at
-            if self._clock.seconds() - sent_at < PAGE_LEASE_SECONDS:
+            if self._real_clock.seconds() - sent_at < PAGE_LEASE_SECONDS:
                 self._granted.callback(None)
 
     def _apply(self, new: PageRevision) -> None:
@@ -223,7 +223,7 @@ class PageLease:
         if (
             old is None
             or not new.has_same_pages(old)
-            or self._clock.seconds() - self._generation.began_at
+            or self._real_clock.seconds() - self._generation.began_at
             >= CACHED_PAGE_SECONDS_MAX
         ):
             self._begin_generation(new.shown_at)
@@ -233,7 +233,7 @@ class PageLease:
 
     def _begin_generation(self, shown_at: int) -> None:
         number = self._generation.number + 1
-        self._generation = Generation(number, shown_at, self._clock.seconds())
+        self._generation = Generation(number, shown_at, self._real_clock.seconds())
 
 
 def _timed_out() -> ApiError:

@@ -131,7 +131,7 @@ class Storefront:
         self._wall = environment.wall
         self._descriptions = MarkdownCache(environment, DESCRIPTIONS_CACHED_MAX)
         self._caching = caching
-        self._recent = RecentResults(self._clock)
+        self._recent = RecentResults(environment.real_clock)
         self._encoded_settings: tuple[Settings | None, str] = None, ""
         self._rendered: SegmentedLru[RenderedPage] = SegmentedLru(
             RENDERED_PAGES_BYTES_MAX

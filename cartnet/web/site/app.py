@@ -126,11 +126,11 @@ class HttpApp:
     ) -> None:
         self._in_flight: set[Deferred[bytes]] = set()
         self._idle_waiters: list[Deferred[None]] = []
-        self._call_queue = RequestQueue(environment.clock)
+        self._call_queue = RequestQueue(environment.real_clock)
         # Selling out outdates every cached page just when the queue of calls is
         # longest. Unlike a head start, a second queue takes no place from a checkout.
         self._page_queue = RequestQueue(
-            environment.clock, saturated_with=self._call_queue
+            environment.real_clock, saturated_with=self._call_queue
         )
         self._calls = calls
         self._files = FileCache()

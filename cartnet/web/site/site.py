@@ -93,7 +93,7 @@ class _TwistedSite(server.Site):
         self.send_cached = app.send_cached
         self.serve_literal = app.serve_literal
         self.record_request = metrics.record_request
-        self.seconds = environment.clock.seconds
+        self.seconds = environment.real_clock.seconds
         self._token_bytes = environment.token_bytes
         self._logger = logger
         self.body_limit = uploads.body_limit

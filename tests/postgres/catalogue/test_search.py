@@ -5,6 +5,7 @@ from __future__ import annotations
 from random import Random
 
 import pytest
+from twisted.internet import reactor
 from twisted.internet.defer import Deferred, gatherResults
 from twisted.logger import Logger
 
@@ -40,7 +41,9 @@ class DatabaseIndexTests(ModelCase):
         shop = DatabaseShop(self.engine, Terms(payment_seconds=3_600))
         self.addCleanup(shop.pool.stop)
         await shop.open()
-        searcher = Searcher(shop.groups["it"], DatabaseIndex(shop.pool, "it", Logger()))
+        searcher = Searcher(
+            shop.groups["it"], DatabaseIndex(shop.pool, "it", reactor, Logger())
+        )
         self.addCleanup(searcher.indexer.stop)
         return searcher
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import msgspec
@@ -10,6 +11,7 @@ from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import HELLO_SECONDS_MAX, SLOW_HOST_SECONDS_MAX
+from cartnet.base.process_clock import ProcessClock
 from cartnet.replication.client.group import GroupClient
 from cartnet.verification.simulator.world import Host
 from tests.replication.client.scripted import ScriptedGroup, ScriptedMember, error, ok
@@ -218,3 +220,45 @@ def test_silent_group_gets_no_grace_after_the_deadline() -> None:
 
     with pytest.raises(ApiError):
         group.run(client.call("checkout", {}, resend=True, deadline=deadline), 1.1)
+
+
+def stalling_client(group: ScriptedGroup) -> GroupClient:
+    """Return a client that has a server's clock, and knows the leader."""
+    host = group.world.host("client")
+    clock = ProcessClock(host.environment.clock, lambda: 0, 3, lambda _: None)
+    clock.start()
+    host.environment = replace(host.environment, clock=clock)
+    client = group.client(request_timeout=3)
+    group.lead(0)
+    group.members[0].answer = lambda request: ok(by=0)
+    group.run(client.call("checkout", {}, resend=True))
+    return client
+
+
+def test_call_outlasts_a_stall_of_its_own_process() -> None:
+    group = ScriptedGroup()
+    client = stalling_client(group)
+
+    call = client.call("checkout", {}, resend=False)
+    pause_for(group, group.members[0].host, 4.2)
+    pause_for(group, group.world.hosts["client"], 4)
+
+    assert group.run(call)
+
+
+def test_stalls_do_not_hide_a_hung_leader() -> None:
+    """By the client's own clock, less than a second passes."""
+    group = ScriptedGroup()
+    client = stalling_client(group)
+    group.members[0].hangs = True
+    group.lead(1)
+    group.members[1].answer = lambda request: ok(by=1)
+    replies: list[msgspec.Raw] = []
+    client.call("checkout", {}, resend=True).addCallback(replies.append)
+
+    for _ in range(4):
+        pause_for(group, group.world.hosts["client"], 1)
+        group.world.clock.run_for(1.02)
+    group.world.clock.run_for(0.05)
+
+    assert [msgspec.json.decode(each) for each in replies] == [{"by": 1}]

@@ -80,6 +80,7 @@ def fake_environment(clock: Clock) -> Environment:
     nothing = cast("Any", None)
     return Environment(
         clock=cast("Any", clock),
+        real_clock=cast("Any", clock),
         uptime=clock,
         wall=lambda: 0.0,
         is_low_on_descriptors=lambda: False,

@@ -130,6 +130,17 @@ PROFILES: dict[str, Profile] = {
     "starved leader hears nobody": scripted(
         scripts.deafen_starved_leader, seconds=0, faulty_minority=True
     ),
+    "paused machine": scripted(
+        scripts.pause_only_machine, request_timeout=3.0, users=4, stock=1_000
+    ),
+    "one of three machines paused": scripted(
+        scripts.pause_leading_machine,
+        sizes={"lb": 3, "s1": 3, "it": 3},
+        lexical=True,
+        request_timeout=3.0,
+        users=4,
+        stock=1_000,
+    ),
     "split vote": scripted(scripts.split_vote, lexical=True),
     "two campaigns": scripted(scripts.separate_all_twice, seconds=0),
     "paused leader": scripted(scripts.resume_deposed_leader),
@@ -434,4 +445,6 @@ PLANS = {
     "M466": Plan("waiting pre-order", "expected"),
     "M467": Plan("accountant", "unpacked"),
     "M490": Plan("waiting pre-order", "hand"),
+    "M500": Plan("paused machine", "L9"),
+    "M501": Plan("one of three machines paused", "L9"),
 }

@@ -7,19 +7,24 @@ not occur. It does not wait for the product's reaction: the checkers judge that.
 from __future__ import annotations
 
 import sqlite3
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
+from unittest.mock import patch
 
 from twisted.internet.defer import Deferred, gatherResults
 from twisted.internet.task import deferLater
+from twisted.python.failure import Failure
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.raft.raft import Raft
+from cartnet.shop.assembly.router import Router
 from cartnet.verification.simulator.faults.disks import WRITES
 from cartnet.verification.simulator.faults.replays import ReplayFaults
 from cartnet.verification.simulator.faults.starvation import SLICES, starve
 from cartnet.verification.simulator.faults.victims import Victims
+from cartnet.web.monitoring.load import SERVER_ERRORS
 from tests.simulator.profiles import NotReached, ScriptedRun
 
 SHARD = "s1"
@@ -295,6 +300,46 @@ def deafen_starved_leader(run: ScriptedRun) -> None:
     leader = _leader(run)
     starve(run.cluster, [leader], SLICES[1])
     run.cluster.world.network.cut(_others(run, leader), [leader])
+
+
+def pause_only_machine(run: ScriptedRun) -> None:
+    """All replicas pause together, as in a shop that has one process."""
+    _pause_amid_calls(run, run.cluster.topology.names)
+
+
+def pause_leading_machine(run: ScriptedRun) -> None:
+    """The preferred replicas of all groups pause together."""
+    groups = run.cluster.topology.groups
+    _pause_amid_calls(run, [group.preference[0] for group in groups])
+
+
+def _pause_amid_calls(run: ScriptedRun, names: Sequence[str]) -> None:
+    """Check the balancers' responses, because the customers' retries hide failures."""
+    cluster, route = run.cluster, Router.call
+    errors: list[tuple[Any, ApiError]] = []
+    logged_out = set()
+
+    def call(router: Router, request: Any, caller: Any) -> Deferred[object]:
+        def record(failure: Failure) -> Failure:
+            if failure.check(ApiError) and failure.value.code in SERVER_ERRORS:
+                errors.append((request, failure.value))
+            return failure
+
+        if request.call == "logout" and request.session:
+            logged_out.add(request.session)
+        return route(router, request, caller).addErrback(record)
+
+    with patch.object(Router, "call", call):
+        run.open_shop()
+        errors.clear()
+        for seconds in (2, 4):
+            cluster.run_for(0.5)
+            for name in names:
+                cluster.world.hosts[name].stall(seconds)
+            cluster.run_for(seconds + 4)
+    # Without a session, a retry cannot learn whether the first attempt took effect.
+    failed = [(r.call, error) for r, error in errors if r.session not in logged_out]
+    run.tally.require("L9 a pause fails no call", not failed, failed)
 
 
 def transfer_from_preferred(run: ScriptedRun) -> None:

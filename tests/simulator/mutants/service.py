@@ -7,7 +7,9 @@ from typing import Any
 
 import msgspec
 
+from cartnet.base import process_clock
 from cartnet.base.errors import ApiError
+from cartnet.base.process_clock import ProcessClock
 from cartnet.replication.client.link import Link
 from cartnet.replication.client.outcome import CallOutcome
 from cartnet.replication.client.watch import Watch
@@ -247,3 +249,13 @@ def _(replace: Replace) -> None:
         return short[:1] * len(decisions) or decisions
 
     original = replace(AllocationBatcher, "_call_batch", call_batch)
+
+
+@mutant("M500", "a stall counts towards the calls' deadlines")
+def _(replace: Replace) -> None:
+    replace(ProcessClock, "_excuse", lambda *_: None)
+
+
+@mutant("M501", "a stall extends the deadlines by at most half a second")
+def _(replace: Replace) -> None:
+    replace(process_clock, "STALL_EXCUSED_SECONDS_MAX", 0.5)

@@ -66,6 +66,7 @@ class ObserverTests(SynchronousTestCase):
         clock = cast("Any", self.clock)
         environment = Environment(
             clock=clock,
+            real_clock=clock,
             uptime=clock,
             wall=lambda: EPOCH + self.clock.seconds(),
             is_low_on_descriptors=lambda: False,

@@ -57,7 +57,7 @@ class ResetMailer:
         self._connections = IterativeSemaphore(CONNECTIONS_MAX)
         self._waiting_count = 0
         self._mailbox_limit = RateLimit(
-            environment.clock,
+            environment.real_clock,
             count_max=RESET_MAILS_PER_MAILBOX_MAX,
             seconds=3600,
             keys_max=MAILBOXES_COUNTED_MAX,

@@ -40,7 +40,10 @@ class MailCheckHandler(Listener):
         self._checker = checker
         self._clock = dispatcher.environment.clock
         self._limit = RateLimit(
-            self._clock, count_max=TEST_MAILS_PER_HOUR_MAX, seconds=3600, keys_max=1
+            dispatcher.environment.real_clock,
+            count_max=TEST_MAILS_PER_HOUR_MAX,
+            seconds=3600,
+            keys_max=1,
         )
         self._attempts: dict[tuple[str | None, ...], Deferred[MailCheck]] = {}
         dispatcher.serve(calls.SEND_TEST_MAIL, self._send_test_mail)
