@@ -107,6 +107,7 @@ class DatabaseConnection:
         self._prepared_count = 0
         self._batches: deque[_Batch] = deque()
         self._awaits_writable = False
+        self._sent_at: float = reactor.seconds()
         self.closed: Deferred[None] = Deferred()
         self.on_notification: Callable[[str], None] | None = None
         self.is_open = True
@@ -135,6 +136,7 @@ class DatabaseConnection:
         if not self.is_open:
             return fail(DatabaseLost("the connection is already closed"))
         self._batches.append(batch)
+        self._sent_at = self._reactor.seconds()
         try:
             for sql, parameters in statements:
                 self._send(batch, sql, [_encode_parameter(each) for each in parameters])
@@ -144,6 +146,11 @@ class DatabaseConnection:
         else:
             self.doWrite()
         return batch.done
+
+    def seconds_since_send(self) -> float:
+        """Return the real time since :meth:`execute` was last called."""
+        now: float = self._reactor.seconds()
+        return now - self._sent_at
 
     def _send(self, batch: _Batch, sql: bytes, parameters: list[bytes | None]) -> None:
         name = self._prepared.get(sql)

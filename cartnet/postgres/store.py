@@ -323,15 +323,20 @@ class DatabaseStore:
         connection: DatabaseConnection,
     ) -> T:
         last_error: Error | None = None
+        has_waited = False
         for _ in range(DATABASE_TRIES_MAX):
+            transaction = Transaction(begin)
+            if has_waited:
+                transaction.shorten_lock_waits()
             try:
-                return await Transaction(begin).run(connection, body)
+                return await transaction.run(connection, body)
             except _CONFLICTS as error:
                 last_error = error
             except errors.LockNotAvailable:
-                raise ApiError(
-                    "unavailable", "timed out waiting for a database lock: try again"
-                ) from None
+                if has_waited:
+                    message = "timed out waiting for a database lock: try again"
+                    raise ApiError("unavailable", message) from None
+                has_waited = True
         self._logger.warn(
             "a transaction kept conflicting with others and was abandoned: {error}",
             error=last_error,

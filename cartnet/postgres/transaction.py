@@ -13,7 +13,6 @@ from greenlet import getcurrent, greenlet
 from psycopg import errors
 
 from cartnet.base import versions
-from cartnet.base.limits import DATABASE_SILENCE_SECONDS_MAX
 from cartnet.postgres.connection import DatabaseLost, DatabaseReadOnly
 from cartnet.postgres.older_releases import VERSION_SETTING
 
@@ -25,6 +24,17 @@ if TYPE_CHECKING:
 DATABASE_LOCK_SECONDS_MAX: Final = 2
 """The longest that a PostgreSQL transaction waits for a lock."""
 
+DATABASE_IDLE_SECONDS_MAX: Final = 2.5
+"""PostgreSQL rolls a transaction back after it has waited this long for its process.
+
+A stalled process thus loses its locks before the other processes' calls time out, at
+the default ``request_timeout``. By then, it has also stopped waiting for further locks.
+"""
+
+SECOND_LOCK_WAIT_SECONDS: Final = 0.8
+"""A call whose wait for a lock has timed out tries again for this long. Both waits
+together outlast a stalled holder, and end before the default ``request_timeout``.
+"""
 
 T = TypeVar("T")
 
@@ -40,6 +50,9 @@ BEGIN_WRITE: Final = b"BEGIN ISOLATION LEVEL READ COMMITTED"
 """The SQL that begins a write transaction. A statement that waits for a lock then sees
 what the lock's holder committed.
 """
+
+_MAY_BE_LOST_SECONDS: Final = DATABASE_IDLE_SECONDS_MAX / 2
+"""After a stall of this length, the server may roll back before a commit reaches it."""
 
 _COMMIT: Final = (b"COMMIT", ())
 _ROLLBACK: Final = (b"ROLLBACK", ())
@@ -58,7 +71,7 @@ def configure(*, local: bool) -> bytes:
         the whole session.
     """
     settings = (
-        ("idle_in_transaction_session_timeout", f"{DATABASE_SILENCE_SECONDS_MAX}s"),
+        ("idle_in_transaction_session_timeout", f"{DATABASE_IDLE_SECONDS_MAX}s"),
         ("lock_timeout", f"{DATABASE_LOCK_SECONDS_MAX}s"),
         ("enable_seqscan", "off"),
         ("jit", "off"),
@@ -91,6 +104,11 @@ class Transaction:
         self._unsent.append((sql, parameters))
         return len(self._results) + len(self._unsent) - 1
 
+    def shorten_lock_waits(self) -> None:
+        """Wait only ``SECOND_LOCK_WAIT_SECONDS`` for each lock."""
+        seconds = f"{SECOND_LOCK_WAIT_SECONDS}s"
+        self.queue(b"SELECT set_config('lock_timeout', $1, true)", (seconds,))
+
     def rows(self, number: int) -> Rows:
         """Return a statement's rows, suspending until they have arrived."""
         if number >= len(self._results):
@@ -121,6 +139,9 @@ class Transaction:
                 if begun:
                     await connection.end_transaction(_COMMIT)
             else:
+                if begun and connection.seconds_since_send() > _MAY_BE_LOST_SECONDS:
+                    # If the transaction is lost, find out while a retry is still safe.
+                    self._results += await connection.execute(self._take_unsent())
                 committing = begun = True
                 self.queue(*_COMMIT)
                 self._results += await connection.execute(self._take_unsent())

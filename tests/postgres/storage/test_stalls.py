@@ -1,0 +1,116 @@
+"""Transactions and searches survive a stall of this process, or of another one."""
+
+from __future__ import annotations
+
+import time
+
+import psycopg
+import pytest
+from twisted.internet import reactor
+from twisted.internet.task import Clock
+from twisted.logger import Logger
+from twisted.trial.unittest import TestCase
+
+from cartnet.base.errors import ApiError
+from cartnet.config.shop import Terms
+from cartnet.postgres import search_index
+from cartnet.postgres.connection import DatabaseLost
+from cartnet.postgres.search_index import DatabaseIndex
+from cartnet.postgres.transaction import BEGIN_WRITE, Transaction, configure
+from tests.postgres.shop import DatabaseShop
+from tests.system.conditions import eventually
+
+IDLE = """
+SELECT count(*) FROM pg_stat_activity
+WHERE datname = current_database() AND state = 'idle in transaction'
+"""
+
+
+class StallTests(TestCase):
+    @pytest.fixture(autouse=True)
+    def _database(self, engine):
+        self.engine = engine
+
+    async def open_shop(self):
+        shop = DatabaseShop(self.engine, Terms(payment_seconds=3_600))
+        self.addCleanup(shop.pool.stop)
+        await shop.open()
+        return shop
+
+    def connect(self, **options):
+        connection = psycopg.connect(self.engine, **options)
+        self.addCleanup(connection.close)
+        return connection
+
+    def stall_until_rolled_back(self):
+        """Block the reactor until PostgreSQL has ended the open transaction."""
+        other = self.connect(autocommit=True)
+        eventually(lambda: other.execute(IDLE).fetchone() == (0,), "the rollback")
+
+    async def test_transaction_that_is_lost_in_a_stall_may_be_repeated(self):
+        shop = await self.open_shop()
+
+        def body(transaction):
+            transaction.rows(transaction.queue(b"SELECT 1"))
+            self.stall_until_rolled_back()
+            transaction.queue(b"CREATE TABLE things ()")
+
+        with self.assertRaises(DatabaseLost) as lost:
+            await shop.pool.run(
+                lambda each: Transaction(BEGIN_WRITE).run(each, body), writes=True
+            )
+
+        self.assertFalse(lost.exception.outcome_unknown)
+
+    async def test_write_outlasts_the_lock_of_a_stalled_process(self):
+        shop = await self.open_shop()
+        stalled = self.connect()
+        stalled.execute(configure(local=False))
+        stalled.execute("LOCK s1.accounts")
+
+        await shop.new_customer()
+
+        with self.assertRaises(psycopg.errors.IdleInTransactionSessionTimeout):
+            stalled.execute("SELECT 1")
+
+    async def test_write_gives_up_on_a_lock_that_is_kept(self):
+        shop = await self.open_shop()
+        self.connect().execute("LOCK s1.accounts")
+
+        with self.assertRaises(ApiError) as refusal:
+            await shop.new_customer()
+
+        self.assertEqual(refusal.exception.code, "unavailable")
+
+    async def search_with(self, stall, clock):
+        """Run a search that stalls once, between two queries."""
+        index = DatabaseIndex((await self.open_shop()).pool, "it", clock, Logger())
+        stalls = [stall]
+
+        def search(sql):
+            sql.rows("SELECT 1")
+            if stalls:
+                stalls.pop()()
+            return sql.rows("SELECT 7 FROM pg_sleep(0.1)")
+
+        return await index.read(search)
+
+    async def test_search_is_repeated_after_a_stall_has_cost_its_connection(self):
+        rows = await self.search_with(self.stall_until_rolled_back, Clock())
+
+        self.assertEqual(rows, [(7,)])
+
+    async def test_search_is_repeated_after_a_stall_has_cost_its_time(self):
+        self.patch(search_index, "SEARCH_SECONDS_MAX", 1)
+
+        rows = await self.search_with(lambda: time.sleep(1), Clock())
+
+        self.assertEqual(rows, [(7,)])
+
+    async def test_search_that_has_used_up_its_time_is_not_repeated(self):
+        self.patch(search_index, "SEARCH_SECONDS_MAX", 1)
+
+        with self.assertRaises(ApiError) as refusal:
+            await self.search_with(lambda: time.sleep(1), reactor)
+
+        self.assertEqual(refusal.exception.code, "too_large")
