@@ -48,7 +48,7 @@ if TYPE_CHECKING:
 
     from cartnet.config.shop import Terms
     from cartnet.postgres.transaction import Transaction
-    from cartnet.replication.cluster import topology
+    from cartnet.replication.cluster.topology import Group, Topology
     from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.machine import CommandResult, Machine
 
@@ -107,16 +107,14 @@ class CommandRunner:
         older releases may no longer write.
     """
 
-    def __init__(
-        self, group: topology.Group, inventory: topology.Group, terms: Terms
-    ) -> None:
+    def __init__(self, group: Group, topology: Topology, terms: Terms) -> None:
         """
-        :param inventory: the group that allocates stock for a shard's checkouts.
+        :param topology: all groups. Its inventory allocates stock for checkouts.
         :param terms: the terms of sale that are recorded in each order.
         """
         self._group = group
         self._machine = machine_for(group.kind)
-        self._inventory = inventory
+        self._inventory = topology.inventory
         self._inventory_machine = machine_for("inventory")
         self._terms = terms
         # A cache of each group's metadata row. Once the group has an id, only its
@@ -236,7 +234,7 @@ class CommandRunner:
     def _objects(
         self,
         transaction: Transaction,
-        group: topology.Group,
+        group: Group,
         now: int,
         *,
         changes_group_row: bool = False,

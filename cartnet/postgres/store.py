@@ -122,7 +122,7 @@ class DatabaseStore:
         self.name = name
         self.group = group
         self._topology = topology
-        self._runner = CommandRunner(group, topology.inventory, terms)
+        self._runner = CommandRunner(group, topology, terms)
         self._pool = pool
         self._clock = environment.clock
         self._request_timeout = request_timeout

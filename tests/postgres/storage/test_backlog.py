@@ -52,7 +52,7 @@ class BacklogTests(TwoProcessTestCase):
 
     async def commit_and_die(self, command: Any) -> Any:
         """Commit a command in ``s1`` as a process does that is killed right after."""
-        runner = CommandRunner(self.shard.group, TOPOLOGY.inventory, Terms())
+        runner = CommandRunner(self.shard.group, TOPOLOGY, Terms())
         body = partial(runner.apply, command, self.shard.now())
         return await self.shop.pool.run(
             lambda connection: Transaction(BEGIN_WRITE).run(connection, body),
