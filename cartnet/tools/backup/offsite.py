@@ -59,6 +59,7 @@ class Download:
     :ivar address: the chain's address.
     :ivar loss_notes: lines about the effect of ``until``, and about newer copies.
     :ivar highest_number: the highest order number in the shop's later states, or 0.
+    :ivar gap_end: when the next chain begins, if ``until`` is in the gap before it.
     """
 
     file: Path
@@ -67,16 +68,29 @@ class Download:
     outcome: Outcome
     loss_notes: list[str]
     highest_number: int
+    gap_end: int | None
 
     def notes(self) -> list[str]:
         """Return lines for the report of a restore."""
-        limit = "" if self.until is None else f" up to {format_time(self.until)}"
         return [
             f"The shop is as it was at {format_time(self.outcome.time)}.",
-            f"{self.address} has no later write{limit}.",
+            self._describe_later_writes(),
             *self.loss_notes,
             *(f"Warning: {each}" for each in self.outcome.warnings()),
         ]
+
+    def _describe_later_writes(self) -> str:
+        limit = "" if self.until is None else f" up to {format_time(self.until)}"
+        if self.gap_end is None:
+            return f"{self.address} has no later write{limit}."
+        start, end = format_time(self.outcome.time), format_time(self.gap_end)
+        shop = self.address.rpartition("/")[0]
+        return (
+            f"Warning: The backup has a gap from {start} to {end}, which is usual after"
+            f" a restart. Any writes in that gap{limit} are missing too. To get the"
+            f" next moment that can be reached, restore {shop} with --until {end}"
+            " instead."
+        )
 
 
 def list_chains(configuration: Configuration, address: str) -> list[str]:
@@ -130,7 +144,8 @@ def download(
             dropped, highest = chains.find_dropped(file, chain, until, outcome.time)
             notes += dropped
         address = f"{reader.bucket.url}/{chain.path}"
-        yield Download(file, address, until, outcome, notes, highest)
+        gap_end = None if until is None else reader.find_gap_end(chain, until)
+        yield Download(file, address, until, outcome, notes, highest, gap_end)
 
 
 def _warn_of_newer_copies(

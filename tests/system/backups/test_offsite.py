@@ -14,6 +14,7 @@ from datetime import UTC, datetime
 import pytest
 
 from cartnet.base import versions
+from cartnet.ops.backups.offsite.listing import format_time
 from tests.released import LATEST, source
 from tests.shop.pictures.photos import small
 from tests.system.backups.offsite_shop import (
@@ -167,6 +168,45 @@ def test_restore_to_the_moment_before_a_bad_import(tmp_path):
             assert staff.item("A")["price"] == price != 1
         late = new.tool("restore", "--data=x", "--until=2100-01-01T00:00Z", address)
         assert "Warning: --until is in the future" in late.stdout, late.stderr
+
+
+def test_a_restore_names_the_gap_after_a_restart(tmp_path):
+    address, extra = folder_settings(tmp_path)
+    with temporary_cluster(
+        tmp_path / "old", ONE_SERVER, console=True, extra=extra
+    ) as old:
+        old.start_all()
+        with RetryingClient("ada", old.balancers) as ada:
+            ada.sign_up()
+            first = buy(ada)
+            wait_until_uploaded(old)
+            old.stop()
+            # Without its folder, the next full backup cannot precede the next order.
+            (tmp_path / "bucket").rename(tmp_path / "away")
+            (tmp_path / "bucket").touch()
+            old.start_all()
+            in_gap = buy(ada)
+            second = math.ceil(time.time()) + 1
+            eventually(lambda: time.time() > second, "a later second")
+            (tmp_path / "bucket").unlink()
+            (tmp_path / "away").rename(tmp_path / "bucket")
+        wait_until_uploaded(old)
+        old.stop()
+    until = format_time(second)
+
+    with temporary_cluster(tmp_path / "new", ONE_SERVER, extra=extra) as new:
+        earlier, later = new.tool("backup", "--list", address).stdout.splitlines()
+        end, reachable = earlier.split()[3].rstrip(","), later.split()[1]
+        done = new.tool("restore", "--data=x", f"--until={until}", address)
+        assert done.returncode == 0, done.stderr
+        assert f"({in_gap})" in done.stdout
+        assert "no later write" not in done.stdout
+        assert f"has a gap from {end} to {reachable}" in done.stdout
+        assert f"--until {reachable}" in done.stdout
+
+        report = restore(new, address, "--until", reachable)
+        assert "has a gap" not in report
+        assert orders_of(new, "ada") == {first, in_gap}
 
 
 def test_the_backup_follows_failovers_and_outlives_its_uploader(tmp_path):

@@ -243,6 +243,19 @@ class BucketReader:
             "No backup goes back to that time. These backups exist:", chains
         )
 
+    def find_gap_end(self, chain: StoredChain, time: int) -> int | None:
+        """Return when the next chain begins, if ``time`` is between ``chain`` and it.
+
+        Writes from that gap are only in the next chain's full backup, so a restore
+        cannot stop between them. The bucket does not record whether there were any.
+        """
+        is_end_known = chain.last_round is not None or not chain.rounds
+        if not is_end_known or time <= chain.last_time:
+            return None
+        later = [each for each in self.chains(chain.shop) if each.path > chain.path]
+        begins = min((each.contents.time for each in later if each.contents), default=0)
+        return begins if begins > time else None
+
     def find_replaced(self, shop: str, chains: Sequence[StoredChain]) -> str | None:
         """Return a shop's predecessor, unless that has uploaded since the restore."""
         origin = self.read_origin(shop)

@@ -31,6 +31,28 @@ def test_the_newest_complete_chain_that_begins_in_time_is_chosen(chains):
     assert "No backup goes back to that time" in chains.refusal("", 99)
 
 
+def test_a_time_between_two_chains_is_in_a_gap(chains):
+    first = chains.add((100, 1), (200, 2))
+    chains.add((250, 3), complete=False)
+    chains.add((300, 3), (400, 4))
+    chains.add((390, 4), (500, 5))
+    reader = chains.reader
+    expected = {150: None, 200: None, 201: 300, 299: 300, 300: None, 450: None}
+
+    for time, end in {**expected, 600: None}.items():
+        assert reader.find_gap_end(reader.choose("", time), time) == end, time
+    # The user has named an old chain, although a later one covers the time.
+    assert reader.find_gap_end(reader.choose(first, 350), 350) is None
+
+
+def test_a_damaged_last_round_is_not_a_gap(chains):
+    first = chains.add((100, 1), (150, 2), (200, 3))
+    chains.add((300, 3))
+    (chains.folder / layout.round_name(first, 3)).write_bytes(b"damaged")
+
+    assert chains.reader.find_gap_end(chains.reader.choose("", 120), 120) is None
+
+
 def test_several_shops_are_listed(chains):
     ours, other = chains.add((100, 1)), chains.add((200, 1), shop=OTHER_SHOP)
 
