@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
 _SITE: Final = """\
 # Caddy obtains and renews the certificate. The domain must point to this server, and
-# ports 80 and 443 must be open.
+# ports 80 and 443 must be open. Behind a CDN, see docs/operator/deployment.md.
 %(domain)s {
 	reverse_proxy %(upstream)s
 	# Caddy logs the URL of a failed request unless its error is handled. Some apps put
