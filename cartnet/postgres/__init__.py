@@ -13,6 +13,7 @@ Read in this order::
     backlog.py          gives sequence numbers to committed changes of orders
     objects.py          reads and writes the objects of one transaction
     locks.py            locks the rows that a command may change, in a fixed order
+    sequences.py        keeps the sequences above the stored values
     restores.py         skips ids that a restored database may have handed out before
     older_releases.py   makes the database reject the writes of older releases
     rehearsal.py        reads whether the database holds a rehearsal

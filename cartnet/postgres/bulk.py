@@ -13,7 +13,7 @@ import psycopg
 from psycopg.conninfo import conninfo_to_dict
 
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
-from cartnet.postgres import backlog, backlog_queries, schema
+from cartnet.postgres import backlog, backlog_queries, schema, sequences
 from cartnet.postgres.older_releases import DECLARE_VERSION, REFUSE_OLDER_BACKUPS
 from cartnet.postgres.pictures import BulkPictures
 from cartnet.postgres.rehearsal import shut_out_older_releases
@@ -134,6 +134,7 @@ class GroupTables:
         return max(
             _fetch_int(self._connection, last_index),
             _fetch_int(self._connection, revision),
+            _fetch_int(self._connection, sequences.select_highest_index(self._name)),
         )
 
     def resume_indexes_after(self, index: int) -> None:

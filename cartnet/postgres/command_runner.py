@@ -14,7 +14,7 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base import versions
-from cartnet.postgres import backlog, restores
+from cartnet.postgres import backlog, restores, sequences
 from cartnet.postgres.dialect import GroupCursor
 from cartnet.postgres.locks import (
     changes_order,
@@ -117,6 +117,10 @@ class CommandRunner:
         self._inventory = topology.inventory
         self._inventory_machine = machine_for("inventory")
         self._terms = terms
+        self._is_behind = {
+            orders: sequences.behind_for_command(topology, group.name, orders=orders)
+            for orders in (False, True)
+        }
         # A cache of each group's metadata row. Once the group has an id, only its
         # minimum version changes.
         self._group_rows: dict[str, GroupRow] = {}
@@ -142,7 +146,9 @@ class CommandRunner:
         lock(objects, command)
         # Take the index after the lock, so that a user's later command gets a higher
         # one.
-        fetch_index = restores.queue_next_index(objects.cursor, self._group.name)
+        fetch_index = restores.queue_next_index(
+            objects.cursor, self._group.name, self._is_behind[changes_order(command)]
+        )
         fetch_base = self._queue_event_base(objects.cursor, command)
         prefetch(objects, command)
         index, event = fetch_index(), NEXT_EVENT_NUMBER

@@ -38,12 +38,19 @@ async def commit_heartbeat(
     connection: DatabaseConnection,
     *,
     lossless_failover: bool,
+    checks_sequences: bool = True,
 ) -> None:
     """Commit a heartbeat write.
 
     If the database may have lost recent writes, as after a restore, also skip the ids
     that those writes may have used.
+
+    :param checks_sequences: whether to first compare the sequences with the stored
+        rows. Regular heartbeats do not, so that no lock on the orders can stall them.
     """
+    if checks_sequences:
+        uncheck = partial(restores.uncheck_if_behind, topology)
+        await Transaction(BEGIN_WRITE).run(connection, uncheck)
     check = partial(restores.check, topology, lossless_failover=lossless_failover)
     skipped = await Transaction(BEGIN_WRITE).run(connection, check)
     if skipped:
@@ -75,7 +82,11 @@ class DatabaseHeartbeat:
         lossless_failover: bool,
     ) -> None:
         self._beat = partial(
-            commit_heartbeat, topology, logger, lossless_failover=lossless_failover
+            commit_heartbeat,
+            topology,
+            logger,
+            lossless_failover=lossless_failover,
+            checks_sequences=False,
         )
         self.refused: tuple[ClientProcess, ...] = ()
         self._pool = pool

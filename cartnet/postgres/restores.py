@@ -21,6 +21,7 @@ from cartnet.base.limits import (
     ORDER_NUMBERS_SKIPPED_MIN,
     ORDERS_PER_DAY_MAX,
 )
+from cartnet.postgres import sequences
 from cartnet.postgres.dialect import GroupCursor
 from cartnet.postgres.locks import LOCK_BOOKS
 from cartnet.postgres.objects import TransactionObjects
@@ -58,14 +59,22 @@ class UncheckedServer(Exception):
     """The database may have been restored: :func:`check` has to run first."""
 
 
-def queue_next_index(cursor: GroupCursor, group: str) -> Callable[[], int]:
+def queue_next_index(
+    cursor: GroupCursor, group: str, is_behind: str
+) -> Callable[[], int]:
     """Queue a query for a group's next log index, and return a function to fetch it.
 
     That function raises :class:`UncheckedServer` if the index may have been used before
     a restore. Every transaction makes this check, because a connection can stay open
     across a restore or, behind a pooler, across a server restart.
+
+    :param is_behind: an SQL condition that is true if the command's sequences are
+        behind the stored rows. That raises the same exception.
     """
-    rows = cursor.queue(f"""SELECT nextval('"{group}".log_index') WHERE {IS_CHECKED}""")
+    rows = cursor.queue(
+        f"""SELECT nextval('"{group}".log_index')"""
+        f" WHERE {IS_CHECKED} AND NOT {is_behind}"
+    )
 
     def fetch() -> int:
         if not rows():
@@ -73,6 +82,18 @@ def queue_next_index(cursor: GroupCursor, group: str) -> Callable[[], int]:
         return int(rows()[0][0])
 
     return fetch
+
+
+def uncheck_if_behind(topology: Topology, transaction: Transaction) -> None:
+    """Make :func:`check` treat the server as after a failover, if a sequence is behind.
+
+    A server that has kept running is still marked as checked when logical replication
+    brings it another server's rows.
+    """
+    inventory = GroupCursor(transaction, topology.inventory.name)
+    inventory.execute("SELECT FROM heartbeat FOR UPDATE")  # Wait for a running check.
+    if sequences.are_behind(topology, transaction):
+        inventory.execute("DELETE FROM checked_server")
 
 
 def check(
@@ -93,6 +114,7 @@ def check(
     inventory.execute("UPDATE heartbeat SET seen_at = ?", (int(now),))
     if state.is_checked:
         return 0
+    sequences.catch_up(topology, transaction)
     for group in topology.groups:
         index = int(now * ENTRIES_PER_SECOND_MAX)
         if group.name == name and not state.suggests_loss():

@@ -1,0 +1,122 @@
+"""Keeps PostgreSQL's sequences above the values that are stored in the tables.
+
+Each group has the sequence ``log_index``, and the inventory also has ``order_number``.
+Logical replication copies the tables but no sequence. After such a move, the sequences
+are *behind*: they would issue values that rows already have.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from cartnet.postgres.dialect import GroupCursor
+from cartnet.replication.cluster.topology import BALANCERS, INVENTORY
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from cartnet.postgres.transaction import Transaction
+    from cartnet.replication.cluster.topology import Topology
+
+
+class _Counter(NamedTuple):
+    """A sequence, and SQL expressions for values that it must not issue again."""
+
+    sequence: str
+    used: list[str]
+
+    @property
+    def highest_used(self) -> str:
+        return f"GREATEST({', '.join(['0', *self.used])})"
+
+    @property
+    def is_behind(self) -> str:
+        """An SQL condition that is true if the sequence may issue a stored value.
+
+        A concurrent commit cannot make it true, because the rows are read from a
+        snapshot that is older than the sequence's value.
+        """
+        last = f"(SELECT last_value - (NOT is_called)::int FROM {self.sequence})"
+        return f"{last} < {self.highest_used}"
+
+
+def _highest(group: str, table: str, column: str) -> str:
+    return f'(SELECT MAX({column}) FROM "{group}".{table})'
+
+
+def _order_numbers(topology: Topology) -> _Counter:
+    """Return the order numbers. Those that staff or a restore skipped count as used."""
+    return _Counter(
+        f'"{INVENTORY}".order_number',
+        [
+            *(_highest(shard.name, "orders", "number") for shard in topology.shards),
+            _highest(INVENTORY, "order_counts", "numbers"),
+            _highest(INVENTORY, "restore_review", "next_number - 1"),
+        ],
+    )
+
+
+def _log_indexes(group: str, *, orders: bool, scans: bool = False) -> _Counter:
+    """Return a group's log indexes.
+
+    :param orders: whether to read the orders and their events.
+    :param scans: whether to also read the columns that have no index.
+    """
+    used, is_shard = [], group not in (BALANCERS, INVENTORY)
+    if group != BALANCERS:
+        used.append(_highest(group, "remembered_keys", "log_index"))
+        if scans:
+            used.append(_highest(group, "sessions", "opened_index"))
+    if is_shard and orders:
+        # An event's number is at most the shard's counter plus a log index.
+        events = _highest(group, "order_events", "number")
+        used.append(f"{events} - {_highest(group, 'counters', 'revision')}")
+        used.append(_highest(group, "orders", "log_index"))
+    if is_shard and scans:
+        used.append(_highest(group, "cart_lines", "added_index"))
+    return _Counter(f'"{group}".log_index', used)
+
+
+def select_highest_index(group: str) -> str:
+    """Return a query for the highest log index in a group's rows."""
+    return f"SELECT {_log_indexes(group, orders=True, scans=True).highest_used}"
+
+
+def _any_behind(counters: Iterable[_Counter]) -> str:
+    return f"({' OR '.join(each.is_behind for each in counters)})"
+
+
+def behind_for_command(topology: Topology, group: str, *, orders: bool) -> str:
+    """Return an SQL condition that is true if a command would use a stored value.
+
+    :param orders: whether the command changes an order. Other commands do not read the
+        orders, so a lock on that table does not hold them up.
+    """
+    counters = [_log_indexes(group, orders=orders)]
+    if orders:
+        counters.append(_order_numbers(topology))
+    return _any_behind(counters)
+
+
+def are_behind(topology: Topology, transaction: Transaction) -> bool:
+    """Return whether :func:`behind_for_command` is true for any command."""
+    counters = [_log_indexes(each.name, orders=True) for each in topology.groups]
+    condition = _any_behind([*counters, _order_numbers(topology)])
+    cursor = GroupCursor(transaction, INVENTORY)
+    return bool(cursor.queue(f"SELECT ({condition})::int")()[0][0])
+
+
+def catch_up(topology: Topology, transaction: Transaction) -> None:
+    """Raise each sequence that is behind to its highest stored value.
+
+    No command may draw a value meanwhile, or its sequence could move backwards.
+    """
+    cursor = GroupCursor(transaction, INVENTORY)
+    counters = [
+        _log_indexes(each.name, orders=True, scans=True) for each in topology.groups
+    ]
+    for each in (*counters, _order_numbers(topology)):
+        cursor.execute(
+            f"SELECT setval('{each.sequence}', {each.highest_used})"
+            f" WHERE {each.is_behind}"
+        )
