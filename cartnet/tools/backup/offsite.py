@@ -59,7 +59,6 @@ class Download:
     :ivar address: the chain's address.
     :ivar loss_notes: lines about the effect of ``until``, and about newer copies.
     :ivar highest_number: the highest order number in the shop's later states, or 0.
-    :ivar gap_end: when the next chain begins, if ``until`` is in the gap before it.
     """
 
     file: Path
@@ -68,7 +67,6 @@ class Download:
     outcome: Outcome
     loss_notes: list[str]
     highest_number: int
-    gap_end: int | None
 
     def notes(self) -> list[str]:
         """Return lines for the report of a restore."""
@@ -81,15 +79,14 @@ class Download:
 
     def _describe_later_writes(self) -> str:
         limit = "" if self.until is None else f" up to {format_time(self.until)}"
-        if self.gap_end is None:
+        if self.outcome.gap_end is None:
             return f"{self.address} has no later write{limit}."
-        start, end = format_time(self.outcome.time), format_time(self.gap_end)
+        start, end = format_time(self.outcome.time), format_time(self.outcome.gap_end)
         shop = self.address.rpartition("/")[0]
         return (
-            f"Warning: The backup has a gap from {start} to {end}, which is usual after"
-            f" a restart. Any writes in that gap{limit} are missing too. To get the"
-            f" next moment that can be reached, restore {shop} with --until {end}"
-            " instead."
+            f"Warning: The backup has a gap from {start} to {end}. Any writes in that"
+            f" gap{limit} are missing too. To get the next moment that can be reached,"
+            f" restore {shop} with --until {end} instead."
         )
 
 
@@ -144,8 +141,9 @@ def download(
             dropped, highest = chains.find_dropped(file, chain, until, outcome.time)
             notes += dropped
         address = f"{reader.bucket.url}/{chain.path}"
-        gap_end = None if until is None else reader.find_gap_end(chain, until)
-        yield Download(file, address, until, outcome, notes, highest, gap_end)
+        if until is not None and outcome.gap_end is None:
+            outcome.gap_end = reader.find_gap_end(chain, until)
+        yield Download(file, address, until, outcome, notes, highest)
 
 
 def _warn_of_newer_copies(

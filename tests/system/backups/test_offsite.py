@@ -29,6 +29,7 @@ from tests.system.backups.offsite_shop import (
     orders_of,
     restore,
     uploaders,
+    wait_for_chains,
     wait_until_uploaded,
 )
 from tests.system.clusters import temporary_cluster
@@ -207,6 +208,32 @@ def test_a_restore_names_the_gap_after_a_restart(tmp_path):
         report = restore(new, address, "--until", reachable)
         assert "has a gap" not in report
         assert orders_of(new, "ada") == {first, in_gap}
+
+
+def test_a_restore_names_the_gap_between_two_uploads(tmp_path):
+    address, extra = folder_settings(tmp_path)
+    extra = re.sub(r"seconds = \d+", "seconds = 3600", extra)
+    with temporary_cluster(
+        tmp_path / "old", ONE_SERVER, console=True, extra=extra
+    ) as old:
+        old.start_all()
+        with RetryingClient("ada", old.balancers) as ada:
+            ada.sign_up()
+            wait_for_chains(old)
+            in_gap = buy(ada)
+        second = math.ceil(time.time()) + 1
+        eventually(lambda: time.time() > second + 1, "a later second")
+        old.stop()  # This uploads the order.
+
+    with temporary_cluster(tmp_path / "new", ONE_SERVER, extra=extra) as new:
+        assert len(new.tool("backup", "--list", address).stdout.splitlines()) == 1
+        until = f"--until={format_time(second)}"
+        report = new.tool("restore", "--data=x", until, address).stdout
+        assert "no later write" not in report
+        (reachable,) = re.findall(r"has a gap .* --until (\S+) instead", report)
+
+        restore(new, address, "--until", reachable)
+        assert orders_of(new, "ada") == {in_gap}
 
 
 def test_the_backup_follows_failovers_and_outlives_its_uploader(tmp_path):

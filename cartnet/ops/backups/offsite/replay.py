@@ -7,10 +7,12 @@ that were uploaded later (the rounds).
 from __future__ import annotations
 
 import importlib
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
 
 from cartnet.base import versions
 from cartnet.ops.backups.archive import NEWER_SHOP_WARNING, open_backup
@@ -22,6 +24,7 @@ from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
 from cartnet.replication.cluster.topology import group_of_addresses
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import TimestampedCommand
 from cartnet.replication.objects.layout import create
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import Upgrade, decode_group_command
@@ -128,6 +131,8 @@ class Outcome:
         the full backup.
     :ivar lost_pictures: why some pictures could not be read.
     :ivar is_of_newer_shop: whether an older release has left data out of the base.
+    :ivar gap_end: the next time that can be restored, if writes from before the chosen
+        time may have been uploaded only together with later ones.
     """
 
     time: int
@@ -135,6 +140,7 @@ class Outcome:
     silent_since: dict[str, int] = field(default_factory=dict)
     lost_pictures: list[str] = field(default_factory=list)
     is_of_newer_shop: bool = False
+    gap_end: int | None = None
 
     def warnings(self) -> list[str]:
         lines = [
@@ -227,6 +233,8 @@ class Replay(ExitStack):
                 if new.time is None:
                     continue
                 if until is not None and number > needed and new.time > until:
+                    if any(time < until for time in _entry_times(waiting)):
+                        self.outcome.gap_end = new.time
                     return
                 self._apply(waiting, new.time)
                 waiting, applied = [], number
@@ -277,3 +285,12 @@ class Replay(ExitStack):
             return self._reader.read(self._reader.cipher.picture_name(picture))
         except UnreadableObject as error:
             return error
+
+
+def _entry_times(rounds: Iterable[Round]) -> Iterator[int]:
+    """Yield the Unix time of each log entry that has one."""
+    decoder = msgspec.json.Decoder(TimestampedCommand[msgspec.Raw])
+    for segment in (segment for each in rounds for segment in each.groups.values()):
+        for command in segment.commands:
+            with suppress(msgspec.ValidationError):
+                yield decoder.decode(command).time
