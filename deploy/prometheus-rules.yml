@@ -15,7 +15,7 @@ groups:
           summary: Prometheus cannot read cartnet's metrics.
 
       - alert: CartnetOutage
-        expr: max without (instance) (cartnet_problem{kind=~"group|stripe"})
+        expr: max without (instance) (cartnet_problem{kind=~"group|checkouts|stripe"})
         for: 1m
         keep_firing_for: 5m
         labels:
@@ -24,7 +24,7 @@ groups:
           summary: "Customers cannot buy: {{ $labels.kind }} {{ $labels.subject }}"
 
       - alert: CartnetProblem
-        expr: max without (instance) (cartnet_problem{kind!~"group|stripe"})
+        expr: max without (instance) (cartnet_problem{kind!~"group|checkouts|stripe"})
         for: 3m
         keep_firing_for: 5m
         labels:

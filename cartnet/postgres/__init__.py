@@ -17,6 +17,7 @@ Read in this order::
     restores.py         skips ids that a restored database may have handed out before
     older_releases.py   makes the database reject the writes of older releases
     rehearsal.py        reads whether the database holds a rehearsal
+    blockers.py         finds the connections that lock the shop's tables
     heartbeat.py        a regular write, which shows whether the database is ready
     command_runner.py   applies a command inside its transaction
     store.py            the Store of one group, with retries and timeouts

@@ -8,9 +8,11 @@ from typing import TYPE_CHECKING, Final
 
 from psycopg import Error, errors
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.defer import TimeoutError as NoAnswer
 from twisted.internet.task import deferLater
 
-from cartnet.postgres import restores
+from cartnet.base.timeouts import observe
+from cartnet.postgres import blockers, restores
 from cartnet.postgres.connection import DatabaseLost, DatabaseReadOnly
 from cartnet.postgres.leader_election import list_shut_out
 from cartnet.postgres.transaction import BEGIN_WRITE, Transaction
@@ -89,6 +91,7 @@ class DatabaseHeartbeat:
             checks_sequences=False,
         )
         self.refused: tuple[ClientProcess, ...] = ()
+        self._topology = topology
         self._pool = pool
         self._clock = clock
         self._logger = logger
@@ -99,6 +102,17 @@ class DatabaseHeartbeat:
     def not_ready_reason(self) -> str | None:
         """The reason why the database does not accept writes, or None if it does."""
         return self._pool.not_ready_reason
+
+    async def describe_blockers(self) -> list[str]:
+        """Describe the connections that lock the shop's tables, if that is possible."""
+        job = partial(blockers.describe_blockers, self._topology)
+        # Bypass the pool's limits, because every slot may be waiting for the lock.
+        query = Deferred.fromCoroutine(self._pool.run_unlimited(job))
+        answer = observe(query).addTimeout(STALLED_SECONDS, self._clock)
+        query.addErrback(lambda _: None)  # ``answer`` reports the error.
+        with suppress(DatabaseLost, NoAnswer, Error):
+            return await answer
+        return []
 
     def start(self) -> Deferred[None]:
         """Start the heartbeat. The result fails if an unexpected error ends it."""

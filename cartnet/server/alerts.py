@@ -50,12 +50,18 @@ def make_disk_watchdog(
     first = next((each for each in group.members if plan.is_local(each.address)), None)
     if plan.processes or first is None or first.name not in plan.replicas:
         return None
-    # The saved settings cannot be read while the inventory is down.
-    settings = SettingsCache(configuration.shop)
-    mailer = _make_mailer(configuration, settings, reactor, health.environment)
+    mailer = make_watchdog_mailer(configuration, reactor, health.environment)
     if mailer is None:
         return None
     return DiskWatchdog(health, group.name, first.address, mailer.send, logger)
+
+
+def make_watchdog_mailer(
+    configuration: Configuration, reactor: Any, environment: Environment
+) -> AlertMailer | None:
+    """Return a mailer that works while the saved settings cannot be read."""
+    settings = SettingsCache(configuration.shop)
+    return _make_mailer(configuration, settings, reactor, environment)
 
 
 def _make_mailer(

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.catalogue.cache import CatalogueCache
+    from cartnet.shop.checkout.failures import CheckoutFailures
     from cartnet.shop.notifications.sending.mail_check import MailChecker
     from cartnet.shop.pictures.replica import PictureReplica
     from cartnet.shop.search.schema import Index
@@ -43,6 +44,7 @@ def make_handlers(
     shard_map: ShardMap | None = None,
     search_index: Index | None = None,
     pictures: PictureReplica | None = None,
+    checkout_failures: CheckoutFailures | None = None,
 ) -> RequestHandler:
     """Create the call handlers of the group that ``store`` belongs to.
 
@@ -57,6 +59,7 @@ def make_handlers(
     :param shard_map: this process's copy of the shard map; None on PostgreSQL.
     :param search_index: the storage of the inventory's search index.
     :param pictures: an inventory replica's copy of the pictures.
+    :param checkout_failures: records the outcomes of a balancer's checkouts.
     """
     topology, timeout = configuration.topology, configuration.timing.request_timeout
     match store.group.kind:
@@ -79,6 +82,7 @@ def make_handlers(
                 settings,
                 configuration.can_mail_links,
                 shard_map,
+                checkout_failures,
             )
             shards = [shard.name for shard in topology.shards]
             return DirectoryHandlers(

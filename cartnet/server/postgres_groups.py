@@ -157,6 +157,7 @@ class DatabaseGroups:
                 search_index=DatabaseIndex(
                     pool, topology.inventory.name, clock, logger
                 ),
+                checkout_failures=health.checkout_failures if health else None,
             )
         self.directory = self._stores[topology.balancers.name]
         self.balancers = self._calls[topology.balancers.name]

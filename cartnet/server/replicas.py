@@ -10,7 +10,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from twisted.internet.defer import Deferred, DeferredLock, ensureDeferred
+from twisted.internet.defer import Deferred, DeferredLock, ensureDeferred, succeed
 from twisted.logger import Logger
 
 from cartnet.base.limits import STARTUP_SCRUB_BYTES_MAX, TICK_SECONDS
@@ -263,6 +263,7 @@ class ReplicaFactory:
                     health=self._health,
                     shard_map=shard_map,
                 )
+            health = self._health
             return make_handlers(
                 store,
                 configuration,
@@ -281,6 +282,7 @@ class ReplicaFactory:
                 ),
                 pictures=pictures,
                 shard_map=shard_map,
+                checkout_failures=health.checkout_failures if health else None,
             )
 
         replica = Replica(
@@ -302,6 +304,8 @@ class ReplicaFactory:
 
     def _supervise(self, via: str, request: Supervise) -> Deferred[object]:
         """Run a supervisor command that arrived on the port of the replica ``via``."""
+        if request.checkouts is not None and self._health is not None:
+            return succeed(self._health.checkout_reports.add(request.checkouts))
         return Deferred.fromCoroutine(
             self.supervisor.call(
                 request.command,

@@ -68,6 +68,7 @@ if TYPE_CHECKING:
     from cartnet.server.postgres_groups import DatabaseGroups
     from cartnet.shop.pictures.store import PictureStore
     from cartnet.supervisor.interfaces import HostedReplica, Supervisor
+    from cartnet.supervisor.periodic_check import PeriodicCheck
     from cartnet.web.console import Console
 
 SWITCH_INTERVAL_SECONDS: Final = 0.0005
@@ -206,6 +207,8 @@ def make_service(
 
         if watchdog := make_disk_watchdog(plan, reactor, health, logger):
             _run_while_open(watchdog.start, watchdog.stop, groups, reactor)
+    if checkouts := _make_checkout_watchdog(plan, reactor, health, logger):
+        _run_while_open(checkouts.start, checkouts.stop, groups, reactor)
     launcher = None
     if plan.runs_added_shards and health.shard_map is not None:
         launcher = ShardLauncher(
@@ -348,6 +351,24 @@ def _make_process_health(
         DiskMonitor(folders, environment, configuration.logs),
         logs,
     )
+
+
+def _make_checkout_watchdog(
+    plan: ProcessPlan, reactor: Any, health: ProcessHealth, logger: Logger
+) -> PeriodicCheck | None:
+    """Return the watchdog of a process that has a web server or runs a balancer."""
+    configuration = plan.configuration
+    balancers = {*plan.replicas} & {*configuration.topology.balancers.names}
+    if plan.console is None and (plan.processes or not balancers):
+        return None
+    from cartnet.supervisor.alerts.checkout_watchdog import CheckoutWatchdog
+
+    mailer = None
+    if configuration.mail is not None:
+        from cartnet.server.alerts import make_watchdog_mailer
+
+        mailer = make_watchdog_mailer(configuration, reactor, health.environment)
+    return CheckoutWatchdog(health, mailer.send if mailer else None, logger)
 
 
 def _run_while_open(

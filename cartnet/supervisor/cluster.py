@@ -8,6 +8,7 @@ all replicas in the same process.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, cast
 
@@ -31,6 +32,7 @@ from cartnet.replication.replica.fault_gate import Fault, require_chaos
 from cartnet.replication.replica.status import Status, not_alive
 from cartnet.shop.api.calls import SUPERVISE
 from cartnet.shop.api.sender import send_raw
+from cartnet.supervisor.checkout_reports import ReportReply
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
@@ -42,6 +44,7 @@ if TYPE_CHECKING:
         MembershipView,
     )
     from cartnet.replication.cluster.topology import Group, Topology
+    from cartnet.replication.rpc.arguments import CheckoutReport
     from cartnet.supervisor.interfaces import Supervisor
     from cartnet.supervisor.membership_admin import MembershipAdmin, MembershipChange
     from cartnet.supervisor.shard_admin import ShardAdmin
@@ -51,6 +54,8 @@ STATUS_SECONDS_MAX: Final = 0.5
 """The timeout of the first request for the status of a replica in another process."""
 
 _SLOW_STATUS_SECONDS_MAX: Final = 3.0
+
+_REPORT_SECONDS_MAX: Final = 2.0
 
 SUPERVISE_SECONDS_MAX: Final = 10.0
 """The timeout of a supervision request to another process."""
@@ -279,6 +284,19 @@ class Cluster:
             via, "log", name, SUPERVISE_SECONDS_MAX, {"lines": lines}
         )
         return msgspec.json.decode(response, type=_Lines).lines
+
+    async def report_checkouts(self, report: CheckoutReport) -> ReportReply | None:
+        """Send a report to the first balancer that accepts it, or else return None.
+
+        Balancers of release 0.11.0 and earlier refuse it.
+        """
+        for name in sorted(self.topology.balancers.names):
+            with suppress(ApiError):
+                reply = await self._supervise(
+                    name, "report", name, _REPORT_SECONDS_MAX, {"checkouts": report}
+                )
+                return msgspec.json.decode(reply, type=ReportReply)
+        return None
 
     # --- Killing, starting and membership --------------------------------------------
 

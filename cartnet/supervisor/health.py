@@ -9,6 +9,8 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.replica.status import CertificateStatus, Status
+from cartnet.shop.checkout.failures import CheckoutFailures
+from cartnet.supervisor.checkout_reports import CheckoutReports
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -74,6 +76,8 @@ class DatabaseCheck(Protocol):
     @property
     def not_ready_reason(self) -> str | None: ...
 
+    async def describe_blockers(self) -> list[str]: ...
+
 
 @dataclass
 class ProcessHealth:
@@ -91,6 +95,9 @@ class ProcessHealth:
         that sends webhooks and mails has any.
     :ivar url_failure: why ``[shop] url`` fails, if this process sends the pings.
     :ivar mail_waiting_since: the field of the same name in ``Status``.
+    :ivar checkout_failures: the failures of the checkouts that this process routes.
+    :ivar checkout_problem: their description at the last check, if they keep failing.
+    :ivar checkout_reports: the reports that processes send to this one's balancer.
     """
 
     environment: Environment
@@ -107,8 +114,15 @@ class ProcessHealth:
     url_failure: str | None = None
     due_backups: DueBackups = field(default_factory=DueBackups)
     mail_waiting_since: int | None = None
+    checkout_failures: CheckoutFailures = field(init=False)
+    checkout_problem: str = ""
+    checkout_reports: CheckoutReports = field(init=False)
     _certificates: tuple[CertificateStatus, ...] = ()
     _read_at: float = float("-inf")
+
+    def __post_init__(self) -> None:
+        self.checkout_failures = CheckoutFailures(self.environment.clock)
+        self.checkout_reports = CheckoutReports(self.environment.clock)
 
     def not_ready(self) -> str | None:
         """Return why this process should get no traffic, or None."""
@@ -172,6 +186,7 @@ class ProcessHealth:
         stripe, due = self.environment.stripe, self.due_backups
         uploads = None if self.environment.outside.is_rehearsal else self.uploads
         refused = self.database.refused if self.database else ()
+        checkout_problem = self.checkout_problem or self.checkout_reports.describe()
         return replace(
             status,
             refused=(*(status.refused or ()), *refused) or msgspec.UNSET,
@@ -192,6 +207,7 @@ class ProcessHealth:
             mail_waiting_since=self.mail_waiting_since,
             stripe_refusals=() if stripe is None else stripe.list_key_refusals(),
             setup_problems=dict(self.environment.setup_problems) or msgspec.UNSET,
+            checkout_problem=checkout_problem or msgspec.UNSET,
         )
 
     def own_status(self) -> Status:

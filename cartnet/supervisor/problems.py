@@ -51,6 +51,11 @@ KINDS: Final = {
         "Start the group's replicas, and check the network between them. If it has "
         f"stopped, see {cite_manual('operator/repair', 'Repairing a stopped group')}.",
     ),
+    "checkouts": Kind(
+        "checkouts are failing",
+        "Read the log, and see"
+        f" {cite_manual('operator/monitoring', 'Failing checkouts')}.",
+    ),
     "address": Kind(
         "customers cannot reach the shop",
         "Check that the web server, such as Caddy, is running. Then run cartnet "
@@ -137,6 +142,8 @@ For the manual:
 
 :kind group: A Raft group has no leader or has stopped, or no balancer reaches
     PostgreSQL.
+:kind checkouts: For at least a minute, a shard's checkouts have failed with
+    ``unavailable``, ``timeout`` or ``internal``, and none has succeeded.
 :kind address: Before each ping to the outside monitor, cartnet requests ``[shop] url``.
     That request has worked before, but now fails.
 :kind replica: A replica is dead, paused, unreachable or not ready. Replicas of shards
@@ -254,6 +261,8 @@ def find_problems(
     _check_backups(findings, statuses, now)
     _check_offsite(findings, statuses, now)
     for status in statuses:
+        if status.checkout_problem is not msgspec.UNSET:
+            findings.add("checkouts", "", status.checkout_problem)
         if status.url_failure:
             findings.add("address", "", status.url_failure)
         check_disks(findings, status.disks, status.address, status.name)

@@ -93,6 +93,7 @@ class Console:
             settings=self._settings,
             mail=configuration.can_mail_links,
             shard_map=health.shard_map,
+            checkout_failures=health.checkout_failures,
         )
         self._stock = StockLevels(self._catalogue, inventory, self._clock)
         bind_address = parse_endpoint(endpoint)

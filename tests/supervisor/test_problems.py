@@ -48,6 +48,7 @@ NO_DISPUTES = (
 
 EXAMPLES = {
     "group": ({"stopped": "no data"}, "The inventory has stopped: no data."),
+    "checkouts": ({"checkout_problem": "They fail."}, "They fail."),
     "address": ({"url_failure": "It is down."}, "It is down."),
     "replica": ({"state": "dead"}, "The replica it1 at 10.0.0.1:5000 is dead."),
     "older_release": (

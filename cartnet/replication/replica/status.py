@@ -165,6 +165,8 @@ class Status(msgspec.Struct, frozen=True):
     :ivar logs: what its process could not write to the logs; absent if all is well.
     :ivar setup_problems: the problems that its process has noticed in its setup, by
         kind; absent if there are none.
+    :ivar checkout_problem: how checkouts keep failing in its process, or in one that
+        reports to it; absent if they do not.
     """
 
     name: str
@@ -209,6 +211,7 @@ class Status(msgspec.Struct, frozen=True):
     mail_waiting_since: int | None = None
     logs: LogStatus | msgspec.UnsetType = msgspec.UNSET
     setup_problems: dict[str, str] | msgspec.UnsetType = msgspec.UNSET
+    checkout_problem: str | msgspec.UnsetType = msgspec.UNSET
 
 
 class Heartbeat(msgspec.Struct, frozen=True):

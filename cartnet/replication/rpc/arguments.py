@@ -71,14 +71,31 @@ class RequireVersion(Arguments, frozen=True):
     version: Index
 
 
+class CheckoutReport(Arguments, frozen=True):
+    """One process's report on whether its checkouts keep failing.
+
+    :ivar sender: A random id of the process.
+    :ivar text: The problem, or the empty string if the process sees none.
+    :ivar can_mail: Whether the process could mail an alert now.
+    :ivar has_mailed: Whether it has mailed the problem's beginning, but not its end.
+    """
+
+    sender: str
+    text: str
+    can_mail: bool
+    has_mailed: bool
+
+
 class Supervise(Arguments, frozen=True):
     """A command for the supervisor of the process that runs this replica.
 
     :ivar target: For ``transfer``, the replica that is to become leader.
     :ivar lines: For ``log``, the number of lines to return.
+    :ivar checkouts: For ``report``, the calling process's report.
     """
 
     command: CommandName
     replica: ReplicaName | None = None
     target: ReplicaName | None = None
     lines: LogLines = LOG_LINES_DEFAULT
+    checkouts: CheckoutReport | None = None

@@ -22,7 +22,7 @@ from cartnet.shop.assembly.feature import InRouter
 from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.assembly.rate_limits import CallRateLimits
 from cartnet.shop.catalogue.cache_tracker import ItemTracker
-from cartnet.shop.checkout.calls import checkout_arguments
+from cartnet.shop.checkout.calls import CHECKOUT, checkout_arguments
 from cartnet.shop.discounts.guess_limit import GuessLimit
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
@@ -45,6 +45,7 @@ if TYPE_CHECKING:
     from cartnet.replication.rpc.requests import Request
     from cartnet.shop.accounts.shard_locator import LocalLookup
     from cartnet.shop.catalogue.cache import CatalogueCache
+    from cartnet.shop.checkout.failures import CheckoutFailures
     from cartnet.shop.shards.follower import ShardMap
 
 
@@ -66,6 +67,7 @@ class Router:
     :param settings: This process's copy of the shop's settings.
     :param mail: Whether the shop mails password reset links.
     :param shard_map: This process's copy of the shard map; None on PostgreSQL.
+    :param checkout_failures: Records the outcome of each checkout.
     """
 
     def __init__(
@@ -81,6 +83,7 @@ class Router:
         settings: SettingsCache | None = None,
         mail: bool = False,
         shard_map: ShardMap | None = None,
+        checkout_failures: CheckoutFailures | None = None,
     ) -> None:
         settings = settings or SettingsCache(ShopConfig())
         self._clock = clock = environment.clock
@@ -123,6 +126,9 @@ class Router:
         for feature in FEATURES:
             if feature.in_router is not None:
                 feature.in_router(shared)
+        if checkout_failures is not None:
+            checkout = checkout_failures.wrap(routes.find(CHECKOUT), forwarder.shards)
+            routes.replace(CHECKOUT, checkout)
         self.users = SessionUserCache(self._session_user)
         self._create_guest = routes.replace(CREATE_GUEST, self._create_known_guest)
         gate = ReleaseGate(topology, groups, clock, shard_map)

@@ -19,4 +19,5 @@ Read in this order::
     private_links.py  creates the secret in an order's private link
     handlers.py       handles the calls in a shard and in the inventory
     routes.py         forwards a checkout from a balancer
+    failures.py       notices when the forwarded checkouts keep failing
 """

@@ -3,8 +3,9 @@
 One mail is sent when a problem begins, and one when it ends.
 
 The inventory's leader runs the checks, and records in the inventory group which
-problems it has reported. While that group is down, only a full disk is mailed. The
-pings stop too, so the service behind the monitoring URL can raise the alarm.
+problems it has reported. While that group is down, only a full disk and failing
+checkouts are mailed. The pings stop too, so the service behind the monitoring URL can
+raise the alarm.
 
 Read in this order::
 
@@ -14,4 +15,5 @@ Read in this order::
     shop_url.py    checks that the shop answers at its public URL
     mail.py        the mail about problems
     disk_watchdog.py  mails about a full disk while there is no leader
+    checkout_watchdog.py  mails about failing checkouts, from any process
 """

@@ -129,6 +129,8 @@ class AlertJob:
         tracker = self._tracker
         is_url_current = await self._check_url_if_due()
         findings = await self._find_problems()
+        # Failing checkouts stop the pings, but CheckoutWatchdog mails them.
+        is_selling = findings.present.pop(("checkouts", ""), None) is None
         for alert in tracker.update(findings, int(self._environment.wall())):
             if alert.ended_at is None:
                 self._logger.warn("a problem has begun: {text}", text=alert.text)
@@ -142,7 +144,8 @@ class AlertJob:
             a.kind for a in tracker.alerts
         }
         is_well = is_url_current and self._mail_failure is None and kinds <= _NOTICES
-        if self._ping is not None and is_well and self._checks >= self._ping_due:
+        is_due = self._checks >= self._ping_due
+        if self._ping is not None and is_selling and is_well and is_due:
             self._ping_due = self._checks + CHECKS_PER_MINUTE
             await self._ping()
 

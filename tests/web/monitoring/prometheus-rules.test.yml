@@ -47,6 +47,19 @@ tests:
             exp_annotations: { summary: "Customers cannot buy: group it" }
       - { eval_time: 5m, alertname: CartnetProblem, exp_alerts: [] }
 
+  - name: Failing checkouts are an outage
+    interval: 1m
+    input_series:
+      - series: cartnet_problem{job="cartnet",instance="a",kind="checkouts",subject=""}
+        values: 1x5
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CartnetOutage
+        exp_alerts:
+          - exp_labels: { job: cartnet, kind: checkouts, severity: critical }
+            exp_annotations: { summary: "Customers cannot buy: checkouts " }
+      - { eval_time: 5m, alertname: CartnetProblem, exp_alerts: [] }
+
   - name: A dead server is not mistaken for one without backups
     interval: 1m
     input_series:

@@ -1,0 +1,59 @@
+"""Collects, on a balancer, the reports of processes whose checkouts keep failing."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+if TYPE_CHECKING:
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.replication.rpc.arguments import CheckoutReport
+
+REPORT_SECONDS: Final = 60.0
+"""A report expires after this time, because its process may have died."""
+
+
+class ReportReply(msgspec.Struct, frozen=True):
+    """A balancer's reply to a report.
+
+    :ivar text: the problem that any process reports, or the empty string.
+    :ivar may_mail: whether the reporting process is the one that mails the alert.
+    """
+
+    text: str
+    may_mail: bool
+
+
+class CheckoutReports:
+    """The current reports, in memory, because the shop may be unable to store them.
+
+    The balancer adds the problem to its status. That is how other processes learn of
+    failures in a web server that has no replica, and so no status of its own.
+    """
+
+    def __init__(self, clock: IReactorTime) -> None:
+        self._clock = clock
+        self._reports: dict[str, tuple[CheckoutReport, float]] = {}
+
+    def describe(self) -> str:
+        """Return the problem that any process reports, or the empty string."""
+        return next((each.text for each in self._list_current() if each.text), "")
+
+    def add(self, report: CheckoutReport) -> ReportReply:
+        """Record a report, and choose the process that mails the alert.
+
+        That is the one that has mailed it already, or else the earliest that can.
+        """
+        self._reports[report.sender] = report, self._clock.seconds() + REPORT_SECONDS
+        mailer = max(
+            self._list_current(),
+            key=lambda each: (each.has_mailed, each.can_mail and bool(each.text)),
+        )
+        return ReportReply(self.describe(), mailer is report)
+
+    def _list_current(self) -> list[CheckoutReport]:
+        now = self._clock.seconds()
+        self._reports = {k: v for k, v in self._reports.items() if v[1] > now}
+        return [report for report, _ in self._reports.values()]

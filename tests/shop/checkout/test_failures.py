@@ -1,0 +1,142 @@
+"""Checkouts are a problem only if they keep failing through the shop's own fault."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+
+import pytest
+from twisted.internet.defer import CancelledError, Deferred, fail, succeed
+from twisted.internet.task import Clock
+from twisted.python.failure import Failure
+
+from cartnet.base.errors import CODES, ApiError
+from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.checkout.failures import CheckoutFailures
+
+LOCKED = ApiError("unavailable", "it is locked")
+EMPTY = ApiError("empty_cart", "the cart is empty")
+TEXT = (
+    'Checkouts keep failing on shard s1, most recently with the error "it is locked".'
+)
+FAULTS = ["unavailable", "timeout", "internal"]
+
+
+class Shop:
+    def __init__(self):
+        self.clock = Clock()
+        self.failures = CheckoutFailures(self.clock)
+
+    def check_out(self, outcome, session="s1.ann"):
+        """Make one checkout, whose outcome must reach the caller unchanged."""
+        result = fail(outcome) if isinstance(outcome, Exception) else succeed(outcome)
+        route = self.failures.wrap(lambda _: result, {"s1", "s2"})
+        context, seen = SimpleNamespace(request=SimpleNamespace(session=session)), []
+        Deferred.fromCoroutine(route(context)).addBoth(seen.append)
+        assert (seen[0].value if isinstance(seen[0], Failure) else seen[0]) is outcome
+
+    def repeat(self, outcome, seconds, session="s1.ann"):
+        for _ in range(seconds):
+            self.check_out(outcome, session)
+            self.clock.advance(1)
+
+    def wait(self, minutes):
+        self.clock.advance(60 * minutes)
+        return self.failures.describe()
+
+
+@pytest.fixture
+def shop():
+    return Shop()
+
+
+@pytest.mark.parametrize("error", [*(ApiError(c, "no") for c in FAULTS), KeyError("k")])
+def test_a_minute_of_faults_is_a_problem_until_the_next_sale(shop, error):
+    shop.repeat(error, 60)
+    assert shop.wait(0) == ""
+    shop.check_out(error)
+    assert "keep failing on shard s1" in shop.wait(0)
+
+    shop.check_out("an order")
+    assert shop.wait(0) == ""
+
+
+@pytest.mark.parametrize(
+    "error",
+    [
+        *(ApiError(code, "no") for code in sorted(CODES - {*FAULTS})),
+        still_upgrading("this shard", "omit the address"),
+        CancelledError(),
+    ],
+)
+def test_rejections_are_no_problem(shop, error):
+    shop.repeat(error, 300)
+
+    assert shop.wait(0) == ""
+
+
+@pytest.mark.parametrize("session", [None, "s9.made-up", "nonsense"])
+def test_made_up_sessions_are_no_problem(shop, session):
+    shop.repeat(LOCKED, 300, session)
+
+    assert shop.wait(0) == ""
+
+
+def test_other_shards_sales_and_rejections_hide_nothing(shop):
+    for _ in range(61):
+        shop.check_out("an order", "s2.bob")
+        shop.check_out(EMPTY, "s1.eve")
+        shop.repeat(LOCKED, 1)
+
+    assert shop.wait(0) == TEXT
+
+
+@pytest.mark.parametrize("minutes", [0.5, 5, 120])
+def test_three_attempts_of_rare_customers_are_enough(shop, minutes):
+    for _ in range(2):
+        shop.check_out(LOCKED)
+        assert shop.wait(minutes) == ""
+    shop.check_out(LOCKED)
+
+    assert shop.wait(0) == TEXT
+
+
+def test_two_failovers_without_a_sale_are_no_problem(shop):
+    for _ in range(2):
+        shop.repeat(LOCKED, 10)
+        assert shop.wait(5) == ""
+
+
+def test_daily_failovers_are_no_problem(shop):
+    for _ in range(10):
+        shop.repeat(LOCKED, 50)
+        assert shop.wait(0) == ""
+        shop.wait(24 * 60)
+
+
+def test_flood_that_makes_some_of_its_requests_late_is_no_problem(shop):
+    for _ in range(300):
+        for _ in range(10):
+            shop.check_out(EMPTY)
+        shop.repeat(LOCKED, 1)
+    assert shop.wait(0) == ""
+
+
+def test_outage_that_overloads_a_busy_shop_is_a_problem(shop):
+    for _ in range(61):
+        for _ in range(10):
+            shop.check_out(ApiError("overloaded", "too many calls are in flight"))
+        shop.repeat(LOCKED, 1)
+    assert shop.wait(0) == TEXT
+
+
+def test_problem_ends_in_an_idle_shop_and_later_if_it_returns(shop):
+    for minutes in (10, 20, 40):
+        shop.repeat(LOCKED, 61)
+        assert shop.wait(minutes - 1) == TEXT
+        assert shop.wait(1) == ""
+
+    shop.repeat(LOCKED, 10)  # A failover does not bring it back.
+    assert shop.wait(0) == ""
+    shop.check_out("an order")
+    shop.repeat(LOCKED, 61)
+    assert shop.wait(10) == ""
