@@ -126,9 +126,6 @@ class Router:
         for feature in FEATURES:
             if feature.in_router is not None:
                 feature.in_router(shared)
-        if checkout_failures is not None:
-            checkout = checkout_failures.wrap(routes.find(CHECKOUT), forwarder.shards)
-            routes.replace(CHECKOUT, checkout)
         self.users = SessionUserCache(self._session_user)
         self._create_guest = routes.replace(CREATE_GUEST, self._create_known_guest)
         gate = ReleaseGate(topology, groups, clock, shard_map)
@@ -140,6 +137,8 @@ class Router:
         self._routed: dict[str, tuple[AnyCall, Handler]] = {}
         for name, call in ROUTED.items():
             route = gate.wrap(call, routes.find(call), routes.is_staff)
+            if call is CHECKOUT and checkout_failures is not None:
+                route = checkout_failures.wrap(route, forwarder.shards)
             self._routed[name] = call, limits.wrap(name, audit.wrap(call, route))
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:

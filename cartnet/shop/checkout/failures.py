@@ -31,9 +31,9 @@ problem returns without a sale, so that each rare customer does not cause two ma
 FORGET_SECONDS: Final = 4 * 3600.0
 """A shard's failures are forgotten after this time without another one."""
 
-FLOOD_REJECTIONS: Final = 100
-"""A failure does not count if the shard has rejected this many checkouts since the last
-sample. The shard works then, and a flood of bad requests has made some of them late.
+FLOOD_CHECKOUTS: Final = 100
+"""A client address with more checkouts than this in flight is flooding the shop, and
+has caused its own timeouts. Its failures do not count until all have been answered.
 """
 
 _FAULTS: Final = frozenset({"unavailable", "timeout", "internal"})
@@ -48,9 +48,16 @@ class _Streak:
     failed_at: float
     idle_seconds: float
     samples: int = 1
-    rejections: int = 0
     is_problem: bool = False
     message: str = ""
+
+
+@dataclass
+class _Client:
+    """The checkouts that one client address has in flight."""
+
+    in_flight: int = 0
+    is_flooding: bool = False
 
 
 class CheckoutFailures:
@@ -63,18 +70,28 @@ class CheckoutFailures:
     def __init__(self, clock: IReactorTime) -> None:
         self._clock = clock
         self._streaks: dict[str, _Streak] = {}
+        self._clients: dict[str, _Client] = {}
 
     def wrap(self, route: Handler, shards: Container[str]) -> Handler:
         """Return the route of ``checkout``, with its outcomes recorded."""
 
         async def check_out(context: RequestContext[Any]) -> object:
             shard = (context.request.session or "").partition(".")[0]
+            address = context.caller.address
+            client = self._clients.setdefault(address, _Client())
+            client.in_flight += 1
+            client.is_flooding |= client.in_flight > FLOOD_CHECKOUTS
             try:
                 order = await route(context)
             except Exception as error:
-                if shard in shards:  # Anyone can make up a session token.
+                # Anyone can make up a session token that names another shard.
+                if shard in shards and not client.is_flooding:
                     self._record_error(shard, error)
                 raise
+            finally:
+                client.in_flight -= 1
+                if not client.in_flight:
+                    del self._clients[address]
             self._streaks.pop(shard, None)
             return order
 
@@ -98,8 +115,6 @@ class CheckoutFailures:
         # During an upgrade, anyone can send an argument that is not yet accepted.
         elif error.code in _FAULTS and not error.needs_upgrade:
             self._record_failure(shard, error.message)
-        elif error.code != "overloaded" and shard in self._streaks:
-            self._streaks[shard].rejections += 1
 
     def _record_failure(self, shard: str, message: str) -> None:
         now, streak = self._clock.seconds(), self._streaks.get(shard)
@@ -109,10 +124,8 @@ class CheckoutFailures:
             idle_seconds = min(2 * streak.idle_seconds, FORGET_SECONDS)
             streak = self._streaks[shard] = _Streak(now, now, now, idle_seconds)
         streak.failed_at, streak.message = now, message
-        if now - streak.sampled_at < SAMPLE_SECONDS:
-            return
-        if streak.rejections < FLOOD_REJECTIONS:
+        if now - streak.sampled_at >= SAMPLE_SECONDS:
+            streak.sampled_at = now
             streak.samples += 1
-            is_long = now - streak.began_at >= SECONDS_TO_BEGIN
-            streak.is_problem = is_long and streak.samples >= SAMPLES_TO_BEGIN
-        streak.sampled_at, streak.rejections = now, 0
+        is_long = now - streak.began_at >= SECONDS_TO_BEGIN
+        streak.is_problem = is_long and streak.samples >= SAMPLES_TO_BEGIN

@@ -26,12 +26,29 @@ class Shop:
         self.clock = Clock()
         self.failures = CheckoutFailures(self.clock)
 
+    def begin(self, result, session="s1.ann", address="10.0.0.1"):
+        """Begin a checkout, and return the list that receives its outcome."""
+        route, seen = self.failures.wrap(lambda _: result, {"s1", "s2"}), []
+        context = SimpleNamespace(
+            request=SimpleNamespace(session=session),
+            caller=SimpleNamespace(address=address),
+        )
+        Deferred.fromCoroutine(route(context)).addBoth(seen.append)
+        return seen
+
+    def time_out_together(self, addresses):
+        """Begin a checkout from each address, and fail them all three seconds later."""
+        results = [Deferred() for _ in addresses]
+        for result, address in zip(results, addresses, strict=True):
+            self.begin(result, address=address)
+        self.clock.advance(3)
+        for result in results:
+            result.errback(LOCKED)
+
     def check_out(self, outcome, session="s1.ann"):
         """Make one checkout, whose outcome must reach the caller unchanged."""
         result = fail(outcome) if isinstance(outcome, Exception) else succeed(outcome)
-        route = self.failures.wrap(lambda _: result, {"s1", "s2"})
-        context, seen = SimpleNamespace(request=SimpleNamespace(session=session)), []
-        Deferred.fromCoroutine(route(context)).addBoth(seen.append)
+        seen = self.begin(result, session)
         assert (seen[0].value if isinstance(seen[0], Failure) else seen[0]) is outcome
 
     def repeat(self, outcome, seconds, session="s1.ann"):
@@ -113,19 +130,23 @@ def test_daily_failovers_are_no_problem(shop):
         shop.wait(24 * 60)
 
 
-def test_flood_that_makes_some_of_its_requests_late_is_no_problem(shop):
-    for _ in range(300):
-        for _ in range(10):
-            shop.check_out(EMPTY)
-        shop.repeat(LOCKED, 1)
+def test_flood_that_times_out_is_no_problem_and_hides_none(shop):
+    for _ in range(30):
+        shop.time_out_together(["10.0.0.1"] * 101)
     assert shop.wait(0) == ""
 
+    for _ in range(21):
+        shop.time_out_together(["10.0.0.1"] * 101 + ["10.0.0.2"])
+    assert shop.wait(0) == TEXT
 
-def test_outage_that_overloads_a_busy_shop_is_a_problem(shop):
-    for _ in range(61):
-        for _ in range(10):
-            shop.check_out(ApiError("overloaded", "too many calls are in flight"))
-        shop.repeat(LOCKED, 1)
+
+@pytest.mark.parametrize(
+    "addresses", [["10.0.0.1"] * 100, [f"10.0.1.{n}" for n in range(200)]]
+)
+def test_outage_of_a_busy_shop_is_no_flood(shop, addresses):
+    for _ in range(21):
+        shop.time_out_together(addresses)
+
     assert shop.wait(0) == TEXT
 
 
