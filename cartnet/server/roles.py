@@ -103,6 +103,7 @@ def make_service(
     )
     read_log = partial(environment.in_thread, logs.tail)
     health = _make_process_health(plan, reactor, environment, membership, logs, logger)
+    health.stalls = stalls
     groups: DatabaseGroups | None = None
     if configuration.engine is not None:
         groups = _make_database_groups(

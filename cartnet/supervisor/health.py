@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from cartnet.supervisor.cluster import Cluster
     from cartnet.supervisor.disk_space import DiskMonitor
     from cartnet.supervisor.shop_section_check import ShopSectionCheck
+    from cartnet.supervisor.stalls import StallLog
 
 CERTIFICATES_CACHED_SECONDS: Final = 10.0
 """The time for which certificate expiry dates are cached.
@@ -88,6 +89,7 @@ class ProcessHealth:
     :ivar schedule: the backup schedule, or None if this process never makes backups.
     :ivar uploads: the off-site backup, or None if this process never uploads it.
     :ivar read_expiries: reads the expiry dates of this process's certificate files.
+    :ivar stalls: the recent stalls of this process.
     :ivar database: the check of PostgreSQL, or None on replicas.
     :ivar shop_section: compares this process's ``[shop]`` section with the others'.
     :ivar cluster: this process's view of all replicas.
@@ -107,6 +109,7 @@ class ProcessHealth:
     read_expiries: Callable[[], Sequence[Expiry]]
     disks: DiskMonitor
     logs: Logs | None = None
+    stalls: StallLog | None = None
     database: DatabaseCheck | None = None
     shop_section: ShopSectionCheck | None = None
     cluster: Cluster | None = None
@@ -121,8 +124,8 @@ class ProcessHealth:
     _read_at: float = float("-inf")
 
     def __post_init__(self) -> None:
-        self.checkout_failures = CheckoutFailures(self.environment.clock)
-        self.checkout_reports = CheckoutReports(self.environment.clock)
+        self.checkout_failures = CheckoutFailures(self.environment.real_clock)
+        self.checkout_reports = CheckoutReports(self.environment.real_clock)
 
     def not_ready(self) -> str | None:
         """Return why this process should get no traffic, or None."""
@@ -208,6 +211,7 @@ class ProcessHealth:
             stripe_refusals=() if stripe is None else stripe.list_key_refusals(),
             setup_problems=dict(self.environment.setup_problems) or msgspec.UNSET,
             checkout_problem=checkout_problem or msgspec.UNSET,
+            stalls=(self.stalls and self.stalls.describe_problem()) or msgspec.UNSET,
         )
 
     def own_status(self) -> Status:

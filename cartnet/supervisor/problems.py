@@ -90,6 +90,12 @@ KINDS: Final = {
         "The log marks each gap. This problem ends when you restart cartnet.",
         is_notice=True,
     ),
+    "stall_warning": Kind(
+        "a server keeps stalling",
+        "Customers have to wait each time. Check whether the host is swapping, or is "
+        "short of CPU time because of a quota or of other programs.",
+        is_notice=True,
+    ),
     "encoding_warning": Kind(
         "the database cannot store every name", "", is_notice=True
     ),
@@ -158,6 +164,9 @@ For the manual:
 :kind log: A log cannot be written. Its entries wait in memory.
 :kind log_warning: A process has lost audit events or other log entries since it
     started.
+:kind stall_warning: Five times within an hour, a process could not run for over a
+    second. The subject is its host. This problem ends after an hour without such a
+    stall.
 :kind encoding_warning: PostgreSQL's database has an encoding that cannot store every
     name.
 :kind stripe: Stripe refuses the secret key, or the key may not use Checkout Sessions.
@@ -268,6 +277,10 @@ def find_problems(
         check_disks(findings, status.disks, status.address, status.name)
         _check_certificates(findings, status, now)
         _check_deliveries(findings, status)
+        if status.stalls is not msgspec.UNSET:
+            host = _describe_host(status.address)
+            text = f"A process on {host} keeps stalling. {status.stalls}"
+            findings.add("stall_warning", host, text, status.name)
         for kind, text in (status.setup_problems or {}).items():
             if kind in KINDS:  # A newer release may report other kinds.
                 findings.add(kind, "", text, status.name)

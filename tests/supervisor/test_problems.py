@@ -84,6 +84,10 @@ EXAMPLES = {
         {"deliveries": (DeliveryFailure("mail to customers", "refused"),)},
         "Mail to customers is not being delivered: refused.",
     ),
+    "stall_warning": (
+        {"stalls": "Stalls in the last hour: 5."},
+        "A process on 10.0.0.1 keeps stalling. Stalls in the last hour: 5.",
+    ),
     "mail_backlog": (
         {"mail_waiting_since": NOW - 300},
         "The oldest unsent mail has been waiting for 5 minutes.",

@@ -167,6 +167,8 @@ class Status(msgspec.Struct, frozen=True):
         kind; absent if there are none.
     :ivar checkout_problem: how checkouts keep failing in its process, or in one that
         reports to it; absent if they do not.
+    :ivar stalls: a description of its process's stalls; absent unless they are
+        frequent.
     """
 
     name: str
@@ -212,6 +214,7 @@ class Status(msgspec.Struct, frozen=True):
     logs: LogStatus | msgspec.UnsetType = msgspec.UNSET
     setup_problems: dict[str, str] | msgspec.UnsetType = msgspec.UNSET
     checkout_problem: str | msgspec.UnsetType = msgspec.UNSET
+    stalls: str | msgspec.UnsetType = msgspec.UNSET
 
 
 class Heartbeat(msgspec.Struct, frozen=True):

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from cartnet.supervisor.stalls import FREQUENT_STALLS
 from tests.system.clusters import FOUR_GROUPS, temporary_cluster
-from tests.system.pauses import TIMING, check_pauses
+from tests.system.conditions import eventually
+from tests.system.pauses import TIMING, check_pauses, pause
+from tests.system.picture_client import request
 
 
 def test_one_process(tmp_path):
@@ -13,6 +16,22 @@ def test_one_process(tmp_path):
         check_pauses(shop, "all", with_web=True)
 
         assert "this process stalled for" in shop.logs()
+
+
+def test_frequent_stalls_are_listed(tmp_path):
+    groups = {"lb": 1, "s1": 1, "it": 1}
+    with temporary_cluster(tmp_path / "shop", groups, console=True) as shop:
+        shop.start_all()
+
+        def is_listed():
+            pause(shop, "all", 2)
+            return (
+                b'cartnet_problem{kind="stall_warning"' in request(shop, "/metrics")[1]
+            )
+
+        eventually(is_listed, "the stalls are listed")
+
+        assert shop.logs().count("this process stalled for") >= FREQUENT_STALLS
 
 
 def test_one_of_three_hosts(tmp_path):
