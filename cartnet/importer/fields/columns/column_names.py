@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 import unicodedata
 from collections.abc import Container
+from functools import lru_cache
 from typing import Final, Literal, get_args
 
 from cartnet.importer.fields.cells.currencies import CODES, currency_in
@@ -321,7 +322,13 @@ Examples are the endings of "Цена за 1 м" and "Ceny netto od 1 maja".
 
 def normalise_title(title: str) -> str:
     """Normalise a column title for comparison."""
-    letters = unicodedata.normalize("NFKD", title[:_TITLE_CHARACTERS_MAX].casefold())
+    return _normalise(title[:_TITLE_CHARACTERS_MAX])
+
+
+# The search for the separator and the header normalises each cell many times.
+@lru_cache(maxsize=1024)
+def _normalise(title: str) -> str:
+    letters = unicodedata.normalize("NFKD", title.casefold())
     kept = "".join(each for each in letters if not unicodedata.combining(each))
     return _PUNCTUATION.sub(" ", kept).strip()
 
