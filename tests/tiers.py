@@ -20,6 +20,7 @@ import math
 import re
 from collections import Counter
 from collections.abc import Generator
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -42,8 +43,8 @@ MODULES_LISTED = 15
 SMOKE_TESTS = ("tests/system/test_smoke.py", "tests/simulator/test_run.py")
 """These are in the quick tier although they are slow, so ``--list-slow`` omits them."""
 
-MARKER = re.compile(rf"\bmark\.({'|'.join(TIERS)})\b")
-MODULE_MARKER = re.compile(rf"(?m)^pytestmark = pytest\.{MARKER.pattern}$")
+MARKER = re.compile(rf"mark\.({'|'.join(TIERS)})\b")
+MODULE_MARKER = re.compile(rf"\npytestmark = pytest\.{MARKER.pattern}\n")
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -155,6 +156,7 @@ def default_tier(path: Path) -> str:
     return "full" if str(path).startswith(SLOW_FOLDERS) else "quick"
 
 
+@cache
 def possible_tiers(path: Path) -> set[str]:
     """Return the tiers that a module's tests can have, judging by its text."""
     text = path.read_text("utf-8")
