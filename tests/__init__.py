@@ -6,10 +6,16 @@ change. ``CARTNET_EXAMPLES=50`` runs fifty times as many, with new ones each tim
 
 import math
 import os
+import sys
 from contextlib import suppress
 from typing import Any
 
-from hypothesis import settings
+# Many containers disable bytecode caching. Each worker, and each process that a test
+# starts, would then compile cartnet and its libraries again.
+sys.dont_write_bytecode = False
+os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+
+from hypothesis import settings  # noqa: E402
 
 TIMES = int(os.environ.get("CARTNET_EXAMPLES", "0"))
 

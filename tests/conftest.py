@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import fcntl
 import gc
 import os
 import signal
 import sys
 from collections.abc import Generator, Iterator
+from functools import cache
+from importlib import import_module
 from pathlib import Path
 from typing import Any
 
@@ -27,11 +30,6 @@ pytest_plugins = [
 GC_THRESHOLD_OBJECTS = 20_000
 """As in a real process. With the default, collections take a twentieth of the time."""
 
-# Many containers disable bytecode caching. Each process that a test starts would then
-# compile all of cartnet again.
-sys.dont_write_bytecode = False
-os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
-
 
 @pytest.hookimpl(wrapper=True)
 def pytest_collection() -> Generator[None, object, object]:
@@ -47,6 +45,22 @@ def pytest_collection() -> Generator[None, object, object]:
         gc.freeze()
         gc.set_threshold(GC_THRESHOLD_OBJECTS)
         gc.enable()
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report(
+    collector: pytest.Collector,
+) -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
+    """Let only one worker at a time import a given test module.
+
+    The first compiles the module and its imports, and the others read its bytecode.
+    Otherwise all the workers would compile the same files at the same moment.
+    """
+    if not isinstance(collector, pytest.Module):
+        return (yield)
+    with collector.path.open("rb") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        return (yield)
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -105,6 +119,25 @@ def _compiled_templates() -> Iterator[None]:
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(templates._Environment, "compile", compile_once)
+        yield
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _cheap_trial_support() -> Iterator[None]:
+    """Remove two costs that pytest and trial add to each test.
+
+    pytest parses Twisted's metadata to find its version. trial visits every module to
+    clear its record of warnings, which Python does itself when trial sets a filter.
+    If a new release renames either private function, the tests only get slower.
+    """
+    import_module("twisted.trial.unittest")  # pytest finds no version before this.
+    trial = sys.modules.get("twisted.trial._synctest")
+    plugin = sys.modules.get("_pytest.unittest")
+    with pytest.MonkeyPatch.context() as patch:
+        if hasattr(trial, "_setWarningRegistryToNone"):
+            patch.setattr(trial, "_setWarningRegistryToNone", lambda modules: None)
+        if find_version := getattr(plugin, "_get_twisted_version", None):
+            patch.setattr(plugin, "_get_twisted_version", cache(find_version))
         yield
 
 
