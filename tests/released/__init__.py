@@ -13,7 +13,6 @@ release adds its own.
 from __future__ import annotations
 
 import atexit
-import compileall
 import shutil
 import tarfile
 from functools import cache
@@ -23,6 +22,7 @@ from typing import Final
 
 from cartnet import __version__
 from cartnet.base import versions
+from tests.bytecode import compile_package
 
 FIRST: Final = "0.1.0"
 BEFORE_V7: Final = "0.5.0"
@@ -97,5 +97,5 @@ def _install(release: str) -> Path:
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
     extract(release, folder)
     # Precompile as pip does, or each process that starts would compile it.
-    compileall.compile_dir(folder / "cartnet", quiet=1)
+    compile_package(folder / "cartnet")
     return folder
