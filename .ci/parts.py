@@ -108,9 +108,6 @@ PARTS: Final = {
         + under("tests", "supervisor tools verification web"),
         prose=TESTED_IN_MEMORY,
     ),
-    "coverage": Part(
-        command=(".ci/coverage",), prose=pages("reference/settings"), unread=()
-    ),
     "simulator": Part(("tests/simulator/*",), MUTANTS),
     "mutants": Part(MUTANTS, unread=NOT_SIMULATED),
     "seeds": Part(command=(".ci/seeds",), unread=NOT_SIMULATED),

@@ -50,7 +50,7 @@ class ReadmeTests(SynchronousTestCase):
     def test_commands(self) -> None:
         """The README's test command is the one that CI runs."""
         readme = fenced((TOP / "README.md").read_text("utf-8"), "")
-        command = next(line for line in readme if line.endswith("-m pytest -q -n 3"))
+        command = next(line for line in readme if line.endswith("-m pytest -q -n 2"))
 
         run = (TOP / ".ci" / "run").read_text("utf-8").splitlines()
         self.assertIn(command, map(str.strip, run))
