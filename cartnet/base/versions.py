@@ -52,6 +52,9 @@ V11: Final = 11
 V12: Final = 12
 """Adds the columns, tables and commands of release 0.11.0."""
 
+V13: Final = 13
+"""Adds the columns, tables and commands of release 0.12.0."""
+
 RELEASES: Final = {
     V7: "0.6.0",
     V8: "0.7.0",
@@ -59,6 +62,7 @@ RELEASES: Final = {
     V10: "0.9.0",
     V11: "0.10.0",
     V12: "0.11.0",
+    V13: "0.12.0",
 }
 """The release that introduced each format version. Only the versions that a shop can
 require all its processes to support are listed.

@@ -43,6 +43,9 @@ BEFORE_V11: Final = "0.9.0"
 BEFORE_V12: Final = "0.10.0"
 """The last release without the features of format version 12."""
 
+BEFORE_V13: Final = "0.11.0"
+"""The last release without the features of format version 13."""
+
 FORMATS: Final = {FIRST: versions.FIRST, BEFORE_V7: versions.V6} | {
     release: version
     for version, release in versions.RELEASES.items()
