@@ -27,6 +27,7 @@ _COMMAND_MODULES: Final = (
     "machines/owner_notices.py",
     "accounts/apps/machine.py",
     "order_numbers/machine.py",
+    "preorders/delays.py",
     "staff_orders/machine.py",
     "token_expiry/machine.py",
 )

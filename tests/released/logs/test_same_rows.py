@@ -21,6 +21,7 @@ from tests.released import (
     BEFORE_V10,
     BEFORE_V11,
     BEFORE_V12,
+    BEFORE_V13,
     releases_from,
     source,
 )
@@ -32,6 +33,7 @@ from tests.released.logs.version_8 import Version8Customers, Version8Staff
 from tests.released.logs.version_9 import Version9Customers, Version9Staff
 from tests.released.logs.version_10 import Version10Customers, Version10Staff
 from tests.released.logs.version_11 import Version11Customers, Version11Staff
+from tests.released.logs.version_12 import Version12Customers, Version12Staff
 
 ACTORS: Final = {
     BEFORE_V8: (Staff, Customers),
@@ -39,6 +41,7 @@ ACTORS: Final = {
     BEFORE_V10: (Version9Staff, Version9Customers),
     BEFORE_V11: (Version10Staff, Version10Customers),
     BEFORE_V12: (Version11Staff, Version11Customers),
+    BEFORE_V13: (Version12Staff, Version12Customers),
 }
 
 each_release = pytest.mark.parametrize("release", releases_from(BEFORE_V8))

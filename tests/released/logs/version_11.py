@@ -162,15 +162,21 @@ class Version11Customers(Version10Customers):
                     holder = self._groups.pick(f"preorder:{line.item}", None)
                     self._by_staff(self._commands.ReleaseOrder, order, holder)
 
-    def _enter(self, command, *, total=None, discount=None, **entry):
-        """Enter an order for a ring, which is paid if it has an expected total."""
+    def _enter(
+        self, command, *, total=None, discount=None, is_handed_over=True, **entry
+    ):
+        """Enter an order for a ring, which is paid if it has an expected total.
+
+        Only a paid order can be handed over.
+        """
         groups, commands = self._groups, self._commands
         is_paid = total is not None
+        is_handed_over &= is_paid
         staff = groups.module("shop.pricing.results").StaffChoice(
-            (total,), 0, is_paid, "Here" if is_paid else None, False
+            (total,), 0, is_paid, "Here" if is_handed_over else None, False
         )
         entry = groups.module("shop.orders.results").StaffEntry(
-            "boss", "cash" if is_paid else None, is_paid, False, **entry
+            "boss", "cash" if is_paid else None, is_handed_over, False, **entry
         )
         texts = groups.module("shop.carts.texts").encode_texts(self._texts(), 1)
         user = groups.unique("~staff")
