@@ -95,6 +95,7 @@ PATTERNS: Final = {
     r"\bcartnet \d[\w.]*": "cartnet VERSION",
     r"\b0\.1\.0\s+(to|or)\s+0\.\d+\.0\b": "EARLIER RELEASES",
     r"\bthis release [^:]*": "this release ...",
+    r"\brefuses releases before \d[\w.]*": "refuses releases before VERSION",
     r"serving after .*": "serving",
     r" p50=\S+ ms p99=\S+ ms": "",
     r"\bdigest=\w+\.\.\. after \d+": "digest=HEX... after N",
