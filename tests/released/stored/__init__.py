@@ -18,6 +18,7 @@ again to make a test pass: a later release adds an archive of its own. The modul
     version_9.py   further actions, which use those of format version 9
     version_10.py  further actions, which use those of format version 10
     version_11.py  further actions, which use those of format version 11
+    version_12.py  further actions, which use those of format version 12
     record.py      the recorded requests and responses
     __main__.py    writes the archive
 """

@@ -16,7 +16,7 @@ from tests.postgres import server as postgresql
 from tests.released import LATEST
 from tests.released.stored.record import Record
 from tests.released.stored.shop import Shop, shop_in
-from tests.released.stored.version_11 import Version11 as LatestHistory
+from tests.released.stored.version_12 import Version12 as LatestHistory
 from tests.released.write_files import lose_file, without_owner
 from tests.system.backups.offsite_shop import wait_until_uploaded
 from tests.system.conditions import eventually

@@ -6,6 +6,7 @@ import base64
 import json
 from hashlib import sha256
 from typing import Any, Final
+from uuid import uuid4
 
 from tests.released.stored.record import Record
 from tests.released.stored.shop import OPERATOR_PASSWORD, Shop
@@ -61,8 +62,10 @@ class History:
         )
 
     def _register(self, user: str) -> None:
-        made = self._call("", "create_account", username=user, password=PASSWORD)
-        self._shards[user] = made["shard"]
+        # Without a key, a retry after a timeout would find the username taken.
+        args = {"username": user, "password": PASSWORD}
+        request = {"call": "create_account", "args": args, "key": uuid4().hex}
+        self._shards[user] = self._shop.send(request)["ok"]["shard"]
         self.record.passwords[user] = PASSWORD
         self.record.log_in(self._shop, user)
 

@@ -34,6 +34,12 @@ from tests.released.stored.shop import STORED_RELEASES, Shop, shop_in
 from tests.released.stored.version_9 import APP, MUG_PRICE, STAGED_BATCH, WEBHOOK_SECRET
 from tests.released.stored.version_10 import PHONE_ORDER, RAISED_NUMBER, WELCOME_CODE
 from tests.released.stored.version_11 import EXPIRING_TOKEN, PREORDER_DATE, TEXT_IN_CART
+from tests.released.stored.version_12 import (
+    ACCEPTED,
+    DELAYED_DATE,
+    LATE_REFERENCE,
+    SHIPPED_TEXT,
+)
 from tests.system.clusters import free_ports
 from tests.system.conditions import eventually
 from tests.system.webhooks import ScriptedWebhook
@@ -262,6 +268,10 @@ def finish_orders(shop: Shop, record: Record) -> None:
     if FORMATS[shop.release] >= versions.V11:
         continue_preorders(shop, record)
         continue_follow_ups(shop, record)
+    if FORMATS[shop.release] >= versions.V12:
+        continue_delays(shop, record)
+        continue_late_payments(shop, record)
+        settle_exchanges(shop, record)
 
 
 def finish_refunds(shop: Shop, record: Record) -> None:
@@ -405,6 +415,55 @@ def continue_follow_ups(shop: Shop, record: Record) -> None:
     assert record.send(shop, {**request, "key": "second tea"})["ok"]["total"] == 0
     refused = record.send(shop, {**request, "key": "third tea"})
     assert refused["error"]["details"]["reason"] == "too_many_returned"
+
+
+def continue_delays(shop: Shop, record: Record) -> None:
+    """Announce only a date that is new, and ship with the owner's text in the mail."""
+    call = partial(record.call, shop, "operator")
+    order = record.orders["delayed"]
+    assert call("announce_preorder_delay", item="vase")["announced"] == 0
+    call("change_item", item="vase", preorder_date="2099-05-31")
+    assert call("announce_preorder_delay", item="vase")["announced"] == 1
+    changes = call("get_order", order=order)["changes"]
+    dates = [each["preorder_date"] for each in changes if each["what"] == "delayed"]
+    assert dates == [DELAYED_DATE, "2099-05-31"]
+
+    call("mark_order", order=record.orders["released early"], delivery="shipped")
+    mail = shop.mail
+    assert mail is not None
+    eventually(
+        lambda: any(SHIPPED_TEXT in str(each) for each in mail.received),
+        "the owner's text",
+    )
+
+
+def continue_late_payments(shop: Shop, record: Record) -> None:
+    """Report a matched transfer again, and move one that matched only by amount."""
+    call = partial(record.call, shop, "provider")
+    matched = call("get_order", order=record.orders["matched by reference"])
+    payment = {"amount": matched["total"], "reference": LATE_REFERENCE}
+    repeated = call("confirm_payment", order=matched["id"], **payment)
+    assert repeated["payment"] == matched["payment"]
+    assert repeated["payment"]["matched_by"] == "reference"
+
+    doubtful = call("get_order", order=record.orders["matched by amount"])
+    assert doubtful["payment"]["refund"] == "due"
+    successor = doubtful["payment"]["matched_order"]
+    moved = call("move_payment", order=doubtful["id"], to=successor)
+    assert moved["payment"]["refund"] == "done"
+
+
+def settle_exchanges(shop: Shop, record: Record) -> None:
+    """Ship an accepted exchange, and an unsettled one only once it is accepted too."""
+    call = partial(record.call, shop, "operator")
+    call("ship_order", order=record.orders["accepted exchange"])
+
+    free = {"order": record.orders["unsettled exchange"]}
+    refused = record.send(shop, {"as": "operator", "call": "ship_order", "args": free})
+    assert refused["error"]["code"] == "conflict"
+    call("annotate_order", **free, meta=ACCEPTED)
+    assert call("ship_order", **free)["delivery"] == "shipped"
+    assert call("find_orders", exchange_problem=True)["orders"] == []
 
 
 def resume_webhook(shop: Shop, record: Record) -> None:
