@@ -33,7 +33,9 @@ CONTACT: Final = {
 
 _STAFF: Final = ("operator", "clerk", "provider")
 _NEXT_NUMBER: Final = r'("next_number": "R-)[\d-]+'
-_SET_WHEN_DECIDED: Final = frozenset({"placed_at", "pay_by"})
+_SET_WHEN_DECIDED: Final = frozenset({"placed_at", "pay_by", "first_tried_at"})
+"""The times of a pending order, and of its mail if that is held back."""
+
 _SET_WHEN_OPENED: Final = frozenset({"retry_at", "last_order_at"})
 """The times of a retry, and of a buyer's latest order, which may have been pending."""
 
@@ -183,7 +185,7 @@ class Record(msgspec.Struct):
             return [self._stable(each) for each in value]
         if not isinstance(value, dict):
             return value
-        is_pending = value.get("id") in self.pending
+        is_pending = value.get("id", value.get("order")) in self.pending
         late = _SET_WHEN_DECIDED if is_pending else _SET_WHEN_OPENED
         return {k: self._stable(v) for k, v in value.items() if k not in late}
 
