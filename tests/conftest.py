@@ -17,6 +17,7 @@ import pytest
 from werkzeug.routing import Rule
 
 from cartnet.web.pages import templates
+from tests.databases import reusing_connections
 from tests.postgres.server import BIN, Server, running
 from tests.system import forks
 
@@ -154,6 +155,12 @@ def _working_folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
 def _fork_servers(_environment: None) -> Iterator[None]:
     """This comes after ``_environment``, because a later change prevents forks."""
     with forks.enabled():
+        yield
+
+
+@pytest.fixture(autouse=True)
+def _reused_connections() -> Iterator[None]:
+    with reusing_connections():
         yield
 
 

@@ -20,7 +20,7 @@ from cartnet.shop.accounts.commands import (
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.tables import CartRow
-from tests.databases import machine_database
+from tests.databases import machine_cursor
 
 T = TypeVar("T")
 
@@ -33,7 +33,7 @@ class MachineFixture:
 
     def __init__(self, kind: Kind, version: int = versions.NEWEST) -> None:
         self.machine = machine_for(kind)
-        self.cursor = machine_database(self.machine.kinds, version).cursor()
+        self.cursor = machine_cursor(self.machine.kinds, version)
         self._tables = Tables(self.cursor)
 
     def apply(self, index: int, payload: bytes) -> CommandResult:

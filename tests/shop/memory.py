@@ -30,7 +30,7 @@ from cartnet.replication.objects.store import Versions
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import apply
 from cartnet.shop.assembly.machines import machine_for
-from tests.databases import machine_database
+from tests.databases import machine_cursor
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Disk, Network
@@ -240,8 +240,7 @@ class MemoryLog:
         self.calls: list[RequestHandler | Any] = []
         self._index = 0
         self._machine = machine_for(memory.kind)
-        connection = machine_database(self._machine.kinds, memory.version)
-        self.cursor: Any = connection.cursor()
+        self.cursor: Any = machine_cursor(self._machine.kinds, memory.version)
         self._tables = Tables(self.cursor)
 
     @property
@@ -305,10 +304,10 @@ class MemoryLog:
             payload = self.memory.entries[self._index]
             self._index += 1
             if payload != bytes(NULL):
-                self.cursor.execute("BEGIN")
+                self.cursor.execute("SAVEPOINT entry")
                 result = self._machine.apply(self._tables, self._index, payload)
                 self._tables.flush()
-                self.cursor.execute("COMMIT")
+                self.cursor.execute("RELEASE entry")
             for calls in self.calls:
                 calls.on_applied(self._index)
         return result
