@@ -114,7 +114,8 @@ export class Books {
     const download = (label, path, options = () => ({})) =>
       this.#button(label, async () => {
         const query = new URLSearchParams({ ...this.#period, ...options() });
-        toast(`${await downloadFile(`${path}?${query}`)} downloaded.`);
+        const name = await downloadFile(`${path}?${query}`);
+        toast(`${name} downloaded.`);
       });
     const reportOptions = () => ({ ...csv(), ...this.#split });
     const report = download("Tax report (CSV)", "/tax-report.csv", reportOptions);

@@ -27,7 +27,8 @@ const date = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short"
 export function formatDayAndTime(seconds) {
   const at = new Date(seconds * 1000);
   const today = new Date().toDateString() === at.toDateString();
-  return `${today ? "" : `${date.format(at)}, `}${formatClockTime(seconds)}`;
+  const time = formatClockTime(seconds);
+  return today ? time : `${date.format(at)}, ${time}`;
 }
 
 /**

@@ -355,10 +355,8 @@ class GroupCard {
       setText(this.leader, group.leader);
       setAttribute(this.leader, "href", `#replicas/${encodeURIComponent(group.leader)}`);
     }
-    setText(
-      this.term,
-      `term ${group.term}${group.version === null ? "" : ` · version ${group.version}`}`,
-    );
+    const version = group.version === null ? "" : ` · version ${group.version}`;
+    setText(this.term, `term ${group.term}${version}`);
     const bar = `${voterCount(group)} ${group.alive} ${group.majority}`;
     if (this.bar.dataset.shown !== bar) {
       this.bar.dataset.shown = bar;

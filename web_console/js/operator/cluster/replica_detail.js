@@ -169,8 +169,8 @@ export class ReplicaDetail {
           h(
             "span",
             { class: "muted small" },
-            "has entries up " +
-              `to ${formatInteger(match)}, ${lag ? `${formatInteger(lag)} behind` : "up to date"}`,
+            `has entries up to ${formatInteger(match)}, ` +
+              (lag ? `${formatInteger(lag)} behind` : "up to date"),
           ),
         ),
       ),

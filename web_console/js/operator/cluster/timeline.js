@@ -169,7 +169,7 @@ export class Timeline {
       this.count,
       this.#pausedAt === null
         ? plural(matching.length, "entry", "entries")
-        : `Paused; ${waiting ? `${waiting} new` : "nothing new"}`,
+        : `Paused; ${waiting || "nothing"} new`,
     );
   }
 

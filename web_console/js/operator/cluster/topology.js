@@ -309,13 +309,12 @@ class ReplicaNode {
     setAttribute(this.caption, "class", `node-caption${at.labelBeside ? " aside" : ""}`);
     setAttribute(this.caption, "x", at.labelBeside ? NODE_RADIUS + 13 : 0);
     setAttribute(this.caption, "y", at.labelBeside ? 4 : NODE_RADIUS + 19);
+    const behind = lag ? `, ${lag} entries behind` : "";
     setAttribute(
       this.element,
       "aria-label",
       state === "alive"
-        ? `${rest.name}, ${caption} of ${groupName({ name: group })}, alive, term ${term}${
-            lag ? `, ${lag} entries behind` : ""
-          }`
+        ? `${rest.name}, ${caption} of ${groupName({ name: group })}, alive, term ${term}${behind}`
         : `${rest.name} of ${groupName({ name: group })}, ${stateLabel}`,
     );
   }

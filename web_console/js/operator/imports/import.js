@@ -298,7 +298,7 @@ export class ImportPage {
       {
         type: "button",
         class: "button primary block",
-        onclick: () => this.#import(),
+        onclick: () => this.#runImport(),
       },
       count || !removed ? `Import ${plural(count, "item")}` : `Remove ${plural(removed, "item")}`,
     );
@@ -438,7 +438,7 @@ export class ImportPage {
     );
   }
 
-  async #import() {
+  async #runImport() {
     if (this.#isImporting) return;
     if (this.#stockInput?.read() === null) {
       this.#stockInput.input.focus();

@@ -63,10 +63,11 @@ export function openCorrectionDialog(sheet, corrections, { position, row }, done
 export function correctionItem({ position, row, oldText, text }, onUndo) {
   const column = columnLetters(position);
   const cells = row ? `Cell ${column}${row}` : `"${oldText}" in column ${column}`;
+  const reading = text ? `"${text}"` : "empty";
   return h(
     "li",
     { class: "small wrap-anywhere" },
-    `${cells} is read as ${text ? `"${text}"` : "empty"}. `,
+    `${cells} is read as ${reading}. `,
     h(
       "button",
       { type: "button", class: "button small", "aria-label": `Undo: ${cells}`, onclick: onUndo },

@@ -284,10 +284,11 @@ function formatColumns(columns) {
 
 /** Describe a sheet that has no titles: "n" for a column of numbers, "t" for text, "-" for none. */
 export function shapeOf({ rows, titles }) {
+  const number = /^\P{L}*\d\P{L}*$/u;
   const full = rows.filter((row) => row.filter(Boolean).length > 1);
   const kinds = titles.map((_, position) => {
     const cells = full.map((row) => row[position]).filter(Boolean);
-    const numbers = cells.filter((cell) => /^\P{L}*\d\P{L}*$/u.test(cell));
+    const numbers = cells.filter((cell) => number.test(cell));
     if (2 * cells.length <= full.length) return "-";
     return 2 * numbers.length > cells.length ? "n" : "t";
   });

@@ -41,9 +41,10 @@ function optionLabel(name, value, isQuestion) {
 
 /** Return the request to choose the columns that new items lack, or null if none are missing. */
 export function columnRequest({ notices }) {
+  const required = /^(name|price)=TITLE/;
   const columns = notices
     .map(({ warning, options = {} }) => (warning ? "" : (options.columns ?? "")))
-    .find((each) => /^(name|price)=TITLE/.test(each));
+    .find((each) => required.test(each));
   if (!columns) return null;
   return columns.includes(",")
     ? "Choose which columns contain the name and the price."

@@ -7,9 +7,10 @@ import { MoreMenu } from "../widgets/more_menu.js";
 import { badRowList, importNotices } from "./import_report.js";
 
 const LARGE_IMPORT = 10_000; // The number of items from which search takes a while to catch up.
+const NEXT_STEP = /copy-pictures|\bslugs\b/;
 
 /** Return whether a notice names a next step: to copy pictures, or to keep old addresses. */
-const isNextStep = ({ text }) => /copy-pictures|\bslugs\b/.test(text);
+const isNextStep = ({ text }) => NEXT_STEP.test(text);
 
 const button = (label, onclick) => h("button", { type: "button", class: "button", onclick }, label);
 

@@ -66,7 +66,8 @@ export class OrderCopy {
     if (terms.mayCharge) lines.list.after(button("Set all prices to 0", () => this.#makeFree()));
     if (earlier.length > 0) this.element.append(copiesNotice(earlier));
     if (copy.refunded && !other) this.element.append(this.#refundedNotice(copy, order));
-    const gone = `No longer available: ${formatList(missing.map(({ name }) => `“${name}”`))}.`;
+    const names = missing.map(({ name }) => `“${name}”`);
+    const gone = `No longer available: ${formatList(names)}.`;
     if (missing.length > 0) this.element.append(warningNotice("Some products were left out", gone));
     if (given.replaces) {
       const payment = given.paid ? `, and takes over its payment of ${this.total}` : "";

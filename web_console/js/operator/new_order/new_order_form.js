@@ -61,7 +61,7 @@ export class OrderForm {
     this.inputs = h("fieldset", { class: "two-columns new-order" }, main, side);
     // A discount code or a postcode is priced only once it is complete.
     this.inputs.oninput = (/** @type {any} */ { target }) =>
-      /code$/.test(target.name) || this.update();
+      target.name?.endsWith("code") || this.update();
     this.inputs.onchange = () => this.update();
     const notes = [this.problem, this.invoiceWarning, this.difference];
     const dock = h("div", { class: "dock" }, notes, this.button);

@@ -543,14 +543,14 @@ function preorderBadge({ waiting, preorder_date: date }) {
 /** Create the paragraphs with a contact's name, address, email address and phone number. */
 export function contactLines({ name, email, address, phone }) {
   const postalAddress = [name, address].filter(Boolean).join("\n");
+  const digits = phone?.replace(/[^\d+]/g, "");
   return [
     name && h("p", { class: "order-name", dir: "auto" }, name),
     address && h("p", { class: "typed", dir: "auto" }, address),
     address && h("div", {}, copyButton(postalAddress, "Copy address", { class: LINK_STYLE })),
     email &&
       h("p", {}, h("a", { href: `mailto:${encodeURIComponent(email)}` }, h("bdi", {}, email))),
-    phone &&
-      h("p", {}, h("a", { href: `tel:${phone.replace(/[^\d+]/g, "")}` }, h("bdi", {}, phone))),
+    phone && h("p", {}, h("a", { href: `tel:${digits}` }, h("bdi", {}, phone))),
   ];
 }
 

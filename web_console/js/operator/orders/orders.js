@@ -30,6 +30,7 @@ const RETRY_MS = 2_000;
 const SEARCH_DELAY_MS = 300;
 const DEFAULT_FILTER = "to-pack";
 const PHONE = matchMedia("(max-width: 39.99rem)");
+const UNIX_TIME = /^\d{1,11}$/;
 const REFUND_FILTER = "pay-back";
 const UNAVAILABLE =
   "Orders cannot be listed because part of the shop is not responding. They will appear when it " +
@@ -201,7 +202,7 @@ export class Orders {
     this.method = query.get("method") ?? "";
     this.#drawSettings();
     const [since, until] = [query.get("since"), query.get("until")];
-    this.period = [since, until].every((time) => /^\d{1,11}$/.test(time)) ? { since, until } : null;
+    this.period = [since, until].every((time) => UNIX_TIME.test(time)) ? { since, until } : null;
     this.unmatched.element.hidden = this.filter !== REFUND_FILTER;
     if (this.search.value.trim() !== this.text) this.search.value = this.text;
     this.tabs.select(this.filter, (name) => ordersUrl({ ...this, filter: name }));
@@ -403,10 +404,11 @@ export class Orders {
     const [label] = FILTERS[this.filter];
     const isSearch = this.text || this.method;
     const isFilteredSearch = isSearch && this.filter !== "all";
+    const scope = isFilteredSearch ? ` in “${label}”` : "";
     const text = !loaded
       ? "Loading orders …"
       : isSearch
-        ? `No orders${isFilteredSearch ? ` in “${label}”` : ""} match your search.`
+        ? `No orders${scope} match your search.`
         : this.filter === "all"
           ? `No orders ${this.period ? "in this period" : "yet"}.`
           : this.filter === DEFAULT_FILTER

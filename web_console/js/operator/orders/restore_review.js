@@ -22,7 +22,8 @@ const ACCESS_KINDS = {
   webhook: ["Webhook", "#programs"],
 };
 
-const isOnPage = () => /^#\/?restore-review/.test(location.hash);
+const PAGE_HASH = /^#\/?restore-review/;
+const isOnPage = () => PAGE_HASH.test(location.hash);
 
 /** Show a notice while a review is open. Returns the function that stops watching. */
 export function watchRestoreReview() {
@@ -151,7 +152,8 @@ export class RestoreReview {
         h(
           "p",
           {},
-          `Order numbers jump ${last ? `from ${last} ` : ""}to ${next}. This keeps a number from `,
+          last ? `Order numbers jump from ${last} ` : "Order numbers jump ",
+          `to ${next}. This keeps a number from `,
           "being used twice, and does not mean that orders were lost. To find any that were, look ",
           "for the skipped numbers in your emails and bank statements. You get no email about an ",
           "unpaid order, so you may hear of it only when its customer pays. If you had ",

@@ -203,11 +203,12 @@ export class UndeliveredMail {
             h("span", { class: "badge warn" }, "Delayed"),
             `Next attempt ${this.shop.formatDateTime(retryAt)}`,
           ];
+    const sentence = reason[0].toUpperCase() + reason.slice(1).replace(/\.$/, "");
     const state = h(
       "div",
       { class: "stack-s wrap-anywhere" },
       h("p", { class: "row-s" }, badge, h("span", { class: "muted small" }, next)),
-      h("p", {}, `${reason[0].toUpperCase()}${reason.slice(1).replace(/\.$/, "")}.`),
+      h("p", {}, `${sentence}.`),
       retryAt === null && !isSuppressed && h("p", { class: "muted small" }, ADVICE[receiver]),
     );
     return [

@@ -14,13 +14,15 @@ const PLAIN_HINT = `Shown on the product page. Search covers the first ${SEARCHE
 /** Each match ends before a character that Markdown could take for markup. */
 const BEFORE_MARKUP = /^\s*\d+(?=[.)](?:\s|$))|^\s*(?=[-+=#>~])|(?=[\\`*_[\]<|]|&#?\w+;)/gm;
 
+const BOLD = /\*\*.*\*\*/;
+
 /** The buttons. Each changes the selection, including what `before` and `after` find around it. */
 const FORMATS = {
   Bold: {
     before: /(\*\*)?$/,
     after: /^(\*\*)?/,
     change: (text) =>
-      /\*\*.*\*\*/.test(text)
+      BOLD.test(text)
         ? text.replaceAll("**", "")
         : (text || "bold text").replace(/^( *(?:- |#+ )?)(.*\S)/gm, "$1**$2**"),
     selects: /^(\**).*?(\**)$/s, // Its groups are what stays unselected afterwards.

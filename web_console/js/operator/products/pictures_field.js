@@ -8,7 +8,7 @@ import {
 } from "../../../generated/constants.js";
 import { announce } from "../../lib/announce.js";
 import { ApiError } from "../../lib/api.js";
-import { h, KeyedList, setAttribute, setText, icon as sharedIcon } from "../../lib/dom.js";
+import { h, KeyedList, setAttribute, setText } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { pictureUrl } from "../items/item_api.js";
 import { DropZone } from "../widgets/drop_zone.js";
@@ -276,7 +276,7 @@ class PictureTile {
     this.badge = h("span", { class: "badge" }, "Main");
     this.earlierButton = button(icon("back"), () => move(-1));
     this.laterButton = button(icon("arrow"), () => move(1));
-    this.removeButton = button(sharedIcon("trash"), remove);
+    this.removeButton = button(icon("trash"), remove);
     this.element = h(
       "li",
       { draggable: "true" },

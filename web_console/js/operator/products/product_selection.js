@@ -6,7 +6,7 @@ import { h, setText } from "../../lib/dom.js";
 import { formatInteger, formatMoney, plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { listPromotions } from "../arranging/category_moves.js";
-import { getItems as fetchItems, findAllItems, getRevision } from "../items/item_api.js";
+import { findAllItems, getItems, getRevision } from "../items/item_api.js";
 import { variantName } from "../items/item_values.js";
 import { regularPrice } from "../items/sale_api.js";
 import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
@@ -146,9 +146,9 @@ export class ProductSelection {
   }
 
   #confirm(createDialog, { selected, others, isComplete, query, ...data }) {
-    const getItems = () => (include.value ? [...selected, ...others] : selected);
+    const chosenItems = () => (include.value ? [...selected, ...others] : selected);
     const { verb, edit, afterEdit, outcome, update, columns, includesVariants, ...options } =
-      createDialog(getItems, data);
+      createDialog(chosenItems, data);
     const { fields = [], content = fields.map(({ element }) => element) } = options;
     const canInclude = others.length > 0 && selected.length + others.length <= ITEM_IDS_MAX;
     const include = new CheckboxField(
@@ -160,8 +160,8 @@ export class ProductSelection {
     const title = h("span", {});
     const draw = () => {
       update?.();
-      setText(title, `${verb} ${plural(getItems().length, "item")}?`);
-      list.show(getItems());
+      setText(title, `${verb} ${plural(chosenItems().length, "item")}?`);
+      list.show(chosenItems());
     };
     const checkOpen = () => {
       if (!title.isConnected) throw new ApiError("conflict", "The change was cancelled.");
@@ -190,7 +190,7 @@ export class ProductSelection {
       confirmLabel: verb,
       send: async (values, { key }) => {
         const edited = edit(values);
-        const check = () => checkPrices(getItems(), new Map(edited.changes), query);
+        const check = () => checkPrices(chosenItems(), new Map(edited.changes), query);
         // A shop that is being upgraded cannot check the prices itself.
         await check();
         checkOpen();
@@ -205,7 +205,7 @@ export class ProductSelection {
         await afterEdit?.();
       },
       done: () => {
-        toast(`${plural(getItems().length, "item")} ${outcome}.`);
+        toast(`${plural(chosenItems().length, "item")} ${outcome}.`);
         this.select(selected, false);
         this.all.focus();
         this.reload();
@@ -223,7 +223,7 @@ export class ProductSelection {
 async function checkPrices(items, changes, query) {
   const repriced = items.filter(({ id }) => changes.get(id)?.price !== undefined);
   const found = query ? await findAllItems(query) : new Map();
-  const rest = await fetchItems(repriced.map(({ id }) => id).filter((id) => !found.has(id)));
+  const rest = await getItems(repriced.map(({ id }) => id).filter((id) => !found.has(id)));
   const edits = repriced.flatMap((item) => {
     const price = regularPrice(found.get(item.id) ?? rest.get(item.id) ?? item);
     if (price === regularPrice(item) || price === changes.get(item.id).price) return [];

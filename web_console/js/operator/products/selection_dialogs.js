@@ -79,10 +79,11 @@ export function moveDialog(getItems, { from, promotions, withCodes }) {
     return changesTo(item, { categories: [main, ...extra] });
   };
   const warning = h("p", { class: "notice warn move-effects wrap-anywhere", role: "status" });
+  const replaced = from ? `“${from}”` : "the main one";
   return {
     verb: "Move",
     description:
-      `The new category replaces ${from ? `“${from}”` : "the main one"}. Other categories stay.` +
+      `The new category replaces ${replaced}. Other categories stay.` +
       (withCodes ? "" : " You have no access to discount codes, so they are not checked."),
     fields: [category],
     content: [category.element, suggestions, warning],

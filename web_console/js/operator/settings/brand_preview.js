@@ -42,7 +42,8 @@ export class BrandPreview {
       this.#styles.remove();
       return;
     }
-    this.#styles.href = new URL(`../../../accents/${accent.slice(1)}.css`, import.meta.url);
+    const bundle = document.querySelector("script[type=module]").src;
+    this.#styles.href = new URL(`../../accents/${accent.slice(1)}.css`, bundle);
     if (!this.#styles.parentNode) this.element.append(this.#styles);
   }
 }

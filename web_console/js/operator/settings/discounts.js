@@ -158,7 +158,8 @@ export function describePeriod(shop, { starts_at: start, ends_at: end }) {
   const format = (time, lastSecond = time) =>
     shop.isMidnight(time) ? shop.formatDate(lastSecond) : shop.formatDateTime(time);
   if (end === null) return start === null ? "Always" : `From ${format(start)}`;
-  return `${start === null ? "Until" : `${format(start)} to`} ${format(end, end - 1)}`;
+  const opening = start === null ? "Until" : `${format(start)} to`;
+  return `${opening} ${format(end, end - 1)}`;
 }
 
 export function describeTerms(discount) {

@@ -108,7 +108,7 @@ class SeriesPanel {
   }
 
   #describe({ prefix, first, last, started_at: startedAt, after_restore: afterRestore }) {
-    const numbers = `${prefix}${first}${last > first ? ` to ${prefix}${last}` : ""}`;
+    const numbers = last > first ? `${prefix}${first} to ${prefix}${last}` : `${prefix}${first}`;
     const reason = afterRestore ? ", started after a restore or a clock error" : "";
     return `Used since ${this.shop.formatDate(startedAt)}: ${numbers}${reason}.`;
   }

@@ -189,7 +189,8 @@ class PathField extends TextField {
 
 /** Decode percent-encoded text. Unlike `decodeURIComponent`, this accepts any text. */
 function decode(text = "") {
-  return new URLSearchParams(`t=${text.replace(/[&+]/g, encodeURIComponent)}`).get("t") ?? "";
+  const escaped = text.replace(/[&+]/g, encodeURIComponent);
+  return new URLSearchParams(`t=${escaped}`).get("t") ?? "";
 }
 
 function categoryTarget(/** @type {string} */ name) {

@@ -101,7 +101,7 @@ export class CheckboxField {
       role: isSwitch && "switch",
       id,
       checked,
-      "aria-describedby": `${hint ? `${id}-hint ` : ""}${id}-error`,
+      "aria-describedby": hint ? `${id}-hint ${id}-error` : `${id}-error`,
       oninput: () => this.showError(null),
     });
     this.error = h("p", { class: "field-error", id: `${id}-error` });

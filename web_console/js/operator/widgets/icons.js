@@ -1,7 +1,7 @@
 // The icons of the operator's page, in the style of lib/dom.js, and the icons of events and replica
 // states.
 
-import { svg } from "../../lib/dom.js";
+import { ICONS, svg } from "../../lib/dom.js";
 
 const PATHS = {
   arrow: "M5 12h14M13 6l6 6-6 6",
@@ -27,6 +27,7 @@ const PATHS = {
   restart: "M19.5 12a7.5 7.5 0 1 1-2.2-5.3M19.5 3v4.5H15",
   shop: "M4 9.5 5.5 4h13L20 9.5M4 9.5V20h16V9.5M4 9.5h16M9.5 20v-5.5h5V20",
   top: "M5 4h14M12 20V9M6.5 14 12 8.5l5.5 5.5",
+  trash: ICONS.trash,
   up: "M12 19.5v-14M6 11l6-6 6 6",
   warning: "M12 3.5 2.5 20h19L12 3.5ZM12 10v4.5M12 17.4v.1",
 };
