@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from PIL import Image
-from playwright.sync_api import Locator, Page, WebSocketRoute, expect
+from playwright.sync_api import JSHandle, Locator, Page, WebSocketRoute, expect
 
 from tests.browser.browsers import Browsers, ShopHelper
 from tests.browser.keyboard import press
@@ -113,6 +113,27 @@ def open_menu(page: Page, name: str) -> Locator:
 
 def dialog(page: Page, title: str) -> Locator:
     return page.get_by_role("dialog", name=title)
+
+
+def page_module(page: Page, path: str) -> JSHandle:
+    """Return the exports of one of the page's modules, such as ``lib/api.js``.
+
+    Importing the module's own address would load a second copy of it.
+    """
+    return page.evaluate_handle(
+        """async (path) => {
+          const bundle = document.querySelector("script[type=module]").src;
+          return (await import(bundle)).modules[`js/${path}`];
+        }""",
+        path,
+    )
+
+
+def open_without_bundle(page: Page) -> None:
+    """Open the operator's page without its modules, so that a test can import any."""
+    empty = {"body": "", "content_type": "text/javascript"}
+    page.route("**/operator/bundle.js", lambda route: route.fulfill(**empty))
+    page.goto("/operator")
 
 
 def run_command(page: Page, label: str, name: str) -> None:

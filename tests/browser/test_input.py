@@ -17,15 +17,13 @@ from tests.browser.browsers import (
 )
 from tests.browser.keyboard import press, type_into
 from tests.browser.more_menu import in_more_menu
-from tests.browser.operator_page import dialog, open_page, row, stock_input
+from tests.browser.operator_page import dialog, open_page, page_module, row, stock_input
 
 THOUSANDS = ("1.000", "1,000", "1'000", "1\u202f000", " １０００ ", "١٠٠٠", "1000,00")
 NOT_WHOLE = ("1,5", "2.5", "0.500", "1 2", "1e3", "0x10", "2²", "two")
 
-READ_FIELD = """async ([field, texts]) => {
-  const loaded = performance.getEntriesByType("resource");
-  const { name } = loaded.find(({ name }) => name.includes("item_fields"));
-  const itemField = new (await import(name)).ItemField(field, field);
+READ_FIELD = """({ ItemField }, [field, texts]) => {
+  const itemField = new ItemField(field, field);
   return Object.fromEntries(texts.map((text) => {
     itemField.input.value = text;
     return [text, itemField.read() ?? (itemField.error.textContent && null)];
@@ -63,8 +61,9 @@ def test_product_number_fields(browsers: Browsers, shop: ShopHelper) -> None:
             "": "",
         },
     }
+    module = page_module(page, "operator/items/item_fields.js")
     actual = {
-        name: page.evaluate(READ_FIELD, [name, [*each]])
+        name: module.evaluate(READ_FIELD, [name, [*each]])
         for name, each in expected.items()
     }
     assert actual == expected

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from tests.browser.browsers import Browsers
+from tests.browser.operator_page import open_without_bundle
 from tests.browser.storefront.steps import IMPORT
 from tests.shared_rules import RULES
 
@@ -10,7 +11,7 @@ from tests.shared_rules import RULES
 def test_javascript(browsers: Browsers) -> None:
     """One page runs all rules, because opening it takes far longer than they do."""
     page = browsers.page()
-    page.goto("/operator")
+    open_without_bundle(page)
     wrong = {}
     for name, rule in RULES.items():
         results = page.evaluate(

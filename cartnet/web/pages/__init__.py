@@ -7,7 +7,7 @@ Read in this order::
     script_constants.py  the limits and lists that the scripts import
     theme_markup.py      checks a theme's CSS and HTML
     theme.py             loads a theme's folder
-    bundles.py           joins the storefront's scripts and style sheets
+    bundles.py           joins each page's scripts and style sheets
     static_files.py      assets and static pages, kept in memory
     assets.py            serves scripts, styles, the icon and the operator's page
     urls.py              the addresses of pages and pictures

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from io import BytesIO
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 from urllib.parse import unquote
 
-from twisted.internet.defer import succeed
+from twisted.internet.defer import DeferredLock, succeed
 
 from cartnet.base.errors import ApiError
 from cartnet.web.files.response_stream import WRITE_BYTES, send_in_pieces
@@ -14,7 +14,7 @@ from cartnet.web.http.file_cache import FileCache, respond_with_file
 from cartnet.web.http.responses import respond
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Awaitable, Callable, Mapping
 
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.web.http.channel import HttpRequest
@@ -29,11 +29,17 @@ class AssetHandlers:
     """
 
     def __init__(
-        self, files: StaticFiles, cache: FileCache, settings: SettingsCache
+        self,
+        files: StaticFiles,
+        cache: FileCache,
+        settings: SettingsCache,
+        in_thread: Callable[..., Awaitable[Any]],
     ) -> None:
         self._files = files
         self._cache = cache
         self._settings = settings
+        self._in_thread = in_thread
+        self._thread_lock = DeferredLock()
         self.download_count = 0
 
     async def download(
@@ -41,7 +47,7 @@ class AssetHandlers:
     ) -> bytes:
         """Serve a file under ``/static``."""
         name = unquote(path_params["name"])
-        if file := self._files.asset(path_params["version"], name):
+        if file := await self._find(path_params["version"], name):
             self._cache.add(request, file)
         body = _respond_if_found(request, file)
         if len(body) <= WRITE_BYTES:
@@ -53,6 +59,16 @@ class AssetHandlers:
         finally:
             self.download_count -= 1
         return b""
+
+    async def _find(self, version: str, name: str) -> StaticFile | None:
+        if not self._files.is_slow(version, name):
+            return self._files.asset(version, name)
+        # Without the lock, each request would build the file in a thread of its own.
+        async with self._thread_lock:
+            file: StaticFile | None = await self._in_thread(
+                self._files.asset, version, name
+            )
+        return file
 
     async def favicon(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Redirect to the shop's logo, or serve the default icon."""

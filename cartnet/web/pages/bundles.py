@@ -1,11 +1,12 @@
-"""Joins the storefront's scripts and style sheets, so that a page needs few requests.
+"""Joins scripts and style sheets, so that a page needs few requests.
 
 Each module becomes a block, after the blocks of the modules that it imports::
 
     { const {h} = modules["js/lib/dom.js"]; ...; modules["js/lib/toast.js"] = {toast}; }
 
 Unlike a function, a block may contain a top-level ``await``. The modules that only
-``import()`` reaches form a second bundle, which is loaded on first use.
+``import()`` reaches form a second bundle, which is loaded on first use. The operator's
+page has a single bundle, so it goes on working after an upgrade has removed its files.
 
 rjsmin strips comments and spaces. Neither it nor this module parses JavaScript, so
 syntax that either might misread is refused.
@@ -27,12 +28,31 @@ EARLY_SCRIPTS: Final = ("js/lib/theme_early.js", "js/shop/early.js")
 STYLE_SHEETS: Final = tuple(
     f"css/{name}.css" for name in ("base", "shop", "checkout", "invoice", "prose")
 )
+OPERATOR_MAIN: Final = "js/operator/main.js"
+OPERATOR_BUNDLE: Final = "js/operator/bundle.js"
+OPERATOR_STYLE_SHEETS: Final = (
+    "css/base.css",
+    "css/operator.css",
+    "css/orders.css",
+    "css/order_list.css",
+    "css/overview.css",
+    "css/more_menu.css",
+    "css/invoice.css",
+    "css/books.css",
+    "css/items.css",
+    "css/import.css",
+    "css/settings.css",
+    "css/prose.css",
+)
 
 _LIVE_BINDINGS: Final = {"js/lib/i18n.js": "locale", "js/lib/format.js": "decimals"}
 """The variables that are exported with ``let``, by module.
 
 Importers must see their changes, so they are declared outside the blocks.
 """
+
+_LIVE_NAMES: Final = ", ".join(_LIVE_BINDINGS.values())
+_EXPORTS: Final = f"export let modules = {{}}, {_LIVE_NAMES};\n"
 
 _COMMENT: Final = r"(?> //.* | /\*(?s:.*?)\*/ )"
 _STRING: Final = r"""(?: "(?:[^"\\\n]++|\\.)*" | '(?:[^'\\\n]++|\\.)*' )"""
@@ -51,6 +71,7 @@ _TOKEN: Final = re.compile(
     | (?: [(,=:\[!&|?] | \breturn ) \s*+  # Here rjsmin recognises a regular expression.
       /(?!\*) (?: [^/\\\[\n] | \\. | \[(?:[^\]\\\n]|\\.)*\] )+ /
     | {_DIVISION}
+    | import:  # A property's name.
     | import\(`\.\./\.\./locales/\$\{{\w+\}}\.js`\)  # The bundles' folder is as deep.
 
     # These are rewritten.
@@ -75,7 +96,7 @@ _REMEDIES: Final = {
 
 
 def bundles(files: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Return the joined files by their paths, or none if there is no storefront.
+    """Return the storefront's joined files by their paths, or none without it.
 
     :raise StartError: if a script cannot be joined safely.
     """
@@ -94,14 +115,41 @@ def join_scripts(files: Mapping[str, bytes]) -> dict[str, str]:
     lazy = ""
     while joiner.lazy_modules:
         lazy += joiner.join(joiner.lazy_modules.pop(0))
-    live = ", ".join(_LIVE_BINDINGS.values())
-    exports = f"export let modules = {{}}, {live};\n"
-    imports = f'import {{modules, {live}}} from "./bundle.js";\n'
+    imports = f'import {{modules, {_LIVE_NAMES}}} from "./bundle.js";\n'
     return {
         "js/shop/bundle_early.js": early,
-        "js/shop/bundle.js": exports + first,
+        "js/shop/bundle.js": _EXPORTS + first,
         "js/shop/bundle_lazy.js": imports + lazy,
     }
+
+
+def operator_styles(files: Mapping[str, bytes]) -> dict[str, bytes]:
+    """Return the operator's joined style sheet by its path, if that page exists."""
+    if OPERATOR_MAIN not in files:
+        return {}
+    styles = b"\n".join(files[name] for name in OPERATOR_STYLE_SHEETS)
+    return {"css/operator_bundle.css": styles}
+
+
+def operator_bundle(files: Mapping[str, bytes]) -> bytes:
+    """Return the operator's script bundle. This is too slow for the reactor's thread.
+
+    :raise StartError: if a script cannot be joined safely.
+    """
+    stripped: str = jsmin(join_operator_scripts(files))
+    return stripped.encode()
+
+
+def join_operator_scripts(files: Mapping[str, bytes]) -> str:
+    """Return the operator's script bundle, still with its comments."""
+    joiner = _Joiner(files)
+    blocks = joiner.join(OPERATOR_MAIN)
+    if joiner.lazy_modules:
+        raise StartError(
+            f"The operator's page cannot load {joiner.lazy_modules[0]} with import()."
+            ' Write import { a, b } from "./file.js"; instead.'
+        )
+    return _EXPORTS + blocks
 
 
 class _Joiner:

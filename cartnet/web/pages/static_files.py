@@ -14,6 +14,7 @@ from html import escape
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+from cartnet import __version__
 from cartnet.base.environment import OutsideAccess
 from cartnet.base.translations import (
     catalogue_files,
@@ -24,7 +25,13 @@ from cartnet.config.shop import ShopConfig
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.http.static_file import REVALIDATE, StaticFile
 from cartnet.web.pages.accent_styles import accent_styles
-from cartnet.web.pages.bundles import bundles
+from cartnet.web.pages.bundles import (
+    OPERATOR_BUNDLE,
+    OPERATOR_MAIN,
+    bundles,
+    operator_bundle,
+    operator_styles,
+)
 from cartnet.web.pages.colour_fallbacks import add_colour_fallbacks
 from cartnet.web.pages.script_constants import constants_module
 
@@ -81,10 +88,12 @@ class StaticFiles:
             if name.endswith(".css"):
                 found[name] = add_colour_fallbacks(body)
         found["generated/constants.js"] = constants_module()
-        found |= bundles(found)
+        found |= bundles(found) | operator_styles(found)
         pages = [name for name in found if name.endswith(".html")]
         assets = [name for name in found if name not in pages]
-        digest = sha256()
+        # The operator's bundle does not exist yet. Its sources and the release that
+        # will join them determine it.
+        digest = sha256(__version__.encode())
         for name in assets:
             digest.update(sha256(name.encode()).digest() + sha256(found[name]).digest())
         for path in catalogue_files():
@@ -94,6 +103,7 @@ class StaticFiles:
         self._assets = {name: found[name] for name in assets}
         # Shoppers need only a few of the assets, so each is compressed on first use.
         self._build_once = cache(StaticFile.build)
+        self._operator_bundle: StaticFile | None = None
         versioned_prefix = f"{STATIC}{self.version}/".encode()
         self._sources = {
             name: found[name].replace(STATIC.encode(), versioned_prefix)
@@ -119,6 +129,15 @@ class StaticFiles:
         body = page.body.replace(b"<header ", _REHEARSAL_BANNER + b"<header ", 1)
         return StaticFile.rendered(body)
 
+    def is_slow(self, version: str, name: str) -> bool:
+        """Return whether :meth:`asset` has so much to do that it needs a thread.
+
+        The operator's scripts are joined on first use, because doing so would delay
+        every start, and many processes never serve them.
+        """
+        is_bundle = (version, name) == (self.version, OPERATOR_BUNDLE)
+        return is_bundle and self._operator_bundle is None
+
     def asset(self, version: str, name: str) -> StaticFile | None:
         """Return an asset such as ``css/base.css``, if ``version`` is current."""
         if self.theme and version == self.theme.version:
@@ -132,6 +151,13 @@ class StaticFiles:
             # A request can name any language tag. Use the closest translation, so that
             # only a few modules are ever built.
             return self._catalogue(closest_translation(language[1]))
+        if name == OPERATOR_BUNDLE and OPERATOR_MAIN in self._assets:
+            if self._operator_bundle is None:
+                body = operator_bundle(self._assets)
+                self._operator_bundle = StaticFile.build(
+                    name, body, _CACHE_FOREVER, compression=6
+                )
+            return self._operator_bundle
         if name not in self._assets:
             return None
         return self._build_once(name, self._assets[name], _CACHE_FOREVER)

@@ -134,7 +134,9 @@ class HttpApp:
         )
         self._calls = calls
         self._files = FileCache()
-        self._assets = assets = AssetHandlers(pages, self._files, settings)
+        self._assets = assets = AssetHandlers(
+            pages, self._files, settings, environment.in_thread
+        )
         self._clock = environment.clock
         self._in_thread = environment.in_thread
         self._openapi_lock = DeferredLock()

@@ -19,6 +19,7 @@ from tests.browser.operator_page import (
     open_page,
     open_view,
     override_groups,
+    page_module,
     run_command,
     tab_to,
 )
@@ -352,11 +353,8 @@ def test_available_commands_and_predicted_effects(
 ) -> None:
     """Chaos commands appear only if enabled, and predictions match the live count."""
     page = open_page(browsers, shop)
-    result: dict[str, Any] = page.evaluate(
-        """async () => {
-            const main = document.querySelector("script[type=module]").src;
-            const { predictEffect, availableCommands } =
-                await import(new URL("cluster/quorum.js", main));
+    result: dict[str, Any] = page_module(page, "operator/cluster/quorum.js").evaluate(
+        """({ predictEffect, availableCommands }) => {
             const group = (kind, alive, leader) => ({
                 name: kind === "inventory" ? "it" : "s1", kind, alive, leader,
                 majority: 2, members: ["r0", "r1", "r2"],

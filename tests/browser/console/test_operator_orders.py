@@ -22,7 +22,7 @@ from tests.browser.browsers import (
 )
 from tests.browser.keyboard import press
 from tests.browser.more_menu import in_more_menu
-from tests.browser.operator_page import dialog, open_page
+from tests.browser.operator_page import dialog, open_page, page_module
 from tests.browser.order_pages import (
     click_action,
     fetch_order,
@@ -334,10 +334,9 @@ def test_new_orders_appear(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.locator("#view img, #view b")).to_have_count(0)
     assert violations(page) == []
 
-    result: dict[str, Any] = page.evaluate(
-        """async () => {
-            const main = document.querySelector("script[type=module]").src;
-            const { OrderPages } = await import(new URL("orders/order_pages.js", main));
+    module = page_module(page, "operator/orders/order_pages.js")
+    result: dict[str, Any] = module.evaluate(
+        """({ OrderPages }) => {
             const orders = (...ids) => ids.map((id) => (
                 { id: `a-${id}`, placed_at: Math.floor(id / 2) }));
             const pages = new OrderPages();

@@ -21,7 +21,14 @@ from tests.browser.browsers import (
     violations,
 )
 from tests.browser.keyboard import press, type_text
-from tests.browser.operator_page import dialog, open_page, open_view, row, save_item
+from tests.browser.operator_page import (
+    dialog,
+    open_page,
+    open_view,
+    page_module,
+    row,
+    save_item,
+)
 from tests.browser.settings_page import (
     GROUPS,
     add_method,
@@ -455,12 +462,8 @@ def test_a_new_payment_is_not_overwritten(browsers: Browsers, shop: ShopHelper) 
 
 def test_every_setting_is_two_clicks_away(browsers: Browsers, shop: ShopHelper) -> None:
     page = open_page(browsers, shop, "orders")
-    pages = page.evaluate(
-        """async () => {
-          const main = document.querySelector("script[src$='operator/main.js']").src;
-          const menu = await import(new URL("settings/settings_menu.js", main));
-          return menu.indexPages().map(({ title, settings }) => [title, settings]);
-        }"""
+    pages = page_module(page, "operator/settings/settings_menu.js").evaluate(
+        "(menu) => menu.indexPages().map(({ title, settings }) => [title, settings])"
     )
     on_pages = [name for _, names in pages for name in names]
     # The switch of the outside provider stands for ``payment``.

@@ -17,18 +17,14 @@ from tests.browser.operator_page import (
     choose_files,
     dialog,
     open_page,
+    page_module,
     png,
     save_item,
     stored,
 )
 from tests.system.conditions import eventually
 
-NAME_FOR = """async (cases) => {
-  const loaded = performance.getEntriesByType("resource");
-  const { name } = loaded.find(({ name }) => name.includes("item_values"));
-  const { nameFor } = await import(name);
-  return cases.map((each) => nameFor(...each));
-}"""
+NAME_FOR = "({ nameFor }, cases) => cases.map((each) => nameFor(...each))"
 
 
 def field(page, label):
@@ -163,7 +159,8 @@ def test_title_and_names(browsers, shop):
     ]
     hat = {"group": "Hat", "option": "S"}
     arguments = [[hat | {"name": name}, *given] for name, *given, _ in cases]
-    assert page.evaluate(NAME_FOR, arguments) == [each[-1] for each in cases]
+    module = page_module(page, "operator/items/item_values.js")
+    assert module.evaluate(NAME_FOR, arguments) == [each[-1] for each in cases]
 
 
 def test_add_and_remove_variants(browsers, shop):

@@ -14,7 +14,7 @@ from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browsers
 from tests.browser.german_shop import card, confirm, open_refund_dialog
 from tests.browser.keyboard import press
-from tests.browser.operator_page import choose_files, dialog, stored
+from tests.browser.operator_page import choose_files, dialog, page_module, stored
 from tests.browser.order_pages import click_action, fetch_order, order_action
 from tests.browser.shops import BERLIN, GERMANY, set_up
 from tests.browser.storefront.steps import mail_with
@@ -618,10 +618,8 @@ def test_a_tab_that_is_opened_during_a_slow_check_shows_withdrawals(visit, shop)
 
 
 def test_only_a_complete_and_current_list_clears_a_withdrawal(visit, shop):
-    results = visit(ship(shop)).evaluate(
-        """async () => {
-            const main = document.querySelector("script[type=module]").src;
-            const module = await import(new URL("orders/withdrawals.js", main));
+    results = page_module(visit(ship(shop)), "operator/orders/withdrawals.js").evaluate(
+        """async (module) => {
             const check = new module.WithdrawalCheck();
             const realFetch = window.fetch;
             const startLoad = () => {

@@ -17,6 +17,7 @@ from cartnet.shop.documents.pdf.content import content_of
 from cartnet.shop.documents.results import LEGACY_SERIES, Buyer, Document, RateTotal
 from cartnet.shop.settings.model import PaymentMethod
 from tests.browser.browsers import Browsers
+from tests.browser.operator_page import open_without_bundle
 from tests.browser.orders.printed_documents import IMPORT
 from tests.shop.documents.samples import CREDIT_NOTE, INVOICE, SAMPLES, SELLER
 
@@ -102,7 +103,7 @@ def test_same_texts_in_the_same_order(browsers: Browsers) -> None:
         for language in LANGUAGES
     }
     page = browsers.page()
-    page.goto("/operator")
+    open_without_bundle(page)
 
     encoded = msgspec.json.encode(list(documents.values())).decode()
     shown = msgspec.json.decode(page.evaluate(READ_TEXTS, encoded))

@@ -12,6 +12,7 @@ from playwright.sync_api import Page
 
 from cartnet.base.errors import ApiError
 from tests.browser.browsers import Browsers
+from tests.browser.operator_page import open_without_bundle
 from tests.browser.orders.printed_documents import IMPORT, OLD_ORDER, RENDER, SHOP
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.market import Market
@@ -109,7 +110,7 @@ def history() -> Iterator[tuple[list[Any], list[Refund]]]:
 @pytest.fixture
 def page(browsers: Browsers) -> Page:
     opened = browsers.page()
-    opened.goto("/operator")
+    open_without_bundle(opened)
     return opened
 
 

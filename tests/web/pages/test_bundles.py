@@ -1,10 +1,11 @@
-"""Joining and stripping the storefront's scripts, checked by Node.js and Acorn."""
+"""Joining and stripping the pages' scripts, checked by Node.js and Acorn."""
 
 from __future__ import annotations
 
 import gzip
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -13,18 +14,24 @@ from pathlib import Path
 from random import Random
 
 import pytest
+from twisted.internet.defer import Deferred
 
 from cartnet.base.resources import resource
 from cartnet.replication.storage.owner import StartError
 from cartnet.web.pages.bundles import (
     EARLY_SCRIPTS,
     MAIN,
+    OPERATOR_BUNDLE,
+    OPERATOR_MAIN,
     STYLE_SHEETS,
     bundles,
+    join_operator_scripts,
     join_scripts,
+    operator_bundle,
 )
 from cartnet.web.pages.script_constants import constants_module
 from cartnet.web.pages.static_files import StaticFiles
+from tests.web.http_harness import ConsoleHarness
 
 BUNDLE = "js/shop/bundle.js"
 ACORN = Path(__file__).parents[3] / ".venv/npm/node_modules/acorn"
@@ -139,6 +146,61 @@ def test_stripping_keeps_the_storefronts_syntax() -> None:
     served = bundles(files)
     pairs = [(text, served[n].decode()) for n, text in join_scripts(files).items()]
     assert same_syntax(pairs) == [True] * 3
+
+
+@pytest.mark.standard
+@needs_acorn
+def test_stripping_keeps_the_syntax_of_the_operators_scripts() -> None:
+    files = shipped_files()
+    pair = join_operator_scripts(files), operator_bundle(files).decode()
+    assert same_syntax([pair]) == [True]
+
+
+def test_operators_page_loads_nothing_lazily() -> None:
+    files = {OPERATOR_MAIN: b'import("./a.js");', "js/operator/a.js": b""}
+    with pytest.raises(StartError, match=r"cannot load js/operator/a\.js with import"):
+        operator_bundle(files)
+
+
+def test_property_may_be_named_import() -> None:
+    assert b"f({import:1})" in operator_bundle({OPERATOR_MAIN: b"f({ import: 1 });"})
+
+
+@pytest.mark.standard
+def test_operators_bundle_is_joined_once_on_first_use_in_a_thread(
+    monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest
+) -> None:
+    joins, threads = [], []
+
+    def join(files):
+        joins.append(files)
+        return b"joined"
+
+    def in_thread(function, *arguments):
+        threads.append(Deferred().addCallback(lambda _: function(*arguments)))
+        return threads[-1]
+
+    monkeypatch.setattr("cartnet.web.pages.static_files.operator_bundle", join)
+    console = ConsoleHarness(resource("web_console"))
+    request.addfinalizer(console.stop)
+    console.site._api._assets._in_thread = in_thread
+    page = console.request("GET", "/operator").body.decode()
+    [path] = re.findall(r'type="module" src="(.+?)"', page)
+    assert console.request("GET", f"/static/0/{OPERATOR_BUNDLE}").status == 404
+
+    impatient, *connections = [console.connect() for _ in range(3)]
+    for connection in (impatient, *connections):
+        connection.send("GET", path)
+    impatient.transport.loseConnection()
+
+    assert joins == []
+    while threads:
+        assert len(threads) == 1
+        threads.pop().callback(None)
+    assert [each.read_response().body for each in connections] == [b"joined"] * 2
+    assert console.request("GET", f"{path}?uncached").body == b"joined"
+    assert (len(joins), threads) == (1, [])
+    assert console.request("GET", path.replace("bundle.js", "main.js")).status == 200
 
 
 @needs_acorn
