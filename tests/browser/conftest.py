@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import shutil
 from collections.abc import Iterator
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
@@ -17,7 +18,17 @@ from playwright.sync_api import Browser, Playwright, sync_playwright
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers
 from tests.browser.scenes import add_sample_items
 from tests.postgres.server import Server
+from tests.system import surroundings
 from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.surroundings import (  # noqa: F401
+    function_timeout,
+    in_memory,
+    is_marked,
+    module_timeout,
+    shop_folders,
+    shop_timeout,
+    tmp_path,
+)
 
 CHROMIUM = (
     os.environ.get("CARTNET_CHROMIUM")
@@ -39,6 +50,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     marker = "engines(*names): the storage engines to test on (default: replicas)"
     config.addinivalue_line("markers", marker)
+    surroundings.pytest_configure(config)
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
@@ -46,13 +58,16 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
     A test should also run on PostgreSQL if it depends on the engine's responses, or on
     how quickly a page learns of other users' changes. Only the full tier does that.
+
+    The shared cluster is replaced for a test that needs the product's timeout.
     """
     if "cluster" in metafunc.fixturenames:
         marker = metafunc.definition.get_closest_marker("engines")
+        is_real = is_marked(metafunc.definition, "real_timeout")
         engines = [
-            pytest.param(name, id=pytest.HIDDEN_PARAM)
+            pytest.param((name, is_real), id=pytest.HIDDEN_PARAM)
             if name == "replicas"
-            else pytest.param(name, marks=pytest.mark.full)
+            else pytest.param((name, is_real), id=name, marks=pytest.mark.full)
             for name in (marker.args if marker else ("replicas",))
         ]
         metafunc.parametrize("cluster", engines, indirect=True, scope="package")
@@ -86,14 +101,18 @@ def cluster(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[ProcessCluster]:
     """Run the whole cluster, including its console, in one process."""
-    folder = tmp_path_factory.mktemp("browser") / "cluster"
-    if request.param == "postgresql":
-        server: Server = request.getfixturevalue("server")
-        engine = server.database(folder.parent.name)
-        started = temporary_cluster(folder, {"lb": 1}, console=True, engine=engine)
-    else:
-        started = temporary_cluster(folder, console=True, extra="chaos = yes\n")
-    with started as cluster:
+    engine, is_real = request.param
+    with ExitStack() as stack:
+        on_disk = tmp_path_factory.mktemp("browser")
+        folder = stack.enter_context(in_memory(on_disk, request.session)) / "cluster"
+        if engine == "postgresql":
+            server: Server = request.getfixturevalue("server")
+            url = server.database(on_disk.name)
+            started = temporary_cluster(folder, {"lb": 1}, console=True, engine=url)
+        else:
+            started = temporary_cluster(folder, console=True, extra="chaos = yes\n")
+        with shop_timeout(is_real=is_real):
+            cluster = stack.enter_context(started)
         cluster.start_all()
         yield cluster
 

@@ -12,6 +12,7 @@ from tests.browser.browsers import UNREPLICATED, Browsers, ShopHelper, open_brow
 from tests.browser.operator_page import dialog
 from tests.browser.order_pages import click_action
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 SETTINGS = {
     "name": "Blatt & Kanne",
@@ -47,10 +48,10 @@ both_engines = pytest.mark.parametrize(
 
 @pytest.fixture(scope="module")
 def shop(
-    request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
+    request: pytest.FixtureRequest, shop_folders: ShopFolders
 ) -> Iterator[ShopHelper]:
     """Run a shop in Germany that has two tax rates and the discount code TEN."""
-    folder = tmp_path_factory.mktemp("refunds") / "cluster"
+    folder = shop_folders.mktemp("refunds") / "cluster"
     if getattr(request, "param", None) == "postgresql":
         engine = request.getfixturevalue("server").database(folder.parent.name)
         started = temporary_cluster(folder, {"lb": 1}, console=True, engine=engine)
@@ -67,8 +68,6 @@ def shop(
 @pytest.fixture
 def browsers(chromium: Browser, shop: ShopHelper) -> Iterator[Browsers]:
     with open_browsers(chromium, shop.cluster) as browsers:
-        # The pages poll, and may do so while a busy machine elects a leader.
-        browsers.allow_error("50[34]")
         yield browsers
 
 

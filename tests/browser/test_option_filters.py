@@ -21,14 +21,15 @@ from tests.shop.pictures.photos import encode, noise
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.picture_client import upload
+from tests.system.surroundings import ShopFolders
 
 COLOURS = {"Dunkelblau": "#1e3a6e", "Schwarz": "#000000", "Weiß": "#ffffff"}
 PRICES = {"S": 2000, "M": 2200, "XL": 2500}
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("filters") / "cluster"
+def shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("filters") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         cluster.start_all()
         cluster.wait_until_upgraded()

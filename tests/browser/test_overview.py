@@ -11,13 +11,12 @@ from tests.browser.browsers import violations
 from tests.browser.busy_shop import MUG, OTHER_MUG, BusyShop, open_busy_shop
 from tests.browser.operator_page import open_page
 from tests.browser.shop_notices import open_shop_notices
+from tests.system.surroundings import ShopFolders
 
 
 @pytest.fixture(scope="module")
-def busy(
-    chromium: Browser, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[BusyShop]:
-    with open_busy_shop(chromium, tmp_path_factory.mktemp("overview")) as busy:
+def busy(chromium: Browser, shop_folders: ShopFolders) -> Iterator[BusyShop]:
+    with open_busy_shop(chromium, shop_folders.mktemp("overview")) as busy:
         yield busy
 
 

@@ -9,6 +9,13 @@ import pytest
 
 from tests.postgres.copied_shop import CopiedShop
 from tests.postgres.server import Server
+from tests.system.surroundings import (  # noqa: F401
+    function_timeout,
+    module_timeout,
+    pytest_configure,
+    shop_folders,
+    tmp_path,
+)
 
 _NUMBERS = itertools.count()
 
@@ -20,5 +27,5 @@ def engine(server: Server) -> str:
 
 
 @pytest.fixture
-def shop(tmp_path: Path, engine: str) -> CopiedShop:
+def shop(tmp_path: Path, engine: str) -> CopiedShop:  # noqa: F811
     return CopiedShop(tmp_path, engine)

@@ -17,7 +17,7 @@ import sysconfig
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, ClassVar, Final
 
 from cartnet.base import versions
 from tests.system import forks
@@ -140,7 +140,11 @@ class ProcessCluster:
     :param hosts: one host per replica, in order, if they differ.
     :param ports: specific ports to use, in ascending order. The default is free ones.
     :param engine: the PostgreSQL URL, if the shop is stored there.
+    :cvar request_timeout: the seconds that replace the product's default, if any. It is
+        set by the fixtures in ``surroundings.py``.
     """
+
+    request_timeout: ClassVar[int | None] = None
 
     def __init__(
         self,
@@ -197,6 +201,12 @@ class ProcessCluster:
                 taken.get(at, "-") for at in range(places or len(taken))
             )
             sections.append(f"[{section}]\nreplicas = {replicas}\n")
+        if self.request_timeout and "request_timeout" not in extra:
+            timing = f"[timing]\nrequest_timeout = {self.request_timeout}\n"
+            if "[timing]\n" in extra:
+                extra = extra.replace("[timing]\n", timing)
+            else:
+                sections.append(timing)
         listen = f"tcp:{self.admin_port}:interface=127.0.0.1"
         sections.append(f"[admin]\nlisten = {listen}\n{extra}")
         (self.folder / "cartnet.ini").write_text("".join(sections))

@@ -25,6 +25,7 @@ from tests.browser.settings_page import (
 from tests.browser.shops import change_settings
 from tests.shop.pictures.photos import encode
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 YELLOW = "rgb(255, 204, 0)"
 LINE_COUNT = """(element) => {
@@ -36,9 +37,9 @@ LINE_COUNT = """(element) => {
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
+def shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
     """Run a cluster of its own, because saved settings would affect other tests."""
-    folder = tmp_path_factory.mktemp("brand") / "cluster"
+    folder = shop_folders.mktemp("brand") / "cluster"
     with temporary_cluster(folder, GROUPS, console=True) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:

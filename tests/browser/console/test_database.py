@@ -113,6 +113,7 @@ def open_shop(browsers: Browsers, user: str) -> Page:
 
 
 @pytest.mark.engines("postgresql")
+@pytest.mark.real_timeout
 def test_overview_shows_database_health(
     browsers: Browsers, shop: ShopHelper, server: Server
 ) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
+import pytest
 from playwright.sync_api import Route, WebSocketRoute, expect
 
 from cartnet.base import versions
@@ -193,6 +194,7 @@ def test_upgrade_and_clock_notices(browsers: Browsers, shop: ShopHelper) -> None
     expect(page.get_by_role("heading", level=1)).to_have_text("s1r2")
 
 
+@pytest.mark.real_timeout
 def test_losing_a_majority_needs_typed_confirmation(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
@@ -228,6 +230,7 @@ def test_losing_a_majority_needs_typed_confirmation(
     expect(page.locator(".health")).to_contain_text("All servers are running.")
 
 
+@pytest.mark.real_timeout
 def test_pause_and_isolate(browsers: Browsers, shop: ShopHelper) -> None:
     """Paused and isolated replicas look different, and both can be brought back."""
     page = open_page(browsers, shop)

@@ -35,8 +35,8 @@ LAMP = [{"item": "LAMP", "quantity": 1}]
 
 
 @pytest.fixture(scope="module", params=["replicas", "postgresql"])
-def shop(request, tmp_path_factory):
-    folder = tmp_path_factory.mktemp("buyers") / "cluster"
+def shop(request, shop_folders):
+    folder = shop_folders.mktemp("buyers") / "cluster"
     groups, options = UNREPLICATED, {}
     if request.param == "postgresql":
         engine = request.getfixturevalue("server").database(folder.parent.name)

@@ -27,6 +27,7 @@ from tests.browser.operator_page import (
 )
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
+from tests.system.surroundings import ShopFolders
 
 COUNT = 4_210
 CATEGORIES = ("Garden > Chairs", "Garden > Tables", "Kitchen")
@@ -47,11 +48,9 @@ def sheet() -> bytes:
 
 
 @pytest.fixture(scope="module")
-def large_shop(
-    chromium: Browser, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[ShopHelper]:
+def large_shop(chromium: Browser, shop_folders: ShopFolders) -> Iterator[ShopHelper]:
     """Provide a shop whose catalogue was imported on the operator's page."""
-    folder = tmp_path_factory.mktemp("large") / "cluster"
+    folder = shop_folders.mktemp("large") / "cluster"
     groups = {"lb": 1, "s1": 1, "it": 1}
     with temporary_cluster(folder, groups, console=True) as cluster:
         cluster.start_all()

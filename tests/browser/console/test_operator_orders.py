@@ -32,6 +32,7 @@ from tests.browser.order_pages import (
 )
 from tests.browser.shop_notices import open_shop_notices
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 SHOP = """[shop]
 name = Brass & Linen
@@ -53,9 +54,9 @@ OVERFLOWING_DATES = """() => [...document.querySelectorAll(".order-when")]
 
 
 @pytest.fixture(scope="module")
-def paying_shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
+def paying_shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
     """Run a separate cluster in which new orders are unpaid."""
-    folder = tmp_path_factory.mktemp("owner") / "cluster"
+    folder = shop_folders.mktemp("owner") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True, extra=SHOP) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:
@@ -70,8 +71,6 @@ def shop(paying_shop: ShopHelper) -> ShopHelper:
 @pytest.fixture
 def browsers(chromium: Browser, paying_shop: ShopHelper) -> Iterator[Browsers]:
     with open_browsers(chromium, paying_shop.cluster) as browsers:
-        # The list polls, and may do so while a busy machine elects a leader.
-        browsers.allow_error("50[34]")
         yield browsers
 
 

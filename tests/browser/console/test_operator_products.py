@@ -298,6 +298,7 @@ def test_repeated_import(browsers: Browsers, shop: ShopHelper) -> None:
     assert shop.stock("BOWL") == 7
 
 
+@pytest.mark.real_timeout
 def test_page_works_without_an_inventory_leader(
     browsers: Browsers, shop: ShopHelper
 ) -> None:

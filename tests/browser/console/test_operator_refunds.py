@@ -212,7 +212,6 @@ def test_refund_through_stripe(chromium: Browser, tmp_path: Path) -> None:
         stripe.account.refund_status = "pending"
         cluster.start_all()
         with cluster.operator() as operator, open_browsers(chromium, cluster) as tabs:
-            tabs.allow_error("50[34]")
             shop = ShopHelper(cluster, operator)
             settings = {**SETTINGS, "payment_methods": [{"id": "stripe"}]}
             operator.call("change_settings", {"expected_version": 0, **settings})

@@ -43,6 +43,7 @@ from tests.browser.settings_page import (
     section,
 )
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 PARCEL = {"id": "dhl", "name": "Parcel", "price": 590, "countries": ["DE"]}
 FLAT_TERMS = """\
@@ -56,9 +57,9 @@ payment_url = https://pay.example/
 
 
 @pytest.fixture(scope="module")
-def own_shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
+def own_shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
     """Run a cluster of its own, because saved settings would affect other tests."""
-    folder = tmp_path_factory.mktemp("settings") / "cluster"
+    folder = shop_folders.mktemp("settings") / "cluster"
     with temporary_cluster(folder, GROUPS, console=True) as cluster:
         cluster.warnings.append(r"warning  the currency has changed.*\n")
         cluster.start_all()

@@ -42,7 +42,6 @@ def shop(stripe: FakeStripe, tmp_path: Path) -> Iterator[ShopHelper]:
 @pytest.fixture
 def browsers(chromium: Browser, shop: ShopHelper) -> Iterator[Browsers]:
     with open_browsers(chromium, shop.cluster) as browsers:
-        browsers.allow_error("50[34]")
         yield browsers
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers, violations
@@ -13,6 +14,7 @@ from tests.system.plain_mail import mail_section, smtp
 __all__ = ["smtp"]
 
 
+@pytest.mark.real_timeout  # The first response comes after half of it.
 def test_the_owner_sees_what_the_mail_server_says(chromium, tmp_path, smtp):
     smtp.replies["RCPT", "eve@else.test"] = "554 5.7.1 <b>Relay</b> access denied"
     extra = mail_section(smtp)

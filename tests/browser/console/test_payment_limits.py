@@ -30,8 +30,8 @@ LIMIT = "Only with these shipping methods"
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("limits") / "cluster"
+def shop(shop_folders):
+    folder = shop_folders.mktemp("limits") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:

@@ -17,6 +17,7 @@ from tests.browser.operator_page import dialog, open_page
 from tests.browser.shop_notices import open_shop_notices
 from tests.system.clusters import temporary_cluster
 from tests.system.line_clients import ErrorResponse
+from tests.system.surroundings import ShopFolders
 
 Restored = tuple[ShopHelper, list[dict], Path]
 
@@ -27,9 +28,9 @@ def pay(shop: ShopHelper, order: dict) -> None:
 
 
 @pytest.fixture(scope="module")
-def restored(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Restored]:
+def restored(shop_folders: ShopFolders) -> Iterator[Restored]:
     """Restore a shop, which loses a payment, a shipment, a refund and an order."""
-    folder = tmp_path_factory.mktemp("restored") / "c"
+    folder = shop_folders.mktemp("restored") / "c"
     extra = "[shop]\ncurrency = EUR\npayment = outside\n"
     with temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster:
         cluster.start_all()

@@ -10,6 +10,7 @@ from playwright.sync_api import Browser, Locator, Page, expect
 from tests.browser.browsers import ShopHelper, open_browsers, violations
 from tests.browser.operator_page import open_page
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 MEDUSA = """\
 Product Handle,Product Title,Product Status,Variant SKU,Variant Price {},\
@@ -20,8 +21,8 @@ wax,Wax,draft,{}-wax,6,7
 
 
 @pytest.fixture(scope="module")
-def euro_shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("currency") / "cluster"
+def euro_shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("currency") / "cluster"
     groups = {"lb": 1, "s1": 1, "it": 1}
     extra = "[shop]\ncurrency = EUR\n"
     with temporary_cluster(folder, groups, console=True, extra=extra) as cluster:

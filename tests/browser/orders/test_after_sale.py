@@ -34,13 +34,13 @@ def smtp():
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory, smtp):
+def shop(shop_folders, smtp):
     extra = (
         "[shop]\nurl = https://shop.test\n"
         f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\n"
         "from = shop@example.org\n"
     )
-    folder = tmp_path_factory.mktemp("after-sale") / "cluster"
+    folder = shop_folders.mktemp("after-sale") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:
@@ -57,8 +57,6 @@ def browsers(chromium, shop):
     search = {"text": "Felt hat"}
     eventually(lambda: shop.operator.call("find_items", search)["items"], "it is found")
     with open_browsers(chromium, shop.cluster) as browsers:
-        # The pages poll, and may do so while a busy machine elects a leader.
-        browsers.allow_error("50[34]")
         yield browsers
 
 

@@ -13,8 +13,8 @@ COUNTS = {"To pack": 6, "Packed": 1, "Refund due": 1, "On hold": 3, "Unpaid": 1}
 
 
 @pytest.fixture(scope="module")
-def busy(chromium, tmp_path_factory):
-    with open_busy_shop(chromium, tmp_path_factory.mktemp("list")) as busy:
+def busy(chromium, shop_folders):
+    with open_busy_shop(chromium, shop_folders.mktemp("list")) as busy:
         yield busy
 
 

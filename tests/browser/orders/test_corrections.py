@@ -34,14 +34,14 @@ def smtp():
 
 
 @pytest.fixture(scope="module", params=["replicas", "postgresql"])
-def shop(request, tmp_path_factory, smtp):
+def shop(request, shop_folders, smtp):
     smtp.received.clear()
     extra = (
         "[shop]\nurl = https://shop.test\n"
         f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\n"
         "from = shop@example.org\n"
     )
-    folder = tmp_path_factory.mktemp("corrections") / "cluster"
+    folder = shop_folders.mktemp("corrections") / "cluster"
     groups, options = UNREPLICATED, {"console": True, "extra": extra}
     if request.param == "postgresql":
         engine = request.getfixturevalue("server").database(folder.parent.name)
@@ -57,8 +57,6 @@ def shop(request, tmp_path_factory, smtp):
 @pytest.fixture
 def browsers(chromium, shop):
     with open_browsers(chromium, shop.cluster) as browsers:
-        # The pages poll, and may do so while a busy machine elects a leader.
-        browsers.allow_error("50[34]")
         yield browsers
 
 

@@ -30,6 +30,7 @@ from tests.browser.shops import (
 from tests.fake_stripe.server import FakeStripe
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
+from tests.system.surroundings import ShopFolders
 
 
 @pytest.fixture(scope="module")
@@ -39,10 +40,8 @@ def stripe() -> Iterator[FakeStripe]:
 
 
 @pytest.fixture(scope="module")
-def shop(
-    stripe: FakeStripe, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("debits") / "cluster"
+def shop(stripe: FakeStripe, shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("debits") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         port = cluster.console_port
         stripe.shop_url = f"http://127.0.0.1:{port}"
@@ -61,7 +60,7 @@ def shop(
 @pytest.fixture
 def browsers(chromium: Browser, shop: ShopHelper) -> Iterator[Browsers]:
     with open_browsers(chromium, shop.cluster) as browsers:
-        browsers.allow_error("favicon|50[34]")
+        browsers.allow_error("favicon")
         yield browsers
 
 

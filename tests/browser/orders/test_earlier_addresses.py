@@ -30,6 +30,7 @@ from tests.browser.shops import (
     shown_order,
 )
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 pytestmark = pytest.mark.full
 
@@ -46,8 +47,8 @@ VAT_ID = "DE136695976"
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("earlier_addresses") / "cluster"
+def shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("earlier_addresses") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:

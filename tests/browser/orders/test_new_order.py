@@ -42,13 +42,13 @@ def smtp():
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory, smtp):
+def shop(shop_folders, smtp):
     extra = (
         "[shop]\nurl = https://shop.test\n"
         f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\n"
         "from = shop@example.org\n"
     )
-    folder = tmp_path_factory.mktemp("new-order") / "cluster"
+    folder = shop_folders.mktemp("new-order") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:
@@ -67,8 +67,6 @@ def shop(tmp_path_factory, smtp):
 @pytest.fixture
 def browsers(chromium, shop):
     with open_browsers(chromium, shop.cluster) as browsers:
-        # The pages poll, and may do so while a busy machine elects a leader.
-        browsers.allow_error("50[34]")
         yield browsers
 
 

@@ -45,9 +45,9 @@ def smtp():
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory, smtp):
+def shop(shop_folders, smtp):
     """Run a shop that takes the test for its proxy, because apps need HTTPS."""
-    folder = tmp_path_factory.mktemp("preorders") / "cluster"
+    folder = shop_folders.mktemp("preorders") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         with (cluster.folder / "cartnet.ini").open("a") as file:
             file.write("proxies = 127.0.0.1\n")

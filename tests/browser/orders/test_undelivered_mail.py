@@ -29,6 +29,7 @@ from tests.browser.operator_page import open_page
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
+from tests.system.surroundings import ShopFolders
 
 SENDER = "shop@example.org"
 
@@ -41,15 +42,13 @@ def smtp() -> Iterator[SmtpServer]:
 
 
 @pytest.fixture(scope="module")
-def shop(
-    tmp_path_factory: pytest.TempPathFactory, smtp: SmtpServer
-) -> Iterator[ShopHelper]:
+def shop(shop_folders: ShopFolders, smtp: SmtpServer) -> Iterator[ShopHelper]:
     """Run a shop that requires an email address and sends order emails to it."""
     extra = (
         "[shop]\nask = email\nurl = https://shop.test\n"
         f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\nfrom = {SENDER}\n"
     )
-    folder = tmp_path_factory.mktemp("mail") / "cluster"
+    folder = shop_folders.mktemp("mail") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:
@@ -59,7 +58,6 @@ def shop(
 @pytest.fixture
 def browsers(chromium: Browser, shop: ShopHelper) -> Iterator[Browsers]:
     with open_browsers(chromium, shop.cluster) as browsers:
-        browsers.allow_error("50[34]")
         yield browsers
 
 

@@ -22,6 +22,7 @@ from tests.browser.settings_page import (
     saved,
 )
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 TEXT = """\
 # Scope
@@ -36,8 +37,8 @@ These terms apply to **all** orders. <b>Read</b> [more](/pages/about).
 
 
 @pytest.fixture(scope="module")
-def own_shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("pages") / "cluster"
+def own_shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("pages") / "cluster"
     with temporary_cluster(folder, GROUPS, console=True) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:

@@ -30,8 +30,8 @@ payment_text = IBAN CH93 0076 2011 6238 5295 7
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("guests") / "cluster"
+def shop(shop_folders):
+    folder = shop_folders.mktemp("guests") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True, extra=SHOP) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:

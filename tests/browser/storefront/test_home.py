@@ -30,6 +30,7 @@ from tests.browser.settings_page import (
 )
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
+from tests.system.surroundings import ShopFolders
 
 MENU = [
     {"label": "Everything", "path": "/products"},
@@ -45,9 +46,9 @@ SHIFT = """async () => {
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
+def shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
     """Provide the shop of ``cartnet sample --shop``."""
-    folder = tmp_path_factory.mktemp("home") / "cluster"
+    folder = shop_folders.mktemp("home") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         cluster.start_all()
         cluster.wait_until_upgraded()

@@ -19,6 +19,7 @@ from tests.browser.storefront.steps import IMPORT
 from tests.shop.pictures.photos import encode, noise
 from tests.system.clusters import temporary_cluster
 from tests.system.picture_client import upload
+from tests.system.surroundings import ShopFolders
 
 ITALIAN = 'msgid "Invoice %(number)s"\nmsgstr "Fattura <b>%(number)s"\n'
 RUSSIAN = """msgctxt "page title"
@@ -42,9 +43,9 @@ msgstr[2] "viele"
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
+def shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
     """Run a shop whose owner has added a few translations."""
-    folder = tmp_path_factory.mktemp("languages")
+    folder = shop_folders.mktemp("languages")
     for tag, text in {"it": ITALIAN, "ru": RUSSIAN, "de": GERMAN}.items():
         (folder / f"{tag}.po").write_text(text, "utf-8")
     extra = f"[shop]\ntranslations = {folder}\n"

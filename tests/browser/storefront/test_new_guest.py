@@ -26,6 +26,7 @@ from tests.browser.shops import (
     shown_order,
 )
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 pytestmark = pytest.mark.full
 
@@ -33,8 +34,8 @@ COUNT = "#cart-link .count"
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("new_guest") / "cluster"
+def shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("new_guest") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:

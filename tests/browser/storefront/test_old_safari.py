@@ -28,6 +28,7 @@ from tests.browser.shops import (
 )
 from tests.repository import TOP
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 EXAMPLE = (TOP / "examples/theme/theme.css").read_text()
 [LIGHT_ONLY] = re.findall(
@@ -41,8 +42,8 @@ COLOURS = """(selector) => [...document.querySelectorAll(selector)].map((element
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("safari") / "cluster"
+def shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("safari") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         cluster.start_all()
         cluster.wait_until_upgraded()

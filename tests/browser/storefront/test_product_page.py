@@ -32,6 +32,7 @@ from tests.browser.settings_page import (
 from tests.browser.shops import change_settings, open_guest_checkout
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
+from tests.system.surroundings import ShopFolders
 
 DESCRIPTION = """## Brewing
 
@@ -44,9 +45,9 @@ DESCRIPTION = """## Brewing
 
 
 @pytest.fixture(scope="module")
-def own_shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
+def own_shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
     """Run a cluster of its own, because saved settings would affect other tests."""
-    folder = tmp_path_factory.mktemp("product") / "cluster"
+    folder = shop_folders.mktemp("product") / "cluster"
     with temporary_cluster(folder, GROUPS, console=True) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:

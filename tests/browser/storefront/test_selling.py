@@ -33,6 +33,7 @@ from tests.browser.shops import (
 )
 from tests.browser.storefront.steps import item, line
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 FIELD = {"label": "Engraving", "max_length": 5, "required": True}
 ACCOUNT = {"iban": "DE02120300000000202051", "account_holder": "Licht & Buch GmbH"}
@@ -40,8 +41,8 @@ FAMILY = "👨\u200d👩\u200d👧"  # Five code points, but eight UTF-16 units.
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("selling") / "cluster"
+def shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("selling") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         cluster.start_all()
         cluster.wait_until_upgraded()

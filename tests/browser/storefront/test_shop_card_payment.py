@@ -23,13 +23,14 @@ from tests.browser.shops import (
 from tests.browser.storefront.steps import open_filled_checkout
 from tests.fake_stripe.server import FakeStripe
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 METHODS = [{"id": "stripe"}, {"id": "on_delivery", "minimum": 10_000}]
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("cards") / "cluster"
+def shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("cards") / "cluster"
     with (
         FakeStripe() as stripe,
         temporary_cluster(folder, UNREPLICATED, console=True) as cluster,

@@ -51,8 +51,8 @@ def stripe() -> Iterator[FakeStripe]:
 
 
 @pytest.fixture(scope="module", params=["replicas", "postgresql"])
-def card_shop(request, tmp_path_factory, stripe) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("change") / "cluster"
+def card_shop(request, shop_folders, stripe) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("change") / "cluster"
     if request.param == "postgresql":
         engine = request.getfixturevalue("server").database(folder.parent.name)
         started = temporary_cluster(folder, {"lb": 1}, console=True, engine=engine)

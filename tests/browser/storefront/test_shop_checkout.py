@@ -334,6 +334,7 @@ def test_discontinued_items_cannot_be_ordered(
     expect(page.locator("#confirm")).to_have_text("Place order")
 
 
+@pytest.mark.real_timeout
 def test_checkout_waits_for_a_majority(browsers: Browsers, shop: ShopHelper) -> None:
     """A checkout without a majority waits, and completes when the group is back."""
     user = shop.create_account()
@@ -425,6 +426,7 @@ def test_stopped_checkout_is_not_resent(browsers: Browsers, shop: ShopHelper) ->
     assert len(keys) == len(set(keys)) == 2
 
 
+@pytest.mark.real_timeout
 def test_reload_without_a_majority_resumes_the_checkout(
     browsers: Browsers, shop: ShopHelper
 ) -> None:

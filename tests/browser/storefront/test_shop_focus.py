@@ -19,11 +19,12 @@ from tests.browser.shops import (
 )
 from tests.browser.storefront.steps import item
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 
 @pytest.fixture(scope="module")
-def own_shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("focus") / "cluster"
+def own_shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("focus") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:

@@ -19,6 +19,7 @@ from tests.browser.keyboard import focus
 from tests.browser.storefront.steps import item, line
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
+from tests.system.surroundings import ShopFolders
 
 ITEMS = 5_000
 PART = 250
@@ -36,8 +37,8 @@ def row(n: int) -> dict[str, object]:
 
 
 @pytest.fixture(scope="module")
-def large_shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("large") / "cluster"
+def large_shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("large") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:

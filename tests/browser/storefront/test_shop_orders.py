@@ -22,6 +22,7 @@ from tests.browser.browsers import (
 from tests.browser.keyboard import press, type_into
 from tests.browser.shops import BERLIN, EMAIL, fill_address
 from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 SETTINGS = """[shop]
 name = Lamps & Co
@@ -45,10 +46,10 @@ ROBIN = {
 
 @pytest.fixture(scope="module")
 def paying_cluster(
-    tmp_path_factory: pytest.TempPathFactory,
+    shop_folders: ShopFolders,
 ) -> Iterator[ProcessCluster]:
     """Run a separate cluster with the shop settings above."""
-    folder = tmp_path_factory.mktemp("selling") / "cluster"
+    folder = shop_folders.mktemp("selling") / "cluster"
     with temporary_cluster(
         folder, UNREPLICATED, console=True, extra=SETTINGS
     ) as cluster:

@@ -36,14 +36,15 @@ from tests.browser.shops import (
     shown_order,
 )
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 CHECKOUT = "**/api/v1/checkout"
 QUOTE = "**/api/v1/cart/quote"
 
 
 @pytest.fixture(scope="module")
-def own_shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("pricing") / "cluster"
+def own_shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("pricing") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:

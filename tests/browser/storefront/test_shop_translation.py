@@ -34,6 +34,7 @@ from tests.browser.browsers import (
 from tests.browser.keyboard import keyboard_problems
 from tests.browser.scenes import MAIN, STATES
 from tests.system.clusters import temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 MARK = "\N{SOFT HYPHEN}"
 WORD = "[A-Za-z]{2,}"
@@ -99,14 +100,14 @@ def mark(text: str) -> str:
 
 
 @pytest.fixture(scope="module")
-def translations(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def translations(shop_folders: ShopFolders) -> Path:
     """Provide a folder with the pseudo-language."""
     catalogue = Catalog("el", fuzzy=False)
     for message in source_messages():
         if text := message.id:
             forms = mark(text) if isinstance(text, str) else tuple(map(mark, text))
             catalogue.add(text, forms, context=message.context)
-    folder = tmp_path_factory.mktemp("translations")
+    folder = shop_folders.mktemp("translations")
     with (folder / "el.po").open("wb") as file:
         write_po(file, catalogue)
     return folder

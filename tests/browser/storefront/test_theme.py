@@ -23,6 +23,7 @@ from tests.browser.browsers import (
 from tests.browser.operator_page import log_in_operator
 from tests.browser.scenes import MAIN, add_sample_items
 from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.surroundings import ShopFolders
 
 ROOT = Path(__file__).parents[3]
 EXAMPLE = ROOT / "examples" / "theme"
@@ -52,8 +53,8 @@ def install_example(cluster: ProcessCluster) -> Path:
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
-    folder = tmp_path_factory.mktemp("theme") / "cluster"
+def shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("theme") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
         theme = install_example(cluster)
         wide = "<img alt src=static/street.svg width=2000 height=200>"

@@ -36,14 +36,13 @@ def smtp() -> Iterator[SmtpServer]:
 
 
 @pytest.fixture(scope="module", params=["replicas", "postgresql"])
-def shop(request, tmp_path_factory, smtp: SmtpServer) -> Iterator[ShopHelper]:
+def shop(request, shop_folders, smtp: SmtpServer) -> Iterator[ShopHelper]:
     extra = (
-        "[timing]\nrequest_timeout = 20\n"  # A busy machine stalls the one process.
         "[shop]\nask = name, email\nurl = https://shop.test\n"
         f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\n"
         f"from = shop@example.org\nowner = {OWNER}\nunpaid_per_client = 2\n"
     )
-    folder = tmp_path_factory.mktemp("withdrawal") / "cluster"
+    folder = shop_folders.mktemp("withdrawal") / "cluster"
     groups, options = UNREPLICATED, {"console": True, "extra": extra}
     if request.param == "postgresql":
         engine = request.getfixturevalue("server").database(folder.parent.name)
