@@ -301,6 +301,7 @@ def test_late_and_failed_responses(browsers: Browsers, shop: ShopHelper) -> None
     expect(page.get_by_role("region", name="History")).to_contain_text("Shipped")
 
     page.locator(".back-link").click()
+    browsers.allow_error(r"status of 503.*/orders/search\?")
     error = {"code": "unavailable", "message": "s2 has no leader"}
     page.route(
         "**/orders/search?*",

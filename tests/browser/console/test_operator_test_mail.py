@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from playwright.sync_api import expect
 
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers, violations
@@ -14,10 +13,10 @@ from tests.system.plain_mail import mail_section, smtp
 __all__ = ["smtp"]
 
 
-@pytest.mark.real_timeout  # The first response comes after half of it.
 def test_the_owner_sees_what_the_mail_server_says(chromium, tmp_path, smtp):
     smtp.replies["RCPT", "eve@else.test"] = "554 5.7.1 <b>Relay</b> access denied"
-    extra = mail_section(smtp)
+    # The first response comes after half of the timeout.
+    extra = f"{mail_section(smtp)}[timing]\nrequest_timeout = 10\n"
     with temporary_cluster(
         tmp_path / "shop", UNREPLICATED, console=True, extra=extra
     ) as cluster:
