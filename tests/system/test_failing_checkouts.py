@@ -12,7 +12,7 @@ import psycopg
 import pytest
 
 from cartnet.postgres.pool import DATABASE_WRITERS_MAX
-from tests.released import source
+from tests.released import BEFORE_V13, source
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
@@ -216,7 +216,7 @@ def test_beside_an_older_release(tmp_path, server, owner):
         engine=engine,
         extra=f"{owner.ini}{TIMING}[shard:s1]\n",
     ) as cluster:
-        cluster.environment = {"PYTHONPATH": str(source("0.11.0"))}
+        cluster.environment = {"PYTHONPATH": str(source(BEFORE_V13))}
         cluster.start_replica("lb0")
         cluster.start("web", "--role", "console")
         for name in cluster.processes:
