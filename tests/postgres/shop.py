@@ -80,7 +80,7 @@ class DatabaseShop:
         self.pool = ConnectionPool(reactor, deferToThread, engine)
         self.changed: list[str] = []
         self._names = count()
-        environment: Any = SimpleNamespace(clock=reactor)
+        environment: Any = SimpleNamespace(clock=reactor, real_clock=reactor)
         self.groups = {
             group.name: DatabaseStore(
                 "here",

@@ -81,7 +81,7 @@ class MeteredShop:
             Mock(topology=cluster.topology),
             cluster.clients("web"),
             pictures=Mock(),
-            health=Mock(shard_map=None),
+            health=Mock(shard_map=None, checkout_failures=None),
             logger=cluster.logs.replica_logger("web", lambda: 0),
         )
         console.listen()

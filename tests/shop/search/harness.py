@@ -61,7 +61,7 @@ class Searcher:
         self.store, self.index = store, index
         self.log: list[str] = []
         observer: Any = lambda event: self.log.append(formatEvent(event))  # noqa: E731
-        environment: Any = SimpleNamespace(clock=CLOCK)
+        environment: Any = SimpleNamespace(clock=CLOCK, real_clock=CLOCK)
         dispatcher = Dispatcher(
             store, environment, 30, Logger(observer=observer), print
         )
