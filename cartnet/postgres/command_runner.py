@@ -117,9 +117,9 @@ class CommandRunner:
         self._inventory = topology.inventory
         self._inventory_machine = machine_for("inventory")
         self._terms = terms
-        self._is_behind = {
-            orders: sequences.behind_for_command(topology, group.name, orders=orders)
-            for orders in (False, True)
+        self._behind_conditions = {
+            each: sequences.behind_condition(topology, group.name, with_orders=each)
+            for each in (False, True)
         }
         # A cache of each group's metadata row. Once the group has an id, only its
         # minimum version changes.
@@ -147,7 +147,9 @@ class CommandRunner:
         # Take the index after the lock, so that a user's later command gets a higher
         # one.
         fetch_index = restores.queue_next_index(
-            objects.cursor, self._group.name, self._is_behind[changes_order(command)]
+            objects.cursor,
+            self._group.name,
+            self._behind_conditions[changes_order(command)],
         )
         fetch_base = self._queue_event_base(objects.cursor, command)
         prefetch(objects, command)

@@ -51,8 +51,8 @@ async def commit_heartbeat(
         rows. Regular heartbeats do not, so that no lock on the orders can stall them.
     """
     if checks_sequences:
-        uncheck = partial(restores.uncheck_if_behind, topology)
-        await Transaction(BEGIN_WRITE).run(connection, uncheck)
+        compare = partial(restores.require_check_if_behind, topology)
+        await Transaction(BEGIN_WRITE).run(connection, compare)
     check = partial(restores.check, topology, lossless_failover=lossless_failover)
     skipped = await Transaction(BEGIN_WRITE).run(connection, check)
     if skipped:

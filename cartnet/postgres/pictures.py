@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from base64 import b64decode, b64encode
+from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
@@ -93,10 +94,16 @@ class DatabasePictureStore:
         return [name for name in names if name not in found]
 
     async def _run(self, begin: bytes, body: Callable[[Transaction], T]) -> T:
-        async def run() -> T:
+        async def attempt() -> T:
             job = partial(Transaction(begin).run, body=body)
+            return await self._pool.run(job, writes=begin == BEGIN_WRITE)
+
+        async def run() -> T:
             async with self._slots:
-                return await self._pool.run(job, writes=begin == BEGIN_WRITE)
+                # PostgreSQL closes the connection if this process stalls.
+                with suppress(DatabaseLost):
+                    return await attempt()
+                return await attempt()
 
         try:
             return await with_timeout(

@@ -60,7 +60,7 @@ class UncheckedServer(Exception):
 
 
 def queue_next_index(
-    cursor: GroupCursor, group: str, is_behind: str
+    cursor: GroupCursor, group: str, behind_condition: str
 ) -> Callable[[], int]:
     """Queue a query for a group's next log index, and return a function to fetch it.
 
@@ -68,12 +68,12 @@ def queue_next_index(
     a restore. Every transaction makes this check, because a connection can stay open
     across a restore or, behind a pooler, across a server restart.
 
-    :param is_behind: an SQL condition that is true if the command's sequences are
-        behind the stored rows. That raises the same exception.
+    :param behind_condition: SQL that is true if the command's sequences are behind
+        the stored rows. That raises the same exception.
     """
     rows = cursor.queue(
         f"""SELECT nextval('"{group}".log_index')"""
-        f" WHERE {IS_CHECKED} AND NOT {is_behind}"
+        f" WHERE {IS_CHECKED} AND NOT {behind_condition}"
     )
 
     def fetch() -> int:
@@ -84,7 +84,7 @@ def queue_next_index(
     return fetch
 
 
-def uncheck_if_behind(topology: Topology, transaction: Transaction) -> None:
+def require_check_if_behind(topology: Topology, transaction: Transaction) -> None:
     """Make :func:`check` treat the server as after a failover, if a sequence is behind.
 
     A server that has kept running is still marked as checked when logical replication

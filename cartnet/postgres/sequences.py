@@ -30,7 +30,7 @@ class _Counter(NamedTuple):
         return f"GREATEST({', '.join(['0', *self.used])})"
 
     @property
-    def is_behind(self) -> str:
+    def behind_condition(self) -> str:
         """An SQL condition that is true if the sequence may issue a stored value.
 
         A concurrent commit cannot make it true, because the rows are read from a
@@ -44,22 +44,23 @@ def _highest(group: str, table: str, column: str) -> str:
     return f'(SELECT MAX({column}) FROM "{group}".{table})'
 
 
-def _order_numbers(topology: Topology) -> _Counter:
-    """Return the order numbers. Those that staff or a restore skipped count as used."""
-    return _Counter(
-        f'"{INVENTORY}".order_number',
-        [
-            *(_highest(shard.name, "orders", "number") for shard in topology.shards),
-            _highest(INVENTORY, "order_counts", "numbers"),
-            _highest(INVENTORY, "restore_review", "next_number - 1"),
-        ],
-    )
+def _order_numbers(topology: Topology, *, with_gaps: bool = False) -> _Counter:
+    """Return the order numbers. Those that staff have skipped count as used.
+
+    :param with_gaps: whether those that a restore has skipped count too. They are no
+        sign of a move, because copies by earlier releases continued below them.
+    """
+    used = [_highest(shard.name, "orders", "number") for shard in topology.shards]
+    used.append(_highest(INVENTORY, "order_counts", "numbers"))
+    if with_gaps:
+        used.append(_highest(INVENTORY, "restore_review", "next_number - 1"))
+    return _Counter(f'"{INVENTORY}".order_number', used)
 
 
-def _log_indexes(group: str, *, orders: bool, scans: bool = False) -> _Counter:
+def _log_indexes(group: str, *, with_orders: bool, scans: bool = False) -> _Counter:
     """Return a group's log indexes.
 
-    :param orders: whether to read the orders and their events.
+    :param with_orders: whether to read the orders and their events.
     :param scans: whether to also read the columns that have no index.
     """
     used, is_shard = [], group not in (BALANCERS, INVENTORY)
@@ -67,7 +68,7 @@ def _log_indexes(group: str, *, orders: bool, scans: bool = False) -> _Counter:
         used.append(_highest(group, "remembered_keys", "log_index"))
         if scans:
             used.append(_highest(group, "sessions", "opened_index"))
-    if is_shard and orders:
+    if is_shard and with_orders:
         # An event's number is at most the shard's counter plus a log index.
         events = _highest(group, "order_events", "number")
         used.append(f"{events} - {_highest(group, 'counters', 'revision')}")
@@ -79,28 +80,28 @@ def _log_indexes(group: str, *, orders: bool, scans: bool = False) -> _Counter:
 
 def select_highest_index(group: str) -> str:
     """Return a query for the highest log index in a group's rows."""
-    return f"SELECT {_log_indexes(group, orders=True, scans=True).highest_used}"
+    return f"SELECT {_log_indexes(group, with_orders=True, scans=True).highest_used}"
 
 
 def _any_behind(counters: Iterable[_Counter]) -> str:
-    return f"({' OR '.join(each.is_behind for each in counters)})"
+    return f"({' OR '.join(each.behind_condition for each in counters)})"
 
 
-def behind_for_command(topology: Topology, group: str, *, orders: bool) -> str:
+def behind_condition(topology: Topology, group: str, *, with_orders: bool) -> str:
     """Return an SQL condition that is true if a command would use a stored value.
 
-    :param orders: whether the command changes an order. Other commands do not read the
-        orders, so a lock on that table does not hold them up.
+    :param with_orders: whether the command changes an order. Other commands do not
+        read the orders, so a lock on that table does not hold them up.
     """
-    counters = [_log_indexes(group, orders=orders)]
-    if orders:
+    counters = [_log_indexes(group, with_orders=with_orders)]
+    if with_orders:
         counters.append(_order_numbers(topology))
     return _any_behind(counters)
 
 
 def are_behind(topology: Topology, transaction: Transaction) -> bool:
-    """Return whether :func:`behind_for_command` is true for any command."""
-    counters = [_log_indexes(each.name, orders=True) for each in topology.groups]
+    """Return whether :func:`behind_condition` is true for any command."""
+    counters = [_log_indexes(each.name, with_orders=True) for each in topology.groups]
     condition = _any_behind([*counters, _order_numbers(topology)])
     cursor = GroupCursor(transaction, INVENTORY)
     return bool(cursor.queue(f"SELECT ({condition})::int")()[0][0])
@@ -113,10 +114,11 @@ def catch_up(topology: Topology, transaction: Transaction) -> None:
     """
     cursor = GroupCursor(transaction, INVENTORY)
     counters = [
-        _log_indexes(each.name, orders=True, scans=True) for each in topology.groups
+        _log_indexes(each.name, with_orders=True, scans=True)
+        for each in topology.groups
     ]
-    for each in (*counters, _order_numbers(topology)):
+    for each in (*counters, _order_numbers(topology, with_gaps=True)):
         cursor.execute(
             f"SELECT setval('{each.sequence}', {each.highest_used})"
-            f" WHERE {each.is_behind}"
+            f" WHERE {each.behind_condition}"
         )

@@ -325,9 +325,7 @@ class DatabaseStore:
         last_error: Error | None = None
         has_waited = False
         for _ in range(DATABASE_TRIES_MAX):
-            transaction = Transaction(begin)
-            if has_waited:
-                transaction.shorten_lock_waits()
+            transaction = Transaction(begin, has_waited=has_waited)
             try:
                 return await transaction.run(connection, body)
             except _CONFLICTS as error:

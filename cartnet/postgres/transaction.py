@@ -82,6 +82,9 @@ def configure(*, local: bool) -> bytes:
 
 
 _CONFIGURE_LOCALLY: Final = configure(local=True)
+_SHORTEN_LOCK_WAITS: Final = (
+    f"SET LOCAL lock_timeout = '{SECOND_LOCK_WAIT_SECONDS}s'".encode()
+)
 
 
 def _suspend() -> None:
@@ -92,9 +95,14 @@ def _suspend() -> None:
 
 
 class Transaction:
-    """The queued statements and received results of one transaction."""
+    """The queued statements and received results of one transaction.
 
-    def __init__(self, begin: bytes) -> None:
+    :param has_waited: whether an earlier attempt's wait for a lock has timed out. This
+        one then waits for only ``SECOND_LOCK_WAIT_SECONDS``.
+    """
+
+    def __init__(self, begin: bytes, *, has_waited: bool = False) -> None:
+        self._has_waited = has_waited
         self._read_only = begin == BEGIN_READ
         self._unsent: list[Statement] = [(begin, ())]
         self._results: list[Rows] = []
@@ -103,11 +111,6 @@ class Transaction:
         """Queue a statement, and return its number for :meth:`rows`."""
         self._unsent.append((sql, parameters))
         return len(self._results) + len(self._unsent) - 1
-
-    def shorten_lock_waits(self) -> None:
-        """Wait only ``SECOND_LOCK_WAIT_SECONDS`` for each lock."""
-        seconds = f"{SECOND_LOCK_WAIT_SECONDS}s"
-        self.queue(b"SELECT set_config('lock_timeout', $1, true)", (seconds,))
 
     def rows(self, number: int) -> Rows:
         """Return a statement's rows, suspending until they have arrived."""
@@ -127,6 +130,8 @@ class Transaction:
         committing = begun = False
         if connection.pooled:
             self.queue(_CONFIGURE_LOCALLY)
+        if self._has_waited:
+            self.queue(_SHORTEN_LOCK_WAITS)
         task = greenlet(body)
         try:
             result = task.switch(self)

@@ -149,7 +149,8 @@ For the manual:
 :kind group: A Raft group has no leader or has stopped, or no balancer reaches
     PostgreSQL.
 :kind checkouts: For at least a minute, a shard's checkouts have failed with
-    ``unavailable``, ``timeout`` or ``internal``, and none has succeeded.
+    ``unavailable``, ``overloaded``, ``timeout`` or ``internal``, and none has
+    succeeded.
 :kind address: Before each ping to the outside monitor, cartnet requests ``[shop] url``.
     That request has worked before, but now fails.
 :kind replica: A replica is dead, paused, unreachable or not ready. Replicas of shards

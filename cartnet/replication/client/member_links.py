@@ -86,13 +86,13 @@ class MemberLinks:
         self.ids = count(1)
         self._group = group
         # Stalls extend the calls' deadlines, but must not hide a dead member.
-        self._deadline_clock = environment.clock
-        self._clock = environment.real_clock
+        self._clock = environment.clock
+        self._real_clock = environment.real_clock
         self._random = environment.random
         self._leader_hint = LeaderHint()
         # In order of preference: in a healthy group the smallest address leads.
         self.links = {
-            name: Link(group.member(name), dial, self._clock, self)
+            name: Link(group.member(name), dial, self._real_clock, self)
             for name in group.preference
         }
         # Also includes replicas that are no longer, or not yet, members.
@@ -155,7 +155,7 @@ class MemberLinks:
         for member in group.members:
             if member.name not in self._all_links:
                 self._all_links[member.name] = Link(
-                    member, self._dial, self._clock, self
+                    member, self._dial, self._real_clock, self
                 )
             self._all_links[member.name].member = member
         # Learners come last, because they may have no data yet.
@@ -275,7 +275,7 @@ class MemberLinks:
 
     def on_link_up(self, link: Link, leads: bool) -> None:
         if leads and link.name in self._group.voters:
-            self._leader_hint.record_claim(link.name, None, self._clock.seconds())
+            self._leader_hint.record_claim(link.name, None, self._real_clock.seconds())
         for waiter in self._member_waiters.pop(link.name, ()):
             waiter.ready.callback(True)
         self._wake()
@@ -294,7 +294,7 @@ class MemberLinks:
         for member in self._group.members:
             if leader_address in (member.address, member.name):
                 redirect = member.name
-        self._leader_hint.record_denial(name, redirect, self._clock.seconds())
+        self._leader_hint.record_denial(name, redirect, self._real_clock.seconds())
         if leader_address and redirect is None:
             self._request_refresh()
 
@@ -308,7 +308,7 @@ class MemberLinks:
         )
         if not waiting or self._stopped:
             return
-        self._search_timer = self._clock.callLater(
+        self._search_timer = self._real_clock.callLater(
             self._random.uniform(LEADER_SEARCH_SECONDS_MIN, LEADER_SEARCH_SECONDS_MAX),
             self._search_for_leader,
         )
@@ -326,7 +326,7 @@ class MemberLinks:
         self._request_refresh()
 
     def _probe(self, link: Link) -> None:
-        link.probed_at = self._clock.seconds()
+        link.probed_at = self._real_clock.seconds()
         request_id = next(self.ids)
         link.feeds[request_id] = partial(self._on_probe_reply, link, request_id)
         link.send_line(encode_request(request_id, "heartbeat"))
@@ -343,7 +343,7 @@ class MemberLinks:
         self._wake()
 
     def _record_role(self, link: Link, status: LeaderStatus) -> None:
-        now = self._clock.seconds()
+        now = self._real_clock.seconds()
         # Ignore a learner's claim to be leader. Either the claim dates from before a
         # recovery, or our list of members is out of date.
         if status.role == "leader" and link.name not in self._group.learners:
@@ -356,14 +356,14 @@ class MemberLinks:
     def schedule_sweep(self) -> None:
         """Start the timer that enforces deadlines, unless it is running."""
         if self._sweep_timer is None and not self._stopped:
-            self._swept_at = self._clock.seconds()
-            self._sweep_timer = self._clock.callLater(SWEEP_SECONDS, self._sweep)
+            self._swept_at = self._real_clock.seconds()
+            self._sweep_timer = self._real_clock.callLater(SWEEP_SECONDS, self._sweep)
 
     def _sweep(self) -> None:
         self._sweep_timer = None
-        now = self._clock.seconds()
+        now = self._real_clock.seconds()
         was_stalled = now - self._swept_at > SWEEP_SECONDS + PROBE_SECONDS
-        self._expire(self._deadline_clock.seconds())
+        self._expire(self._clock.seconds())
         self._wake()  # A silent member may have replied to a call.
         self._wake_slot_waiters()
         self._close_removed_links()
@@ -406,7 +406,7 @@ class MemberLinks:
         A call that must not be resent then fails, so it leaves only a silent member.
         """
         is_stuck = False
-        deadline_now = self._deadline_clock.seconds()
+        deadline_now = self._clock.seconds()
         for request_id, attempt in list(link.attempts.items()):
             is_overdue = not link.is_responsive or (
                 attempt.resend

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
+    from cartnet.base.environment import Environment
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Sink
@@ -122,16 +123,17 @@ class StoreFeed(Feed[S]):
     def __init__(
         self,
         store: Store,
-        clock: IReactorTime,
+        environment: Environment,
         request_timeout: float,
         logger: Logger,
         on_fatal_error: Callable[[Failure], None],
     ) -> None:
-        super().__init__(clock)
+        super().__init__(environment.real_clock)
+        self._deadline_clock = environment.clock
         self._store = store
         self._request_timeout = request_timeout
         self._logger = logger
-        self._poller = CoalescingPoller(clock, self._poll, logger, on_fatal_error)
+        self._poller = CoalescingPoller(self._clock, self._poll, logger, on_fatal_error)
 
     @abstractmethod
     async def _poll(self) -> float:
@@ -157,7 +159,9 @@ class StoreFeed(Feed[S]):
     def _read(self, query: Callable[[Tables], T], *, stale: bool = True) -> Deferred[T]:
         """Run a query within the request timeout."""
         reading = self._store.read(query, stale=stale)
-        return with_timeout(self._clock, self._request_timeout, reading, read_timed_out)
+        return with_timeout(
+            self._deadline_clock, self._request_timeout, reading, read_timed_out
+        )
 
 
 STALE_EVENTS_MAX = 2

@@ -20,10 +20,10 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from twisted.internet.defer import Deferred
-    from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
+    from cartnet.base.environment import Environment
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Sink
@@ -69,13 +69,13 @@ class CartFeed(StoreFeed[_CartSubscription]):
     def __init__(
         self,
         store: Store,
-        clock: IReactorTime,
+        environment: Environment,
         request_timeout: float,
         logger: Logger,
         on_fatal_error: Callable[[Failure], None],
         checkout_arguments: Callable[[int], tuple[str, ...]],
     ) -> None:
-        super().__init__(store, clock, request_timeout, logger, on_fatal_error)
+        super().__init__(store, environment, request_timeout, logger, on_fatal_error)
         self._arguments_at = checkout_arguments
         self._checkout_arguments: tuple[str, ...] = ()
 

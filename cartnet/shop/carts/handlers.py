@@ -62,7 +62,7 @@ class CartHandlers(Listener):
         self._checkout_arguments = checkout_arguments
         self._feed = CartFeed(
             dispatcher.store,
-            dispatcher.environment.real_clock,
+            dispatcher.environment,
             dispatcher.request_timeout,
             dispatcher.logger,
             dispatcher.on_fatal_error,

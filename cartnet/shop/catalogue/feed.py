@@ -18,10 +18,11 @@ from cartnet.shop.catalogue.rules import changes
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
+    from twisted.internet.interfaces import IDelayedCall
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
+    from cartnet.base.environment import Environment
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Sink
@@ -87,14 +88,14 @@ class CatalogueFeed(StoreFeed[_CatalogueSubscription]):
     def __init__(
         self,
         store: Store,
-        clock: IReactorTime,
+        environment: Environment,
         request_timeout: float,
         logger: Logger,
         on_fatal_error: Callable[[Failure], None],
         *,
         hidden: bool = True,
     ) -> None:
-        super().__init__(store, clock, request_timeout, logger, on_fatal_error)
+        super().__init__(store, environment, request_timeout, logger, on_fatal_error)
         self._hidden = hidden
         # The changes since each revision, cached until the next entry is applied.
         self._deltas: dict[int | None, _Delta] = {}

@@ -84,7 +84,7 @@ class CatalogueHandlers(Listener):
         self._feeds = {
             hidden: CatalogueFeed(
                 dispatcher.store,
-                self._real_clock,
+                dispatcher.environment,
                 dispatcher.request_timeout,
                 dispatcher.logger,
                 dispatcher.on_fatal_error,

@@ -33,10 +33,10 @@ FORGET_SECONDS: Final = 4 * 3600.0
 
 FLOOD_CHECKOUTS: Final = 100
 """A client address with more checkouts than this in flight is flooding the shop, and
-has caused its own timeouts. Its failures do not count until all have been answered.
+has caused its own timeouts. Its checkouts that overlap with the flood do not count.
 """
 
-_FAULTS: Final = frozenset({"unavailable", "timeout", "internal"})
+_FAULTS: Final = frozenset({"unavailable", "overloaded", "timeout", "internal"})
 
 
 @dataclass
@@ -54,10 +54,13 @@ class _Streak:
 
 @dataclass
 class _Client:
-    """The checkouts that one client address has in flight."""
+    """The checkouts that one client address has in flight.
+
+    :ivar excess: The number of checkouts that have arrived during a flood.
+    """
 
     in_flight: int = 0
-    is_flooding: bool = False
+    excess: int = 0
 
 
 class CheckoutFailures:
@@ -80,12 +83,14 @@ class CheckoutFailures:
             address = context.caller.address
             client = self._clients.setdefault(address, _Client())
             client.in_flight += 1
-            client.is_flooding |= client.in_flight > FLOOD_CHECKOUTS
+            earlier_excess = client.excess
+            if client.in_flight > FLOOD_CHECKOUTS:
+                client.excess += 1
             try:
                 order = await route(context)
             except Exception as error:
                 # Anyone can make up a session token that names another shard.
-                if shard in shards and not client.is_flooding:
+                if shard in shards and client.excess == earlier_excess:
                     self._record_error(shard, error)
                 raise
             finally:

@@ -41,7 +41,7 @@ class OffsetHandlers(Listener):
         self._register_subscribers = register_subscribers
         self._feed = OffsetFeed(
             dispatcher.store,
-            dispatcher.environment.real_clock,
+            dispatcher.environment,
             dispatcher.request_timeout,
             dispatcher.logger,
             dispatcher.on_fatal_error,

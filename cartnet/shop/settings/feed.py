@@ -53,7 +53,7 @@ class SettingsFeed(StoreFeed[_SettingsSubscription]):
     def __init__(self, dispatcher: Dispatcher, pickup_rates: PickupRatesQuery) -> None:
         super().__init__(
             dispatcher.store,
-            dispatcher.environment.real_clock,
+            dispatcher.environment,
             dispatcher.request_timeout,
             dispatcher.logger,
             dispatcher.on_fatal_error,

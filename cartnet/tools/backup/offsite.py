@@ -86,7 +86,8 @@ class Download:
         return (
             f"Warning: The backup has a gap from {start} to {end}. Any writes in that"
             f" gap{limit} are missing too. To get the next moment that can be reached,"
-            f" restore {shop} with --until {end} instead."
+            f" restore {shop} with --until {end} instead. That includes every write in"
+            " the gap."
         )
 
 

@@ -49,6 +49,7 @@ from cartnet.shop.payments.tables import UnmatchedPaymentRow
 from cartnet.shop.refunds.history import credit_of
 from cartnet.shop.refunds.rules import cancels_by_refund
 from cartnet.shop.refunds.tables import RefundRow
+from cartnet.shop.restores import rules as reviews
 from cartnet.shop.sessions.users import OPERATOR
 from cartnet.tools.backup import allocations
 
@@ -272,6 +273,8 @@ def rebuild_counters(shop: ShopCopy) -> None:
         if placed > shard_row.events:
             objects.put(replace(shard_row, events=placed))
     (number,) = inventory.column("SELECT COALESCE(MAX(number), 0) FROM takings")
+    if (review := reviews.latest(objects)) and review.next_number:
+        number = max(number, review.next_number - 1)  # Lost orders may have had those.
     counts = objects.get(InventoryCountersRow, 1) or InventoryCountersRow()
     if number > counts.numbers:
         objects.put(replace(counts, numbers=number))

@@ -9,7 +9,9 @@ from cartnet.base.limits import ORDER_NUMBERS_SKIPPED_MIN
 from cartnet.config.shop import Terms
 from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.order_numbers.machine import SetNextOrderNumber
+from cartnet.shop.orders.tables import InventoryCountersRow
 from cartnet.tools.backup.database import read_database
+from cartnet.tools.backup.pending_orders import rebuild_counters
 from cartnet.tools.backup.working_copy import ShopCopy
 from tests.postgres.server import Server
 from tests.postgres.server_pair import ServerPairTestCase, sell
@@ -122,6 +124,32 @@ class MoveTests(ServerPairTestCase):
         self.move()
 
         self.assertGreater((await sell(shop)).order.number, int(skipped))
+
+    async def test_a_gap_that_an_earlier_release_has_lost_is_no_move(self) -> None:
+        """A copy to replicas and back used to forget the skipped numbers."""
+        shop = await self.shop()
+        self.dump()
+        self.restore_dump()
+        await shop.new_customer()
+        self.first.sql("SELECT setval('it.order_number', 7)", "shop")
+        review = self.first.sql("SELECT * FROM it.restore_review", "shop")
+
+        self.assertEqual((await sell(shop)).order.number, 8)
+        self.assertEqual(self.first.sql("TABLE it.restore_review", "shop"), review)
+
+    async def test_a_copy_keeps_the_numbers_that_a_restore_skipped(self) -> None:
+        shop = await self.shop()
+        self.dump()
+        self.restore_dump()
+        await shop.new_customer()
+        engine = self.second_engine.replace(str(self.second.port), str(self.first.port))
+
+        with ShopCopy(TOPOLOGY, self.second.folder) as copy:
+            read_database(engine, quiet, copy)
+            rebuild_counters(copy)
+            counters = copy.inventory.objects.get(InventoryCountersRow, 1)
+
+        self.assertEqual((await sell(shop)).order.number, counters.numbers + 1)
 
     async def test_ids_rise_although_the_old_clock_was_ahead(self) -> None:
         shop = await self.open_shop()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from types import SimpleNamespace
 
 import psycopg
 import pytest
@@ -13,8 +14,9 @@ from twisted.trial.unittest import TestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import Terms
-from cartnet.postgres import search_index
+from cartnet.postgres import pictures, search_index
 from cartnet.postgres.connection import DatabaseLost
+from cartnet.postgres.pictures import DatabasePictureStore
 from cartnet.postgres.search_index import DatabaseIndex
 from cartnet.postgres.transaction import BEGIN_WRITE, Transaction, configure
 from tests.postgres.shop import DatabaseShop
@@ -81,6 +83,32 @@ class StallTests(TestCase):
             await shop.new_customer()
 
         self.assertEqual(refusal.exception.code, "unavailable")
+
+    async def test_second_wait_is_short_behind_a_pooler_too(self):
+        shop = await self.open_shop()
+
+        async def read_limit(connection):
+            connection.pooled = True
+            return await Transaction(BEGIN_WRITE, has_waited=True).run(
+                connection, lambda each: each.rows(each.queue(b"SHOW lock_timeout"))
+            )
+
+        self.assertEqual(await shop.pool.run(read_limit, writes=True), [("800ms",)])
+
+    async def test_upload_of_a_picture_is_repeated_after_a_stall(self):
+        shop, stalls = await self.open_shop(), [self.stall_until_rolled_back]
+        store = DatabasePictureStore(shop.pool, SimpleNamespace(clock=Clock()))
+
+        def chunks(data):
+            yield 0, data
+            if stalls:
+                stalls.pop()()
+            yield len(data), b"end"
+
+        self.patch(pictures, "_chunks", chunks)
+        await store.put("a.jpg", b"start")
+
+        self.assertTrue(await store.has("a.jpg"))
 
     async def search_with(self, stall, clock):
         """Run a search that stalls once, between two queries."""

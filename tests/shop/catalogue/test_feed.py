@@ -21,7 +21,7 @@ from cartnet.shop.catalogue.commands import PutItem, RemoveItem, SetStock
 from cartnet.shop.catalogue.feed import CatalogueFeed
 from cartnet.shop.catalogue.rules import items
 from tests import examples
-from tests.shop.memory import MemoryGroup, quiet
+from tests.shop.memory import MemoryGroup, memory_seams, quiet
 
 if TYPE_CHECKING:
     from twisted.python.failure import Failure
@@ -83,9 +83,9 @@ class InventoryFixture:
         self.broken: list[Failure] = []
         self.feeds: dict[str, CatalogueFeed] = {}
         for name, log in self.group.members.items():
-            clock = cast(Any, self.clock)
+            environment = memory_seams(self.clock, bytes)
             feed = CatalogueFeed(
-                log, clock, REQUEST_TIMEOUT, quiet(), self.broken.append
+                log, environment, REQUEST_TIMEOUT, quiet(), self.broken.append
             )
             self.feeds[name] = feed
             log.calls.append(cast("RequestHandler", _Calls(feed)))

@@ -18,7 +18,7 @@ EMPTY = ApiError("empty_cart", "the cart is empty")
 TEXT = (
     'Checkouts keep failing on shard s1, most recently with the error "it is locked".'
 )
-FAULTS = ["unavailable", "timeout", "internal"]
+FAULTS = ["unavailable", "overloaded", "timeout", "internal"]
 
 
 class Shop:
@@ -138,6 +138,17 @@ def test_flood_that_times_out_is_no_problem_and_hides_none(shop):
     for _ in range(21):
         shop.time_out_together(["10.0.0.1"] * 101 + ["10.0.0.2"])
     assert shop.wait(0) == TEXT
+
+
+def test_past_flood_hides_nothing_although_its_address_is_never_idle(shop):
+    waiting = Deferred()
+    shop.begin(waiting)
+    shop.time_out_together(["10.0.0.1"] * 101)
+
+    shop.repeat(LOCKED, 61)
+
+    assert shop.wait(0) == TEXT
+    waiting.callback("an order")
 
 
 @pytest.mark.parametrize(
