@@ -28,8 +28,8 @@ pytest_plugins = [
     "tests.tiers",
 ]
 
-GC_THRESHOLD_OBJECTS = 20_000
-"""As in a real process. With the default, collections take a twentieth of the time."""
+GC_THRESHOLD_OBJECTS = 200_000
+"""Few objects outlive this many allocations, so collections have little to scan."""
 
 
 @pytest.hookimpl(wrapper=True)
@@ -90,21 +90,26 @@ def _environment() -> None:
 
 
 @pytest.fixture(scope="session", autouse=True)
-def _url_builders() -> Iterator[None]:
-    """Reuse the code that Werkzeug generates to build each route's URL.
+def _compiled_routes() -> Iterator[None]:
+    """Let Werkzeug compile each route once, instead of for each test's web server.
 
-    Generating it takes longer than most HTTP tests. Matching a route does not use it.
+    Compiling all routes takes longer than most HTTP tests.
     """
-    generate, known = Rule._compile_builder, {}
+    compile_, known = Rule.compile, {}
 
-    def generate_once(rule: Rule, append_unknown: bool = True) -> Any:
-        key = rule.rule, append_unknown
-        if key not in known:
-            known[key] = generate(rule, append_unknown)
-        return known[key]
+    def compile_once(rule: Rule) -> None:
+        if rule.rule not in known:
+            before = dict(vars(rule))
+            compile_(rule)
+            known[rule.rule] = {
+                name: value
+                for name, value in vars(rule).items()
+                if name == "arguments" or value is not before.get(name)
+            }
+        vars(rule).update(known[rule.rule])
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(Rule, "_compile_builder", generate_once)
+        patch.setattr(Rule, "compile", compile_once)
         yield
 
 
