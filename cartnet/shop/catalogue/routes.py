@@ -246,9 +246,9 @@ class CatalogueRoutes:
             by = (await self._require_right(context)).user
         except ApiError as error:
             if error.code == "forbidden":
-                message = (
-                    f"changing items requires the staff right '{context.call.right}'"
-                )
+                verb = "listing" if context.call.is_read else "changing"
+                right = context.call.right
+                message = f"{verb} items requires the staff right '{right}'"
                 raise ApiError("forbidden", message) from None
             raise
         return await self._forwarder.forward_as_staff(context, inventory, by)
