@@ -38,7 +38,7 @@ class SteppedMerger:
 
     def __init__(self, shop: DatabaseShop) -> None:
         self._shop, self._clock = shop, Clock()
-        environment: Any = SimpleNamespace(clock=self._clock)
+        environment: Any = SimpleNamespace(clock=self._clock, real_clock=self._clock)
         self._merger = ImportMerger(
             Dispatcher(shop.groups["it"], environment, 3_600, Logger(), print)
         )
