@@ -111,6 +111,12 @@ _EXPIRY_NOTE: Final = "not paid in time"
 The text is part of the replicated state, so it must never change.
 """
 
+_REFUSED_SINCE: Final = {
+    "exchange": versions.OPEN_EXCHANGES,
+    "goods_refunded": versions.HOLD_LISTS,
+}
+"""The holds that ``ShipOrder`` passes in earlier versions, whose logs must replay."""
+
 
 def mark(
     tables: Tables, now: int, order: OrderRow, command: MarkOrder
@@ -145,21 +151,26 @@ def _check_not_blocked(tables: Tables, order: OrderRow) -> CommandRejected | Non
 
 def _check_not_held(tables: Tables, order: OrderRow) -> CommandRejected | None:
     """Return the rejection for the first hold that a program cannot pass, if any."""
-    kinds = [hold.kind for hold in find_obstacles(tables, order)]
-    version = group.version(tables)
-    if "refunded" in kinds:
-        view = orders.to_response(tables, order)
-        # Stored rejections must not change, and earlier versions knew this hold only
-        # for an order that is wholly paid back, and as a problem of an exchange.
-        if not is_paid_back(order.total or 0, view.refunds):
-            is_exchange = view.staff_entry and view.staff_entry.returned
-            if is_exchange and not view.unrefunded_units():
-                kinds[kinds.index("refunded")] = "exchange"
-            elif not versions.HOLD_LISTS.is_available(version):
-                kinds.remove("refunded")
-    if not versions.OPEN_EXCHANGES.is_available(version):
-        kinds = [kind for kind in kinds if kind != "exchange"]
-    return _refuse(kinds[0], order) if kinds else None
+    for hold in find_obstacles(tables, order):
+        kind = _classify_refund(tables, order) if hold.kind == "refunded" else hold.kind
+        since = _REFUSED_SINCE.get(kind)
+        if since is None or since.is_available(group.version(tables)):
+            return _refuse(kind, order)
+    return None
+
+
+def _classify_refund(tables: Tables, order: OrderRow) -> str:
+    """Return the case of the hold ``refunded`` that applies to an order.
+
+    Each case began to be refused in a different format version.
+    """
+    view = orders.to_response(tables, order)
+    if is_paid_back(order.total or 0, view.refunds):
+        return "paid_back"
+    is_exchange = view.staff_entry and view.staff_entry.returned
+    if is_exchange and not view.unrefunded_units():
+        return "exchange"
+    return "goods_refunded"
 
 
 def _refuse(kind: str, order: OrderRow) -> CommandRejected:
