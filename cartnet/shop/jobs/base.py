@@ -54,6 +54,7 @@ class Job(ABC):
         self._request_timeout = context.timeout
         self._logger = context.logger
         self._loops: list[Deferred[None]] = []
+        self._last_problems: dict[str, str] = {}
 
     @abstractmethod
     async def run(self) -> None:
@@ -74,6 +75,26 @@ class Job(ABC):
         loop = Deferred.fromCoroutine(work)
         self._loops.append(loop)
         loop.addErrback(self._on_failure)
+
+    async def send(self, group: Client, call: BoundCall[T]) -> T:
+        """Send a call that is safe to repeat, and retry for one request timeout."""
+        return await send(group.call, call, resend=True, deadline=self._deadline())
+
+    def _deadline(self) -> float:
+        return self._clock.seconds() + self._request_timeout
+
+    def _report(self, shard: str, error: Exception) -> None:
+        """Log why the job's work for a shard has failed, once for each cause."""
+        if self._last_problems.get(shard) == str(error):
+            return
+        self._last_problems[shard] = str(error)
+        task = f"{self.action} of shard {shard}"
+        if not isinstance(error, ApiError):
+            self._logger.failure("cannot {task}", task=task)
+        elif is_response(error):  # A group without a leader is reported elsewhere.
+            self._logger.warn(
+                "cannot {task} for now: {why}", task=task, why=error.message
+            )
 
     def _on_failure(self, failure: Failure) -> None:
         if not failure.check(CancelledError):
@@ -106,11 +127,6 @@ class ShardJob(Job):
     async def prepare(self) -> None:
         """Set the job up before it polls any shard. This is retried if it fails."""
 
-    async def send(self, group: Client, call: BoundCall[T]) -> T:
-        """Send a call that is safe to repeat, and retry for one request timeout."""
-        deadline = self._clock.seconds() + self._request_timeout
-        return await send(group.call, call, resend=True, deadline=deadline)
-
     @override
     async def run(self) -> None:
         await self._prepare_until_done()
@@ -135,25 +151,13 @@ class ShardJob(Job):
             await pause(self._clock, POLL_SECONDS)
 
     async def _poll(self, name: str) -> None:
-        last_problem = None
         while True:
             shard, has_more = self._shards.get(name), False  # None while it is lost.
             try:
                 has_more = shard is not None and await self.serve(shard)
-                last_problem = None
+                self._last_problems.pop(name, None)
             except CancelledError:
                 raise
             except Exception as error:
-                if str(error) != last_problem:
-                    self._report(name, error)
-                last_problem = str(error)
+                self._report(name, error)
             await pause(self._clock, 0 if has_more else POLL_SECONDS)
-
-    def _report(self, shard: str, error: Exception) -> None:
-        task = f"{self.action} of shard {shard}"
-        if not isinstance(error, ApiError):
-            self._logger.failure("cannot {task}", task=task)
-        elif is_response(error):  # A group without a leader is reported elsewhere.
-            self._logger.warn(
-                "cannot {task} for now: {why}", task=task, why=error.message
-            )

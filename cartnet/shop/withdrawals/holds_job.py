@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from twisted.internet.defer import CancelledError
@@ -10,14 +9,14 @@ from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
-from cartnet.shop.api.sender import send
 from cartnet.shop.jobs.base import Job
 from cartnet.shop.orders.holds.calls import LIST_MARKS, SYNC_HOLDS
 from cartnet.shop.withdrawals.calls import LIST_NAMED_ORDERS
 
 if TYPE_CHECKING:
+    from collections.abc import Awaitable
+
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.orders.holds.marks import Withdrawal
 
 PASS_SECONDS: Final = 5.0
@@ -51,58 +50,67 @@ class HoldsJob(Job):
                 self._logger.failure("cannot {task}", task=self.action)
 
     async def run_pass(self) -> None:
-        shards = await self._shards.all(self._deadline())
-        answers = await gather(map(self._list_named_orders, shards))
+        await self._shards.all(self._deadline())  # Discovers new shards.
+        shards = dict(self._shards)
+        answers = await gather(
+            self._attempt(name, self._list_named_orders(shard))
+            for name, shard in shards.items()
+        )
         named: dict[str, bool] = {}
         for answer in answers:
             for order, is_verified in (answer or {}).items():
                 named[order] = is_verified or named.get(order, False)
         is_complete = None not in answers
-        await gather(self._mend(shard, named, is_complete) for shard in shards)
+        counts = await gather(
+            self._attempt(name, self._mend(shard, named, is_complete))
+            for name, shard in shards.items()
+        )
+        if is_complete and None not in counts:
+            self._last_problems.clear()
 
-    async def _list_named_orders(self, shard: Client) -> dict[str, bool] | None:
-        """Return whether each named order has a verified statement, or else None."""
+    async def _attempt(self, shard: str, work: Awaitable[T]) -> T | None:
+        """Return the result of some work on a shard, or None if the shard fails."""
         try:
-            page = await self._send(shard, LIST_NAMED_ORDERS())
-            named = page.orders
-            while page.next is not None:
-                page = await self._send(shard, LIST_NAMED_ORDERS(after=page.next))
-                named |= page.orders
-        except ApiError:
+            return await work
+        except ApiError as error:
+            if not error.needs_upgrade:
+                self._report(shard, error)
             return None
+
+    async def _list_named_orders(self, shard: Client) -> dict[str, bool]:
+        """Return whether each order that a statement names has a verified one."""
+        page = await self.send(shard, LIST_NAMED_ORDERS())
+        named = page.orders
+        while page.next is not None:
+            page = await self.send(shard, LIST_NAMED_ORDERS(after=page.next))
+            named |= page.orders
         return named
 
     async def _mend(
         self, shard: Client, named: dict[str, bool], is_complete: bool
-    ) -> None:
-        """Mend one shard's marks, or leave them to a later pass if it is down.
+    ) -> int:
+        """Mend one shard's marks, and return how many of them were wrong.
 
         :param is_complete: Whether every shard has listed its statements.
         """
-        with suppress(ApiError):
-            page = await self._send(shard, LIST_MARKS())
-            marks = page.withdrawals
-            while page.next is not None:
-                page = await self._send(shard, LIST_MARKS(after=page.next))
-                marks |= page.withdrawals
-            own = {o: v for o, v in named.items() if o.startswith(f"{page.group_id}-")}
-            if not is_complete:  # A mark's statement may be on the silent shard.
-                for order, mark in marks.items():
-                    own[order] = own.get(order, False) or mark != "unverified"
-            wanted = {order: self._to_mark(each) for order, each in own.items()}
-            changed = [o for o in wanted | marks if wanted.get(o) != marks.get(o)]
-            # Verified statements come first, so that a stranger's cannot delay them.
-            changed.sort(key=lambda order: not own.get(order))
-            for order in dict.fromkeys([*page.unannounced, *changed]):
-                await self._send(shard, SYNC_HOLDS(order, wanted.get(order)))
+        page = await self.send(shard, LIST_MARKS())
+        marks = page.withdrawals
+        while page.next is not None:
+            page = await self.send(shard, LIST_MARKS(after=page.next))
+            marks |= page.withdrawals
+        own = {o: v for o, v in named.items() if o.startswith(f"{page.group_id}-")}
+        if not is_complete:  # A mark's statement may be on the silent shard.
+            for order, mark in marks.items():
+                own[order] = own.get(order, False) or mark != "unverified"
+        wanted = {order: self._to_mark(each) for order, each in own.items()}
+        changed = [o for o in wanted | marks if wanted.get(o) != marks.get(o)]
+        # Verified statements come first, so that a stranger's cannot delay them.
+        changed.sort(key=lambda order: not own.get(order))
+        for order in dict.fromkeys([*page.unannounced, *changed]):
+            await self.send(shard, SYNC_HOLDS(order, wanted.get(order)))
+        return len(changed)
 
     def _to_mark(self, is_verified: bool) -> Withdrawal:
         if not is_verified:
             return "unverified"
         return "manual" if self._settings.current.withdrawal_holds else "verified"
-
-    async def _send(self, shard: Client, call: BoundCall[T]) -> T:
-        return await send(shard.call, call, resend=True, deadline=self._deadline())
-
-    def _deadline(self) -> float:
-        return self._clock.seconds() + self._request_timeout

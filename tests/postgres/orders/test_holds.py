@@ -13,10 +13,10 @@ from tests.postgres.whole_process import (
     is_reactor_idle,
     until,
 )
-from tests.shop.holds import crossing
+from tests.shop.holds import cases
 
 
-class DatabaseHoldsShop(crossing.HoldsShop):
+class DatabaseHoldsShop(cases.HoldsShop):
     """Uses the job that the process runs itself."""
 
     def __init__(self, process):
@@ -57,7 +57,7 @@ class HoldTests(DatabaseTestCase):
         await process.open()
         await shop.open()
 
-        for name in crossing.CASES:
-            await crossing.check_case(shop, name)
+        for name in cases.CASES:
+            await cases.check_case(shop, name)
 
         self.assertEqual([each for each in events if "log_failure" in each], [])

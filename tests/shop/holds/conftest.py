@@ -9,7 +9,7 @@ from twisted.internet.defer import Deferred
 
 from cartnet.shop.shards.clients import ShardClients
 from cartnet.shop.withdrawals.holds_job import HoldsJob
-from tests.shop.holds.crossing import HoldsShop
+from tests.shop.holds.cases import HoldsShop
 from tests.shop.market import Market
 
 
@@ -21,7 +21,8 @@ class MemoryHoldsShop(HoldsShop):
         self.market, self._keys = Market(**options), count()
         self.clients = dict(self.market.clients)
         shards = ShardClients(self.market.topology, self.clients)
-        self.job = HoldsJob(replace(self.market.job_context(), shards=shards))
+        self.log = []
+        self.job = HoldsJob(replace(self.market.job_context(self.log), shards=shards))
 
     async def ask(self, call, session, **args):
         return self.market.ask(call, session, key=f"k{next(self._keys)}", **args)

@@ -106,6 +106,18 @@ async def test_mark_outlasts_a_silent_shard_but_not_the_setting_or_a_loss(shop):
 
 
 @in_shop
+async def test_shard_that_refuses_is_logged_once(shop):
+    refusal = ApiError("internal", "the disk is full")
+    shop.clients["s2"] = SimpleNamespace(call=lambda *_, **__: fail(refusal))
+    await shop.run_job()
+    await shop.run_job()
+
+    assert [(event["task"], event["why"]) for event in shop.log] == [
+        ("mark the withdrawn orders of shard s2", "the disk is full")
+    ]
+
+
+@in_shop
 async def test_each_hold_of_an_exchange_has_its_own_events(shop):
     free = await shop.exchange(original := await shop.shipped())
     statement = await shop.withdraw(original)

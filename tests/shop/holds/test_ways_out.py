@@ -7,14 +7,14 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.orders.holds.kinds import KINDS, holds_of
 from cartnet.shop.orders.results import Order, ShippingHold
 from cartnet.web.files.shipment_orders import reason_not_to_ship
-from tests.shop.holds import crossing
+from tests.shop.holds import cases
 from tests.shop.holds.conftest import MemoryHoldsShop
 
 pytestmark = pytest.mark.standard
 
 
 def test_every_kind_has_a_case():
-    crossed = {result.holds.split(" ")[0] for _, result in crossing.CASES.values()}
+    crossed = {result.holds.split(" ")[0] for _, result in cases.CASES.values()}
 
     # The next test has the pending order, which no call can leave in that state.
     assert crossed - {""} | {"pending"} == {kind.name for kind in KINDS}
@@ -28,15 +28,15 @@ def test_pending_order_is_blocked():
 
 
 def test_every_case(shop):
-    for name in crossing.CASES:
-        shop.do(crossing.check_case(shop, name))
+    for name in cases.CASES:
+        shop.do(cases.check_case(shop, name))
 
 
 def test_most_severe_hold_comes_first_and_customers_see_none(shop):
     async def check():
         guest = (await shop.ask("create_guest", None))["session"]
         await shop.ask("add_to_cart", guest, item="vase", quantity=1)
-        order = await shop.ask("checkout", guest, **crossing.BUYER)
+        order = await shop.ask("checkout", guest, **cases.BUYER)
         await shop.withdraw(order["id"])
         await shop.staff("hold_order", order=order["id"])
         await shop.run_job()
@@ -84,10 +84,10 @@ def test_earlier_format_version_refuses_only_what_it_did():
 
     async def check():
         await shop.open()
-        whole = await crossing.refund(shop, lines=crossing.MUG, shipping=True)
+        whole = await cases.refund(shop, lines=cases.MUG, shipping=True)
         with pytest.raises(ApiError, match="must not be shipped"):
             await shop.ask("ship_order", shop.app, order=whole)
-        goods = await crossing.refund(shop, lines=crossing.MUG)
+        goods = await cases.refund(shop, lines=cases.MUG)
         assert "shipping_holds" not in await shop.get(goods)
         shipped = await shop.ask("ship_order", shop.app, order=goods)
         assert shipped["delivery"] == "shipped"

@@ -13,10 +13,10 @@ from tests.simulator.mutants.mutant import Replace, mutant
 
 @mutant("M520", "the job removes marks although a shard is silent")
 def _(replace: Replace) -> None:
-    async def list_named_orders(*args: Any) -> Any:
+    async def attempt(*args: Any) -> Any:
         return await original(*args) or {}
 
-    original = replace(HoldsJob, "_list_named_orders", list_named_orders)
+    original = replace(HoldsJob, "_attempt", attempt)
 
 
 @mutant("M521", "a mark does not cover its order's exchanges")
