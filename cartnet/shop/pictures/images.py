@@ -88,7 +88,7 @@ def make_thumbnail(data: bytes, width: int) -> Converted:
     ImageOps.exif_transpose(image, in_place=True)
     if extension != "jpg":
         extension, image = "webp", _to_rgb(image)
-    image.thumbnail((width, _WEBP_SIDE_MAX), Image.Resampling.LANCZOS)
+    image = _scale_to_fit(image, (min(width, image.width), _WEBP_SIDE_MAX))
     encoded = _encode(image, extension, THUMBNAIL_QUALITY)
     return Converted(metadata.strip(encoded, extension))
 
@@ -105,7 +105,7 @@ def make_mail_logo(data: bytes) -> Converted:
     if image.mode == "RGBA":
         # Remove transparent margins, whatever their colour.
         image = image.crop(image.getbbox(alpha_only=True))
-    image = ImageOps.contain(image, _MAIL_LOGO_SIZE, Image.Resampling.LANCZOS)
+    image = _scale_to_fit(image, _MAIL_LOGO_SIZE)
     if image.mode == "RGBA" and image.getchannel("A").getextrema() != (255, 255):
         image = ImageOps.expand(image, _MAIL_LOGO_MARGIN, fill=(0, 0, 0, 0))
         is_light = (
@@ -123,6 +123,13 @@ def make_mail_picture(data: bytes) -> Converted:
     plate = Image.new("RGB", image.size, "white")
     plate.paste(image, mask=image.convert("RGBA"))
     return Converted(_encode(plate, "jpg", THUMBNAIL_QUALITY))
+
+
+def _scale_to_fit(image: Image.Image, box: tuple[int, int]) -> Image.Image:
+    """Scale a picture to fit a box. Pillow's own functions can round a side to zero."""
+    scale = min(box[0] / image.width, box[1] / image.height)
+    width, height = (max(1, round(side * scale)) for side in image.size)
+    return image.resize((width, height), Image.Resampling.LANCZOS, reducing_gap=2.0)
 
 
 def _decode_for_mail(data: bytes, size: tuple[int, int]) -> Image.Image:

@@ -17,7 +17,7 @@ from twisted.internet.task import Clock
 from cartnet.base.worker_process import IDLE_SECONDS
 from cartnet.shop.pictures import metadata
 from cartnet.shop.pictures.image_process import Converted, ImageProcess, RefusedPicture
-from cartnet.shop.pictures.images import make_thumbnail, prepare_upload
+from cartnet.shop.pictures.images import make_mail_logo, make_thumbnail, prepare_upload
 from cartnet.shop.pictures.names import extension_of
 from tests.shop.memory import counting_bytes, memory_seams
 from tests.shop.pictures.photos import (
@@ -131,6 +131,12 @@ def test_thumbnail_size(kind: str, mode: str, size: tuple[int, int]) -> None:
 
     assert thumbnail.size == (160, max(1, size[1] * 160 // size[0]))
     assert thumbnail.has_transparency_data == mode.endswith("A")
+
+
+def test_thin_logo_keeps_a_row_of_pixels() -> None:
+    data = encode(Image.new("RGB", (2000, 2)), "PNG")
+
+    assert decode(make_mail_logo(data).data).height == 1
 
 
 def test_damaged_files() -> None:
