@@ -327,5 +327,8 @@ OPEN_EXCHANGES: Final = Capability(V12)
 HOLD_LISTS: Final = Capability(V13)
 """Orders list their holds, and programs cannot ship refunded or withdrawn goods."""
 
+CLOSING: Final = Capability(V13)
+"""A shop can be closed, and a checkout can bring the secret of a trial link."""
+
 SETTLED_ORDERS: Final = Capability(V13)
 """An order's own row records its payment on delivery, so an index can omit it."""

@@ -2,9 +2,9 @@
 
 Each command declares its locks; see :mod:`cartnet.shop.machines.locks`. The invoice
 counters are locked first, then accounts and API tokens, the terms of sale, the
-catalogue, a discount code, and items sorted by id. The other counters come last: a
-shard's event numbers, the catalogue's revision and the last feed offset. Order changes
-avoid these three counters if they can (:mod:`cartnet.postgres.backlog`).
+catalogue, the trial link, a discount code, and items sorted by id. The other counters
+come last: a shard's event numbers, the catalogue's revision and the last feed offset.
+Order changes avoid these three counters if they can (:mod:`cartnet.postgres.backlog`).
 """
 
 from __future__ import annotations
@@ -30,6 +30,7 @@ from cartnet.shop.catalogue.tables import (
 )
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.checkout.tables import AllocationRow, PartialRestockRow, RestockRow
+from cartnet.shop.closing.machine import TrialLinkRow
 from cartnet.shop.discounts.tables import DiscountRow
 from cartnet.shop.documents import rules as documents
 from cartnet.shop.documents.tables import BooksRow, DocumentRow
@@ -216,6 +217,8 @@ def lock_for_checkout(inventory: TransactionObjects, begun: CheckoutBegun) -> No
     if not versions.BOOKS.is_available(group.first_version(inventory)):
         kinds.append(BooksRow)
     fetches = [inventory.queue_get(kind, 1) for kind in kinds]
+    if begun.choice is not None and begun.choice.trial is not None:
+        fetches.append(inventory.queue_get(TrialLinkRow, 1, lock=True))
     code = None if begun.choice is None else begun.choice.discount_code
     _lock_code_and_items(inventory, code, [line.item for line in begun.lines])
     for fetch in fetches:

@@ -38,6 +38,7 @@ Buying::
 
     carts/          shopping carts
     checkout/       stock allocation and the checkout saga
+    closing/        a closed shop, and its trial orders
     orders/         orders, fulfilment and order events
     payments/       card payments, and payments that match no order
     refunds/        partial refunds

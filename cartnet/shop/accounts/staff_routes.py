@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import base64
-import hmac
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
@@ -15,8 +14,9 @@ from cartnet.shop.accounts.apps.calls import CREATE_APP_KEY, CreateAppKeyArgs, N
 from cartnet.shop.accounts.apps.keys import derive_key, derive_token
 from cartnet.shop.accounts.results import NewToken
 from cartnet.shop.accounts.usernames import canonical_username
+from cartnet.shop.api.new_secret import new_secret
 from cartnet.shop.api.sender import send
-from cartnet.shop.sessions.tokens import TOKEN_BYTES, hash_token
+from cartnet.shop.sessions.tokens import hash_token
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Environment
@@ -71,7 +71,8 @@ class StaffRoutes:
     ) -> NewToken:
         """Create an API token, and send only its hash to the inventory group."""
         group = self._forwarder.require_inventory_session(context.request)
-        encoded = base64.urlsafe_b64encode(self._new_secret(context)).decode()
+        secret = new_secret(context, self._token_bytes)
+        encoded = base64.urlsafe_b64encode(secret).decode()
         token = f"{group.group.name}.{encoded.rstrip('=')}"
         args = {**msgspec.to_builtins(context.args), "token": hash_token(token)}
         await self._forwarder.forward(context, group, args, write=True)
@@ -82,21 +83,13 @@ class StaffRoutes:
     ) -> NewAppKey:
         """Create an app key. Its secret is never sent to the inventory group."""
         group = self._forwarder.require_inventory_session(context.request)
-        key, secret, salt = derive_key(self._new_secret(context))
+        key, secret, salt = derive_key(new_secret(context, self._token_bytes))
         token = hash_token(derive_token(group.group.name, salt, secret))
         args = msgspec.structs.replace(
             context.args, token=token, app_key=hash_token(key), salt=salt
         )
         await self._forwarder.forward(context, group, args, write=True)
         return NewAppKey(args.name, key, secret)
-
-    def _new_secret(self, context: RequestContext) -> bytes:
-        """Generate a secret. A retry with an idempotency key gets the same one."""
-        request = context.request
-        if request.key is None:
-            return self._token_bytes(TOKEN_BYTES)
-        message = msgspec.json.encode((request.key, context.args))
-        return hmac.digest(str(request.session).encode(), message, "sha256")
 
 
 async def _revoke_resets(shard: Client, username: str, deadline: float) -> None:

@@ -15,6 +15,7 @@ Read in this order::
     errors.py             the errors that several features raise
     admin_commands.py     the commands of the admin line
     request_context.py    a decoded request with its caller and deadline
+    new_secret.py         generates the secret that a call returns
     dispatcher.py         passes a request to its handler
     leader_tasks.py       background tasks of a group's leader
     audit.py              writes calls to the audit log

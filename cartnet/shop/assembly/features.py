@@ -44,6 +44,9 @@ from cartnet.shop.checkout import calls as checkout_calls
 from cartnet.shop.checkout import machine as checkout_machine
 from cartnet.shop.checkout.handlers import AllocationHandlers, CheckoutHandlers
 from cartnet.shop.checkout.routes import CheckoutRoutes
+from cartnet.shop.closing import calls as closing_calls
+from cartnet.shop.closing import machine as closing_machine
+from cartnet.shop.closing.routes import ClosingRoutes
 from cartnet.shop.customers import calls as customers_calls
 from cartnet.shop.customers import machine as customers_machine
 from cartnet.shop.customers.guest_handlers import GuestHandlers
@@ -346,6 +349,12 @@ FEATURES: Final = (
             r.routes, r.payments, r.stripe, r.settings, r.environment.clock
         ),
         outside_jobs=[make_stripe_job],
+    ),
+    Feature(
+        "settings",
+        closing_calls.CALLS,
+        inventory=closing_machine.INVENTORY,
+        in_router=lambda r: ClosingRoutes(r.routes, r.settings, r.environment),
     ),
     Feature("orders", refunds_calls.CALLS, shard=refunds_machine.SHARD),
     Feature(

@@ -35,6 +35,7 @@ from cartnet.shop.checkout.tables import (
     RejectedAllocationRow,
     ShardProgressRow,
 )
+from cartnet.shop.closing import machine as closing
 from cartnet.shop.discounts import once
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.tables import CodeUseRow
@@ -128,6 +129,7 @@ def decide(
         if command.numbered:
             decision = replace(decision, number=_next_order_number(tables))
         _store_allocation(tables, command, decision)
+        closing.use_link(tables, command.choice or NO_CHOICE)
         catalogue.sell(
             tables, index, [(line.item, line.quantity) for line in command.lines]
         )
@@ -250,13 +252,15 @@ def _stored_decision(
 def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | Refusal:
     """Work out a new order's allocation or refusal, without changing anything.
 
-    Stock is checked first.
+    A closed shop refuses first, and then stock is checked.
     """
+    choice, saved = command.choice or NO_CHOICE, settings.saved(tables)
+    if saved and saved.closed and not closing.may_pass(tables, now, choice):
+        return Declined("shop_closed")
     found: list[tuple[ItemRow, int]] = []
     shortages: list[Shortage] = []
     present = view.get_many(tables, [line.item for line in command.lines])
     items = {item.item: item for item in present}
-    choice = command.choice or NO_CHOICE
     is_staff = choice.staff is not None
     is_handed_over = is_staff and choice.is_handed_over
     for line in command.lines:
@@ -283,7 +287,6 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
             for item, quantity in found
         ]
     )
-    saved = settings.saved(tables)
     terms = saved or order_prices.flat_settings(
         command.shipping, command.shipping_free_from, command.tax
     )

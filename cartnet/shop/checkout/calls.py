@@ -27,7 +27,7 @@ from cartnet.shop.api.field_types import (
     SingleLine,
     Total,
 )
-from cartnet.shop.api.marks import Advertised, Omittable, Trusted, marked_fields
+from cartnet.shop.api.marks import Advertised, Needs, Omittable, Trusted, marked_fields
 from cartnet.shop.checkout.commands import (
     RequestedLine,
 )
@@ -88,6 +88,7 @@ class CheckoutArgs(QuoteArgs, frozen=True):
         ``payment_minimum``, which comes with ``details.minimum``.
     :ivar billing_address: The address for the invoice. It does not affect tax.
     :ivar vat_id: The buyer's VAT ID for the invoice. It does not affect tax.
+    :ivar trial: The secret from ``create_trial_link``, for a shop that is closed.
     """
 
     expected_total: Total | None = None
@@ -96,6 +97,7 @@ class CheckoutArgs(QuoteArgs, frozen=True):
     payment_method: MethodId | None = None
     billing_address: AddressField | None = None
     vat_id: VatId | None = None
+    trial: Annotated[SingleLine, Needs(versions.V13, "trial")] | None = None
     client: Annotated[Trusted[Total], Omittable(versions.V9)] | None = None
 
     def __post_init__(self) -> None:
@@ -214,7 +216,8 @@ CHECKOUT: Final = Call(
     " shipping methods needs `address`, unless every method is a pickup. Personal"
     " texts are checked as in `add_to_cart`. The call fails with `too_large` if the"
     " customer would have too many unpaid units of an item. It also fails if the total"
-    " exceeds 2^53",
+    " exceeds 2^53. A closed shop answers `conflict` with the reason `shop_closed`."
+    " Once it has opened, use a new idempotency key",
     PlacedOrder,
     http="POST /checkout 201",
     errors=(

@@ -63,7 +63,8 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
         arguments = super().key_arguments()
         if self.contact is not None:
             arguments.append(sha256(self.contact.encode()).hexdigest())
-        return arguments if self.choice is None else [*arguments, self.choice]
+        choice = self.choice and self.choice.without_trial()
+        return arguments if choice is None else [*arguments, choice]
 
 
 class AllocatedLine(

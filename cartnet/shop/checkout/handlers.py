@@ -34,6 +34,7 @@ from cartnet.shop.orders.views import for_customer
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.quote import NO_CHOICE
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
+from cartnet.shop.sessions.tokens import hash_token
 from cartnet.shop.settings.shop_currency import ShopCurrency, fetch_versions
 from cartnet.shop.tax_table import lookup as tax_table
 
@@ -51,6 +52,7 @@ if TYPE_CHECKING:
     from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.checkout.saga import SagaOutcome
     from cartnet.shop.discounts.guess_limit import GuessLimit
+    from cartnet.shop.pricing.results import Choice
     from cartnet.shop.settings.cache import SettingsCache
 
 ANY_ITEM: Final = "A"
@@ -133,6 +135,8 @@ class CheckoutHandlers:
         recipient = contact_arguments.merge(contacts.NO_CONTACT, args, label_version)
         has_contact = args.contact is not None or recipient != contacts.NO_CONTACT
         choice = choice_from(args, args.payment_method)
+        if args.trial is not None:
+            choice = replace(choice, trial=hash_token(args.trial))
         command = BeginCheckout(
             session=session,
             key=context.request.key,
@@ -184,7 +188,7 @@ class CheckoutHandlers:
         if error is None and command.unpaid_max is None:
             error = await self._check_unpaid_limit(context)
         if error is None and command.choice is not None:
-            error = await self._check_inventory_version(context)
+            error = await self._check_inventory_version(context, command.choice)
         if not inventory_is_up or error is not None:
             # A retry gets its stored outcome, even if a new checkout would be rejected
             # now.
@@ -241,19 +245,21 @@ class CheckoutHandlers:
         return _check_contact(command.contact, settings.required_fields, version)
 
     async def _check_inventory_version(
-        self, context: RequestContext
+        self, context: RequestContext, choice: Choice
     ) -> ApiError | None:
         """Return an error if the inventory is too old for the customer's choices.
 
         Older format versions support no address, shipping method, discount code or
-        payment method.
+        payment method, or no trial link.
         """
-        if not versions.CHECKOUT_CHOICES.is_available(self._inventory_version):
+        needed = versions.CLOSING if choice.trial else versions.CHECKOUT_CHOICES
+        if not needed.is_available(self._inventory_version):
             found = await fetch_versions(self._inventory, context.deadline)
             self._inventory_version = found.current
-        if not versions.CHECKOUT_CHOICES.is_available(self._inventory_version):
-            return still_upgrading("the inventory", _OMIT_CHOICES)
-        return None
+        if needed.is_available(self._inventory_version):
+            return None
+        advice = "check out without trial" if choice.trial else _OMIT_CHOICES
+        return still_upgrading("the inventory", advice)
 
     async def _check_unpaid_limit(self, context: RequestContext) -> ApiError | None:
         """Before proposing a checkout, check the limit on units in unpaid orders.

@@ -40,6 +40,7 @@ Reason = (
     | Annotated[_RuleReason, Since(versions.V9)]
     | Annotated[_BuyerReason, Since(versions.V10)]
     | Annotated[Literal["discount_too_large", TextProblem], Since(versions.V11)]
+    | Annotated[Literal["shop_closed"], Since(versions.V13)]
 )
 
 _ERRORS: Final[dict[Reason, tuple[Code, str | None, str]]] = {
@@ -132,6 +133,7 @@ _ERRORS: Final[dict[Reason, tuple[Code, str | None, str]]] = {
         "The total is below the minimum for this payment method.",
     ),
     "total_too_large": ("too_large", None, "The total is too large for one order."),
+    "shop_closed": ("conflict", None, "This shop is closed and takes no orders now."),
     **{name: ("bad_request", "text", text) for name, text in PROBLEM_MESSAGES.items()},
 }
 """The error code, the argument at fault and the message for each reason.

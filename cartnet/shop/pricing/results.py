@@ -48,6 +48,7 @@ class Choice(
 
     :ivar staff_discount: Takes the place of the code's terms. The order still records
         ``discount_code``, and counts as a use of it, unless it has been removed.
+    :ivar trial: The SHA-256 of a trial link's secret.
     """
 
     country: str | None = None
@@ -57,6 +58,7 @@ class Choice(
     payment_method: str | None = None
     staff: Annotated[StaffChoice | None, Since(versions.V10)] = None
     staff_discount: Annotated[StaffDiscount | None, Since(versions.V11)] = None
+    trial: Annotated[str | None, Since(versions.V13)] = None
 
     @property
     def is_handed_over(self) -> bool:
@@ -66,6 +68,13 @@ class Choice(
     def applied_code(self) -> str | None:
         """The discount code whose terms are to be checked and applied."""
         return self.discount_code if self.staff_discount is None else None
+
+    def without_trial(self) -> Choice | None:
+        """Return the choices of a retry that omits the trial link, which is used up."""
+        if self.trial is None:
+            return self
+        rest = msgspec.structs.replace(self, trial=None)
+        return None if rest == Choice() else rest
 
 
 class Tax(msgspec.Struct, frozen=True, gc=False):

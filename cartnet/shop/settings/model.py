@@ -470,6 +470,9 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar mail_texts: Plain text to add to customers' emails about their orders. It
         follows cartnet's own sentences, and has no placeholders. A change replaces all
         the texts, and is reported to the owner, as a text could name a bank account.
+    :ivar closed: Whether the shop refuses customers' checkouts. They can still browse,
+        fill their carts, and see or pay their orders, and staff can enter orders.
+    :ivar announcement: One line of plain text at the top of every storefront page.
     """
 
     version: int = 0
@@ -553,6 +556,10 @@ class Settings(msgspec.Struct, frozen=True):
         MailTexts()
     )
     withdrawal_holds: Annotated[bool, Accepts(Flag), Since(versions.V13)] = False
+    closed: Annotated[bool, Accepts(Flag), Public(), Since(versions.V13)] = False
+    announcement: Annotated[
+        str | None, Accepts(SingleLine), Public(), Since(versions.V13)
+    ] = None
 
     @property
     def seller(self) -> Seller:

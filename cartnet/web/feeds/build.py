@@ -84,12 +84,16 @@ class FeedReport(msgspec.Struct):
 
 
 class Feed:
-    """One edition of the feed. Its file lasts until its last download has ended."""
+    """One edition of the feed. Its file lasts until its last download has ended.
+
+    :ivar is_closed: Whether it describes a closed shop.
+    """
 
     PATH: Final = "/feeds/google.xml"
 
     def __init__(self, shop: Settings, url: str) -> None:
         self.report = FeedReport(url + self.PATH, 0, shop.prices_include_tax, {})
+        self.is_closed = shop.closed
         self._shop = shop
         self._url = url
         self._file = TemporaryFile()  # noqa: SIM115 (the finaliser closes it)

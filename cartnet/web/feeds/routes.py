@@ -140,7 +140,8 @@ class FeedHandlers:
         async with self._lock:
             age_max = FEED_SECONDS if self._feed else FEED_RETRY_SECONDS
             is_due = self._real_clock.seconds() - self._built_at >= age_max
-            if is_due and not self._settings.is_loading:
+            is_wrong = self._feed is not None and self._feed.is_closed != shop.closed
+            if (is_due or is_wrong) and not self._settings.is_loading:
                 self._feed = None
                 try:
                     feed = Feed(shop, url.rstrip("/"))

@@ -30,6 +30,7 @@ from cartnet.shop.books.calls import FIRST_COUNT_MAX, PREFIX_CHARACTERS_MAX
 from cartnet.shop.catalogue.details import EXTRA_CATEGORIES_MAX, TEXT_CHARACTERS_MAX
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
 from cartnet.shop.catalogue.view import LOW_STOCK_MAX
+from cartnet.shop.closing.machine import TRIAL_SECONDS
 from cartnet.shop.discounts.calls import DISCOUNT_CODE_CHARACTERS_MAX
 from cartnet.shop.notifications.backlog import MAIL_BACKLOG_SECONDS
 from cartnet.shop.notifications.handlers import MAILS_LISTED_MAX
@@ -83,6 +84,7 @@ CONSTANTS: Final[dict[str, object]] = {
     "TOKEN_DAYS_MAX": field_types.TOKEN_DAYS_MAX,
     "TOKEN_NAME_CHARACTERS_MAX": field_types.TOKEN_NAME_CHARACTERS_MAX,
     "USERNAME_CHARACTERS_MAX": limits.USERNAME_CHARACTERS_MAX,
+    "TRIAL_SECONDS": TRIAL_SECONDS,
     # Contact details
     "ADDRESS_FIELD_CHARACTERS_MAX": ADDRESS_FIELD_CHARACTERS_MAX,
     "CONTACT_CHARACTERS_MAX": field_types.CONTACT_CHARACTERS_MAX,

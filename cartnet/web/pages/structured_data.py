@@ -142,13 +142,14 @@ def _offer(item: DisplayItem, shop: Settings, url: str) -> dict[str, Any]:
         text = format_amount(amount, shop.decimals)
         return _without_empty({"price": text, "priceCurrency": shop.currency})
 
+    is_available = item.stock and not shop.closed
     offer = {
         "@type": "Offer",
         "url": url,
         **price(item.price),
-        "availability": f"{_SCHEMA}/{'InStock' if item.stock else 'OutOfStock'}",
+        "availability": f"{_SCHEMA}/{'InStock' if is_available else 'OutOfStock'}",
     }
-    if item.stock and item.preorder_date:
+    if is_available and item.preorder_date:
         offer["availability"] = f"{_SCHEMA}/PreOrder"
         offer["availabilityStarts"] = item.preorder_date
     # Never a list: programs that read the pages of 0.7.0 expect one object. A struck

@@ -51,6 +51,8 @@ SETTINGS = {
     "iban": "DE02120300000000202051",
     "account_holder": "Lumen GmbH",
     "withdrawal": True,
+    "closed": True,
+    "announcement": "Back on Monday",
     "tax": "19",
     "filter_options": ("Size", "Colour"),
     "swatches": (Swatch("Red", "#cc0000"),),

@@ -65,6 +65,7 @@ OTHER_SETTINGS = {
     "swatches": [{"value": "Navy", "colour": "#000080"}],
     "mail_texts": {"confirmed": "Other"},
     "withdrawal_holds": True,
+    "closed": True,
     "social_links": [{"name": "Blog", "url": "https://blog.example"}],
     "vat_id": "FR12345678901",
     "invoice_at": "shipment",

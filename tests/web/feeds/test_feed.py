@@ -104,6 +104,28 @@ class FeedTests(PagesTestCase):
         problem = self.report().json["problems"]["preorder_date"]
         self.assertEqual(set(problem["examples"]), {"late", "far"})
 
+    def test_closed_shop_has_nothing_available(self):
+        def availabilities():
+            pages = [self.page(f"/items/{item}") for item in ("tea", "vase")]
+            offers = [page.structured_data["Product"]["offers"] for page in pages]
+            in_feed = [entry["g:availability"] for entry in self.feed().values()]
+            return in_feed, [offer["availability"].split("/")[-1] for offer in offers]
+
+        self.put("tea")
+        self.put("vase", preorder_date="2099-01-01")
+        as_usual = ["in_stock", "preorder"], ["InStock", "PreOrder"]
+        self.assertEqual(availabilities(), as_usual)
+
+        self.call("change_settings", expected_version=0, currency="EUR", closed=True)
+        self.console.clock.advance(1)
+        self.assertEqual(availabilities(), (["out_of_stock"] * 2, ["OutOfStock"] * 2))
+        self.assertNotIn("g:availability_date", self.feed()["vase"])
+        self.assertIn(b"The shop is closed", self.get("/items/tea"))
+
+        self.call("change_settings", expected_version=1, closed=False)
+        self.console.clock.advance(1)
+        self.assertEqual(availabilities(), as_usual)
+
     def test_unit_price_without_a_reduction(self):
         self.put("tea", net_content="0.375 l")
         offer = self.page("/items/tea").structured_data["Product"]["offers"]

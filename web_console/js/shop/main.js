@@ -12,6 +12,7 @@ import { readStored, writeStored } from "../lib/storage.js";
 import { toast } from "../lib/toast.js";
 import { Session } from "./accounts/session.js";
 import { loginView, openLoginDialog } from "./accounts/view_login.js";
+import { announcementBar } from "./announcement.js";
 import { statusBanner } from "./banner.js";
 import { Cart } from "./cart/cart.js";
 import { CartMerge } from "./cart/cart_merge.js";
@@ -25,7 +26,15 @@ import { lazyView } from "./lazy_view.js";
 import { markCurrentLinks } from "./menu.js";
 import { UnpaidOrder } from "./orders/unpaid_order.js";
 import { Pages } from "./pages.js";
-import { currentRoute, navigate, searchedText, startRouter, urlFor, withQuery } from "./router.js";
+import {
+  currentRoute,
+  navigate,
+  replaceUrl,
+  searchedText,
+  startRouter,
+  urlFor,
+  withQuery,
+} from "./router.js";
 import { replaceBrokenPictures } from "./server_page.js";
 import { ShopSettings } from "./settings.js";
 import { installShortcuts } from "./shortcuts.js";
@@ -233,6 +242,7 @@ async function show(isBack = false, before = null) {
   if (before !== null) positions.set(before, { y: scrollY, focused: document.activeElement });
   current?.leave?.();
   if (before !== null || search.value === "") search.value = searchedText();
+  takeTrialLink();
   const { path } = currentRoute();
   let next;
   if (path.length > 0) next = view(viewName(path));
@@ -254,6 +264,14 @@ async function show(isBack = false, before = null) {
   if (!isBack && document.activeElement === search) return; // The customer is already typing.
   if (next.page && next.element.contains(focused ?? null)) focused.focus({ preventScroll: true });
   else focusView();
+}
+
+/** Keep the secret of a trial link, and continue on the home page without it. */
+function takeTrialLink() {
+  const [first, secret] = currentRoute().path;
+  if (first !== "trial") return;
+  settings.trial = secret;
+  replaceUrl("/");
 }
 
 /** Show a page from the server in place of the current view, without navigating. */
@@ -416,6 +434,9 @@ function drawNavigation() {
 }
 
 checkout.subscribe(() => {
+  const isTrialOver =
+    checkout.state === "placed" || checkout.error?.details.reason === "shop_closed";
+  if (isTrialOver && settings.trial) settings.trial = undefined;
   if (checkout.state === "placed") writeStored("cart_open", false);
   if (checkout.state === "placed" && !socket.open) cart.load();
   if (checkout.state === "placed" && document.body.dataset.route !== "checkout") {
@@ -448,6 +469,7 @@ links.cart.addEventListener("click", openCart);
 document.addEventListener("submit", submitSearch);
 replaceBrokenPictures($("view"));
 $("brand").querySelectorAll(".logo").forEach(watchLogo);
+announcementBar(settings);
 footer(shop, $("footer"));
 const showBanner = statusBanner(shop, $("banner"));
 const panel = cartPanel(shop, $("cart"));

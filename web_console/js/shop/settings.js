@@ -1,7 +1,9 @@
 // The shop's public settings, from the page and later from GET /shop.
 
+import { TRIAL_SECONDS } from "../../generated/constants.js";
 import { api } from "../lib/api.js";
 import { setAttribute } from "../lib/dom.js";
+import { onStorageChange, readStored, writeStored } from "../lib/storage.js";
 import { Store, sleep } from "../lib/store.js";
 
 const RETRY_MS = 5000;
@@ -78,6 +80,23 @@ export class ShopSettings extends Store {
     const refreshIfVisible = () => document.hidden || this.refresh();
     document.addEventListener("visibilitychange", refreshIfVisible);
     setInterval(refreshIfVisible, REFRESH_MS);
+    onStorageChange("trial", () => this.changed());
+  }
+
+  /** The secret with which this browser may order although the shop is closed, or undefined. */
+  get trial() {
+    const stored = this.closed ? readStored("trial") : null;
+    return stored && Date.now() < stored.until ? stored.secret : undefined;
+  }
+
+  set trial(secret) {
+    writeStored("trial", secret && { secret, until: Date.now() + TRIAL_SECONDS * 1000 });
+    this.changed();
+  }
+
+  /** Whether the shop would refuse this browser's checkout, because it is closed. */
+  get refusesOrders() {
+    return Boolean(this.closed) && this.trial === undefined;
   }
 
   /** Load the settings again, because the owner can change them at any time. */

@@ -235,7 +235,9 @@ export function cartPanel(shop, section) {
     drawShipsTogether(lines);
     drawTotal(lines);
     total.classList.toggle("unsettled", !cart.settled);
-    const [ready, message] = checkoutReadiness(cart);
+    const [ready, message] = shop.settings.refusesOrders
+      ? [false, gettext("The shop is closed and takes no orders at the moment.")]
+      : checkoutReadiness(cart);
     setText(note, message);
     note.hidden = message === "";
     setAttribute(checkout, "aria-disabled", ready ? null : "true");

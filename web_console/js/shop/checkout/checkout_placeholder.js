@@ -24,12 +24,13 @@ export function checkoutPlaceholder({ cart, checkout, session, settings }) {
   });
   if (session.user === undefined) return card(session.unavailable ? unavailableState : skeleton);
   if (session.user === null && session.expired === null)
-    return card(settings.guests ? emptyCart : loginPrompt);
+    return card(settings.guests || settings.refusesOrders ? emptyCart : loginPrompt);
   if (session.isOperator) return card(operatorCard);
   if (checkout.state === "unknown")
     return { key: checkout.attempts, create: () => unknownOutcomeNotice(checkout) };
   if (checkout.state === "waiting")
     return { key: [checkout.attempts, checkout.inFlight], create: () => retryingNotice(checkout) };
+  if (settings.refusesOrders) return card(closedShop);
   if (cart.loaded && cart.displayLines().length === 0) return card(emptyCart);
   if (cart.loaded) return settings.loaded ? null : card(skeleton);
   if (!cart.error) return card(skeleton);
@@ -45,6 +46,16 @@ function loginPrompt() {
     gettext("Your order will be saved in your account."),
     linkButton("/#/login?next=checkout", gettext("Log in"), "primary"),
     linkButton("/#/register?next=checkout", gettext("Create an account")),
+  );
+}
+
+function closedShop() {
+  return emptyState(
+    "clock",
+    gettext("The shop is closed"),
+    gettext("You can order as soon as it opens. Your cart will be kept."),
+    linkButton("/", gettext("Go to the shop"), "primary"),
+    linkButton("/#/orders", gettext("Your orders")),
   );
 }
 

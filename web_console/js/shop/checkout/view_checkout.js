@@ -112,7 +112,9 @@ export function checkoutView(shop) {
       (showsChanges || !(quotes.isCurrent || quotes.isUnsupported));
     const asOf = placeholder === null ? cart.asOf : null;
     const quoteError = placeholder === null ? quotes.error : null;
-    const refusal = isRefused && !isExplained && [error.message, cart.displayLines()];
+    const refusal = isRefused &&
+      !isExplained &&
+      !settings.refusesOrders && [error.message, cart.displayLines()];
     const unpaid = unpaidOrder.interrupted;
     drawNotices([state, refusal, asOf, quoteError?.code, placeholder?.key, unpaid?.id], () => [
       unpaid && unpaidOrderNotice(unpaid),
@@ -156,11 +158,10 @@ export function checkoutView(shop) {
     const items = cart.lines.map((line) => line.item);
     shop.inventory.watch("view", items);
     const { contact, choices } = form.value;
-    checkout.placeOrder(
-      offer,
-      cart.checkoutArguments.includes("contact") ? contact : undefined,
-      choices,
-    );
+    checkout.placeOrder(offer, cart.checkoutArguments.includes("contact") ? contact : undefined, {
+      ...choices,
+      trial: settings.trial,
+    });
   }
 
   function showOrder({ id }) {

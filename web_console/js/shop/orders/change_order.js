@@ -79,6 +79,7 @@ function failureText(error) {
     payment_open: gettext(
       "We could not check whether you have already paid. Try again in a moment.",
     ),
+    shop_closed: gettext("The shop is closed and takes no orders at the moment."),
     clearing: gettext("Your payment is already being processed."),
   };
   const conflict = byReason[error.details.reason] ?? gettext("It is no longer awaiting payment.");

@@ -150,7 +150,7 @@ export function orderView(shop) {
   function statusPanel() {
     if (order.status === "unpaid") {
       const ownerButtons = order.user === session.user && [
-        changeButtonFor(order),
+        !settings.closed && changeButtonFor(order),
         actionButton(gettext("Cancel order"), "quiet", cancelOrder),
       ];
       return paymentPanel(order, { settings, cardPayment, timeLeft, ownerButtons });

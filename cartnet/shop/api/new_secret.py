@@ -1,0 +1,24 @@
+"""Generates the secret that a call returns, such as an API token."""
+
+from __future__ import annotations
+
+import hmac
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from cartnet.shop.sessions.tokens import TOKEN_BYTES
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from cartnet.shop.api.request_context import RequestContext
+
+
+def new_secret(context: RequestContext, token_bytes: Callable[[int], bytes]) -> bytes:
+    """Generate a secret. A retry with an idempotency key gets the same one."""
+    request = context.request
+    if request.key is None:
+        return token_bytes(TOKEN_BYTES)
+    message = msgspec.json.encode((request.key, context.args))
+    return hmac.digest(str(request.session).encode(), message, "sha256")

@@ -1,0 +1,77 @@
+"""The inventory's rules for a closed shop, and for its trial link."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from cartnet.base import versions
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.layout import stored
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines import idempotency
+from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.machines.locks import Lock
+from cartnet.shop.machines.machine import Part
+
+if TYPE_CHECKING:
+    from cartnet.shop.pricing.results import Choice
+
+TRIAL_SECONDS: Final = 3600
+"""The time for which a trial link is valid."""
+
+
+@stored("trial_link", "id")
+class TrialLinkRow(msgspec.Struct, frozen=True, gc=False):
+    """The newest trial link, until an order has used it. Its id is 1.
+
+    :ivar digest: The SHA-256 of the link's secret.
+    """
+
+    id: int
+    digest: str
+    expires_at: int
+
+
+class CreateTrialLink(KeyedCommand, frozen=True, tag="create_trial_link"):
+    """Store a trial link in place of any earlier one."""
+
+    since = versions.V13
+    call = "create_trial_link"
+    key_fields = ("digest",)
+    locks = (Lock.SETTINGS,)
+
+    digest: str
+    by: str | None = None
+
+
+def may_pass(tables: Tables, now: int, choice: Choice) -> bool:
+    """Return whether an order may be placed although the shop is closed."""
+    if choice.staff is not None:
+        return True
+    link = _find_link(tables, choice)
+    return link is not None and now < link.expires_at
+
+
+def use_link(tables: Tables, choice: Choice) -> None:
+    """Use up the trial link with which an order was placed, if there is one."""
+    if (link := _find_link(tables, choice)) is not None:
+        tables.remove(link)
+
+
+def _find_link(tables: Tables, choice: Choice) -> TrialLinkRow | None:
+    link = None if choice.trial is None else tables.get(TrialLinkRow, 1)
+    return link if link is not None and link.digest == choice.trial else None
+
+
+def _create_link(
+    tables: Tables, index: int, now: int, command: CreateTrialLink
+) -> CommandRejected | None:
+    link = TrialLinkRow(1, command.digest, now + TRIAL_SECONDS)
+    return idempotency.apply_staff_command(
+        tables, index, now, command, command.by, lambda: tables.put(link)
+    )
+
+
+INVENTORY: Final = Part((TrialLinkRow,), (_create_link,))

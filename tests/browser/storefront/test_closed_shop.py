@@ -1,0 +1,111 @@
+"""The storefront of a closed shop, and its trial link."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.browsers import (
+    UNREPLICATED,
+    ShopHelper,
+    expect_to_fit,
+    open_browsers,
+    violations,
+)
+from tests.browser.shops import (
+    BERLIN,
+    GERMANY,
+    change_settings,
+    fill_address,
+    open_guest_checkout,
+    set_up,
+    shown_order,
+)
+from tests.system.clusters import temporary_cluster
+
+CLOSED = "The shop is closed and takes no orders at the moment."
+ANNOUNCEMENT = "Back on <b>Monday</b>"
+
+
+@pytest.fixture(scope="module")
+def own_shop(shop_folders):
+    folder = shop_folders.mktemp("closed") / "cluster"
+    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            shop = ShopHelper(cluster, operator)
+            set_up(shop, GERMANY)
+            yield shop
+
+
+@pytest.fixture
+def shop(own_shop):
+    change_settings(own_shop, {"closed": False, "announcement": ANNOUNCEMENT})
+    return own_shop
+
+
+@pytest.fixture
+def browsers(chromium, shop):
+    with open_browsers(chromium, shop.cluster) as browsers:
+        yield browsers
+
+
+@pytest.mark.parametrize("is_older_template", [False, True])
+def test_pages_say_so_before_the_address(browsers, shop, is_older_template):
+    def remove_bar(route):
+        response = route.fetch()
+        bar = re.compile('<aside id="announcement".*?</aside>', re.DOTALL)
+        route.fulfill(response=response, body=bar.sub("", response.text()))
+
+    change_settings(shop, {"closed": True})
+    page = browsers.page(width=390)
+    if is_older_template:
+        page.route("**/items/LAMP", remove_bar)
+        browsers.allow_error("LOCAL_NETWORK")  # The replaced page counts as remote.
+    assert page.goto("/items/LAMP").status == 200
+    expect(page.locator("#announcement")).to_have_text(f"{CLOSED} {ANNOUNCEMENT}")
+    expect_to_fit(page)
+    assert violations(page) == []
+
+    page.get_by_role("button", name="Add to cart").click()
+    page.get_by_role("link", name="View cart").first.click()
+    expect(page.locator("#cart")).to_contain_text(CLOSED)
+    expect(page.locator("#to-checkout")).to_be_disabled()
+    page.goto("/#/checkout")
+    expect(page.get_by_text("Your cart will be kept.").last).to_be_visible()
+    expect(page.get_by_label("Email address")).to_be_hidden()
+
+
+def test_closing_during_a_checkout_keeps_the_address(browsers, shop):
+    browsers.allow_error("409")
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+    fill_address(page, BERLIN)
+    expect(page.locator("#announcement")).to_have_text(ANNOUNCEMENT)
+    change_settings(shop, {"closed": True})
+    page.locator("#confirm").click()
+    expect(page.get_by_text("You can order as soon as it opens.")).to_be_visible()
+
+    change_settings(shop, {"closed": False, "announcement": None})
+    page.reload()
+    expect(page.locator("#address-city")).to_have_value(BERLIN["city"])
+    expect(page.locator("#announcement")).to_be_hidden()
+    expect(page.locator("#confirm")).to_be_enabled()
+    page.locator("#confirm").click()
+    assert shown_order(page, shop)["status"] == "unpaid"
+    expect(page.get_by_role("button", name="Change order")).to_be_visible()
+
+
+def test_trial_link(browsers, shop):
+    change_settings(shop, {"closed": True})
+    page = browsers.page()
+    page.goto(shop.operator.call("create_trial_link")["path"])
+    expect(page.locator("#announcement")).to_contain_text("one trial order")
+    assert "trial" not in page.url
+
+    page.goto("/items/LAMP")
+    fill_address(open_guest_checkout(page, {"LAMP": 1}), BERLIN)
+    page.locator("#confirm").click()
+    assert shown_order(page, shop)["status"] == "unpaid"
+    expect(page.locator("#announcement")).to_contain_text(CLOSED)
+    expect(page.get_by_role("button", name="Cancel order")).to_be_visible()
+    expect(page.get_by_role("button", name="Change order")).to_be_hidden()

@@ -1,0 +1,36 @@
+// @ts-check
+// The bar at the top of every page, with the owner's announcement and whether the shop is closed.
+
+import { h, setChildren } from "../lib/dom.js";
+import { gettext } from "../lib/i18n.js";
+
+/**
+ * Keep the bar up to date, and add it if an edited template of an earlier release has none.
+ *
+ * @param {import("./settings.js").ShopSettings & Partial<Api.ShopInfo>} settings
+ */
+export function announcementBar(settings) {
+  const bar =
+    document.getElementById("announcement") ??
+    h("aside", { id: "announcement", "aria-label": gettext("Announcement"), hidden: true });
+  if (!bar.isConnected) document.getElementById("skip")?.after(bar);
+
+  settings.subscribe(() => {
+    if (settings.closed === undefined) return; // The settings could not be loaded.
+    const { closed, trial, announcement } = settings;
+    const status = trial
+      ? gettext("The shop is closed, but you can place one trial order.")
+      : gettext("The shop is closed and takes no orders at the moment.");
+    bar.hidden = !(closed || announcement);
+    setChildren(
+      bar,
+      h(
+        "div",
+        { "data-nosnippet": "" },
+        closed && h("strong", {}, status),
+        " ",
+        announcement && h("span", { dir: "auto" }, announcement),
+      ),
+    );
+  });
+}
