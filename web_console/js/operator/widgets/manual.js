@@ -18,7 +18,7 @@ const HELP = {
   "new-order": "owner/orders#enter-an-order",
   tracking: "owner/orders#print-labels",
   withdrawals: "owner/customers-rights#withdrawal",
-  "restore-review": "operator/restoring#after-a-restore",
+  "restore-review": "owner/books#after-a-restore",
   items: "owner/products",
   import: "owner/importing",
   google: "owner/storefront#google",
