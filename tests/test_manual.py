@@ -18,6 +18,7 @@ from twisted.internet.defer import Deferred
 from cartnet.base.resources import resource
 from cartnet.web.manual.contents import FOLDERS, load_pages
 from cartnet.web.manual.markdown import MANUAL_PATH, render, url_of
+from cartnet.web.manual.vocabulary import SearchWords, Vocabulary
 from tests.repository import TOP
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
@@ -151,6 +152,101 @@ def test_search_answers_a_question_from_the_readers_folder(get):
     assert search(get, "saved addresses", "owner")[0] == "owner/people#customers"
     assert "owner/storefront#filters" in search(get, "color", "owner")[:3]
     assert search(get, "xyzzy") == []
+
+
+@pytest.mark.standard
+def test_search_words_name_sections_that_exist(get):
+    links = [
+        f"{MANUAL_PATH}{page}#{anchor}"
+        for page, sections in SearchWords.load(DOCS).pages.items()
+        for anchor in sections
+    ]
+    urls = {page.url for page in load_pages(TOP)}
+    assert len(links) > 100
+    assert {urldefrag(link).url for link in links} <= urls
+    assert [link for link in links if not is_served(get, link)] == []
+
+
+@pytest.mark.full
+def test_search_knows_the_readers_words(get):
+    text = (TOP / "tests/manual_searches.txt").read_text("utf-8")
+    searches = re.findall(r"(?m)^(?:\[(\w+)\] )?(.+) -> (.+)$", text)
+    assert len(searches) >= 80
+    missed = {}
+    for folder, words, sections in searches:
+        found = [link.removeprefix("owner/") for link in search(get, words, folder)[:3]]
+        if set(found).isdisjoint(sections.split()):
+            missed[words] = found
+    assert missed == {}
+
+
+@pytest.mark.standard
+def test_search_prefers_the_readers_folder(get):
+    for folder in ("", "unknown", "owner"):
+        assert search(get, "ship an order", folder)[0] == "owner/orders#ship-an-order"
+        assert search(get, "logo", folder)[0] == "owner/storefront#brand"
+    assert search(get, "ship an order", "integrator")[0] == "integrator/#ship-an-order"
+    assert search(get, "logo", "integrator")[0] == "reference/settings#logo"
+
+
+@pytest.mark.standard
+def test_much_better_match_in_another_folder_comes_first(get):
+    assert search(get, "staging copy", "owner")[0] == "operator/restoring#rehearsing"
+    assert search(get, "disk is full", "owner")[0] == "operator/monitoring#a-full-disk"
+
+
+@pytest.mark.standard
+def test_heading_without_text_is_not_found(get):
+    assert is_served(get, f"{MANUAL_PATH}owner/can-i#orders")
+    assert "owner/can-i#orders" not in search(get, "orders")
+
+
+@pytest.mark.standard
+def test_excerpt_marks_the_matching_words(get):
+    html = get(f"{MANUAL_PATH}search?q=heic+images").body.decode()
+    assert "<strong>HEIC</strong> <strong>photos</strong> as JPEG" in html
+
+
+@pytest.mark.parametrize(
+    ("typed", "written"),
+    [
+        ("colors", "Colour"),
+        ("personalized catalogs", "personalise catalogue"),
+        ("fulfillment", "fulfil"),
+        ("canceled", "cancelling"),
+        ("Why doesn't my customer's e-mail arrive?", "buyer email arrives"),
+        ("logging in", "login"),
+        ("pre-orders", "preorder"),
+        ("find_orders", "finding an order"),
+    ],
+)
+def test_other_wordings_give_the_same_terms(typed, written):
+    terms = Vocabulary(SearchWords.load(DOCS)).terms
+    assert terms(typed) == terms(written) != []
+
+
+def test_unrelated_words_keep_different_terms():
+    terms = Vocabulary(SearchWords.load(DOCS)).terms
+    found = terms("accountants accounts customers custom collections collect")
+    assert len(set(found)) == 6
+
+
+def test_no_search_word_depends_on_a_stop_word():
+    words = SearchWords.load(DOCS)
+    terms, stop_words = Vocabulary(words).terms, set(words.stop_words.split())
+    lines = [line for sections in words.pages.values() for line in sections.values()]
+    assert [
+        entry
+        for entry in ",".join(lines).lower().split(",")
+        if stop_words.intersection(entry.split()) and len(terms(entry)) < 2
+    ] == []
+
+
+def test_synonyms_have_the_lengths_that_the_search_can_match():
+    for line in SearchWords.load(DOCS).synonyms:
+        first, *others = (re.split("[ -]", each) for each in line.split(", "))
+        assert len(first) == 1, line
+        assert max(map(len, others)) <= 2, line
 
 
 @pytest.mark.full

@@ -69,8 +69,9 @@ class InstalledTests(SynchronousTestCase):
         self.assertTrue((resource("web_console") / "templates/base.html").is_file())
 
     def test_manual(self) -> None:
-        """The manual is installed, with its pictures and the changelog."""
-        for name in ("owner/README.md", "images/guide-order.webp", "../CHANGELOG.md"):
+        """The manual is installed, with its pictures, search words and changelog."""
+        names = "owner/README.md images/guide-order.webp search_words.toml"
+        for name in (*names.split(), "../CHANGELOG.md"):
             self.assertTrue((resource("docs") / name).is_file(), name)
 
     def test_missing_resource(self) -> None:

@@ -1,45 +1,48 @@
-"""Searches the sections of the manual, with a full-text index that SQLite keeps."""
+"""Searches the sections of the manual.
+
+A section needs only one term of a search. Each term adds its rarity (the inverse
+document frequency of BM25) to the section's score, times a weight for the places where
+the section has it. A heading or a search word counts most if all its terms occur in the
+search: "gift card" says much about "sell gift cards", and little about "card fees".
+"""
 
 from __future__ import annotations
 
-import re
-import sqlite3
-import weakref
+import math
+from collections import Counter, defaultdict
+from difflib import get_close_matches
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from cartnet.web.manual.markdown import MANUAL_PATH
+from cartnet.web.manual.vocabulary import WORD, Vocabulary
+
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Mapping
 
     from cartnet.web.manual.contents import ManualPage
     from cartnet.web.manual.markdown import Section
+    from cartnet.web.manual.vocabulary import SearchWords
 
 _HITS_MAX: Final = 20
-_MARK: Final = "\x01"
+_EXCERPT_WORDS: Final = 32
+_EXCERPT_WORDS_BEFORE: Final = 8
 
-_COMMON_WORD: Final = re.compile(
-    "an?|and|are|can|do|does|for|how|i|if|in|is|it|my|of|on|s|the|to|what|when|where"
-)
-"""Matches the words of a question that say nothing about its subject."""
+_TYPO_SIMILARITY: Final = 0.85
+"""How similar a word of the manual must be to replace an unknown one, from 0 to 1."""
 
-_BRITISH_SPELLINGS: Final = {
-    "catalog": "catalogue",
-    "color": "colour",
-    "colors": "colours",
-}
+_TYPO_LETTERS_MIN: Final = 6
+"""A shorter unknown word is more often another word than a typo, as "socks" is."""
 
-# An exact heading comes first, because stemming makes find_orders "Finding orders".
-# bm25 is negative, and lowest for the best match. Its arguments weigh the columns.
-_QUERY: Final = """
-    SELECT rowid, snippet(sections, 2, :mark, :mark, '…', 32)
-    FROM sections WHERE sections MATCH :words
-    ORDER BY heading = :text DESC, bm25(sections, 2, 6, 1) * CASE
-        WHEN folder = :folder THEN 1.5
-        WHEN folder IN ('reference', 'releases') THEN 0.5
-        ELSE 1
-    END
-    LIMIT :limit
-"""
+# The text gives a term a weight below 1. These weights are added to it.
+_IN_TITLE: Final = 0.25
+_IN_PAIR: Final = 0.25
+_IN_LABEL: Final = 0.6
+_IN_WHOLE_LABEL: Final = 1.0
+
+_OWN_FOLDER: Final = 1.5
+_SPECIALIST_FOLDERS: Final = {"developer": 0.7, "reference": 0.6, "releases": 0.5}
+"""Factors for the folders that readers of the other folders seldom need."""
 
 
 class Hit(NamedTuple):
@@ -53,44 +56,127 @@ class Hit(NamedTuple):
     excerpt: list[str]
 
 
+class _Entry(NamedTuple):
+    """The terms of a section.
+
+    :ivar text: the terms of its text in order, each between spaces.
+    :ivar labels: the terms of its heading, and those of each of its search words.
+    """
+
+    page: ManualPage
+    section: Section
+    title: frozenset[str]
+    text: str
+    labels: list[frozenset[str]]
+
+
 class ManualIndex:
     """The index of all sections. Any thread may use it, but only one at a time."""
 
-    def __init__(self, pages: Iterable[ManualPage]) -> None:
-        self._sections = [
-            (page, section) for page in pages for section in page.rendered.sections
-        ]
-        rows = (
-            (page.title, section.heading, " ".join(section.texts), page.folder)
-            for page, section in self._sections
-        )
-        self._database = sqlite3.connect(":memory:", check_same_thread=False)
-        weakref.finalize(self, self._database.close)
-        with self._database as database:
-            database.execute(
-                "CREATE VIRTUAL TABLE sections USING"
-                " fts5(title, heading, text, folder UNINDEXED, tokenize = porter)"
-            )
-            database.executemany("INSERT INTO sections VALUES (?, ?, ?, ?)", rows)
+    def __init__(self, pages: Iterable[ManualPage], words: SearchWords) -> None:
+        self._terms = Vocabulary(words).terms
+        self._entries: list[_Entry] = []
+        self._counts: dict[str, dict[int, int]] = defaultdict(dict)
+        """For each term, the numbers of its entries, and its count in their texts."""
+        self._spellings = set(WORD.findall(" ".join(words.synonyms)))
+        for page in pages:
+            by_anchor = words.pages.get(page.url.removeprefix(MANUAL_PATH), {})
+            for section in page.rendered.sections:
+                search_words = by_anchor.get(section.anchor, "")
+                if section.texts or search_words:
+                    self._add(page, section, search_words)
+        lengths = [len(entry.text) for entry in self._entries]
+        self._average_length = sum(lengths) / len(lengths)
+
+    def _add(self, page: ManualPage, section: Section, search_words: str) -> None:
+        text = self._terms(" ".join(section.texts))
+        names = [section.heading, *search_words.split(",")]
+        self._spellings.update(WORD.findall(" ".join(names + section.texts).lower()))
+        labels = [frozenset(terms) for terms in map(self._terms, names) if terms]
+        counts = Counter(text)
+        for term in set(text).union(*labels):
+            self._counts[term][len(self._entries)] = counts[term]
+        title = frozenset(self._terms(page.title))
+        self._entries.append(_Entry(page, section, title, _spaced(text), labels))
 
     def search(self, text: str, folder: str) -> list[Hit]:
         """Return the sections that best match some words, preferring one folder's."""
-        typed = re.findall(r"\w+(?:[.-]\w+)*", text.lower())
-        words = [word for word in typed if not _COMMON_WORD.fullmatch(word)]
+        corrected = WORD.sub(lambda word: self._correct(word[0]), text.lower())
+        terms = [term for term in self._terms(corrected) if term in self._counts]
+        rarities = {term: self._rarity(term) for term in terms}
+        pairs = list(pairwise(terms))
+        # An exact heading comes first, because stemming makes find_orders "Finding
+        # orders". But an owner who types "logo" does not mean the API's setting.
+        name = None if folder == "owner" and text.strip().isalpha() else text.strip()
+        factors = _SPECIALIST_FOLDERS | {folder: _OWN_FOLDER}
+
+        def rank(number: int) -> tuple[bool, float, int]:
+            entry = self._entries[number]
+            score = self._score(number, rarities, pairs)
+            score *= factors.get(entry.page.folder, 1)
+            return entry.section.heading != name, -score, number
+
+        found = {number for term in rarities for number in self._counts[term]}
+        best = [self._entries[each] for each in sorted(found, key=rank)[:_HITS_MAX]]
+        return [
+            Hit(e.page, e.section, self._excerpt(e.section, rarities)) for e in best
+        ]
+
+    def _correct(self, word: str) -> str:
+        """Replace a word that seems mistyped with the manual's closest one."""
+        is_known = all(term in self._counts for term in self._terms(word))
+        if is_known or len(word) < _TYPO_LETTERS_MIN:
+            return word
+        candidates = [known for known in self._spellings if known[0] == word[0]]
+        return next(
+            iter(get_close_matches(word, candidates, 1, _TYPO_SIMILARITY)), word
+        )
+
+    def _rarity(self, term: str) -> float:
+        return math.log(1 + len(self._entries) / len(self._counts[term]))
+
+    def _score(
+        self, number: int, rarities: Mapping[str, float], pairs: list[tuple[str, str]]
+    ) -> float:
+        entry = self._entries[number]
+        whole_labels = [label for label in entry.labels if label <= rarities.keys()]
+        paired = {t for pair in pairs if _spaced(pair) in entry.text for t in pair}
+        # These are BM25's usual constants: repeats count less, and so do long texts.
+        damping = 1.2 * (0.25 + 0.75 * len(entry.text) / self._average_length)
+        score = 0.0
+        for term, rarity in rarities.items():
+            count = self._counts[term].get(number, 0)
+            # A label of several terms says more than each of them does alone.
+            whole = max((len(each) for each in whole_labels if term in each), default=0)
+            score += rarity * (
+                count / (count + damping)
+                + _IN_TITLE * (term in entry.title)
+                + _IN_PAIR * (term in paired)
+                + _IN_LABEL * any(term in label for label in entry.labels)
+                + _IN_WHOLE_LABEL * math.sqrt(whole)
+            )
+        return score
+
+    def _excerpt(self, section: Section, rarities: Mapping[str, float]) -> list[str]:
+        """Return the text around the rarest matching word, or else its beginning."""
+        text = " ".join(section.texts)
+        words = list(WORD.finditer(text))
         if not words:
             return []
-        british = [_BRITISH_SPELLINGS.get(word, word) for word in words]
-        # The pairs favour a section in which the words stand together.
-        phrases = dict.fromkeys([*words, *british, *map(" ".join, pairwise(british))])
-        parameters = {
-            "words": " OR ".join(f'"{phrase}"' for phrase in phrases),
-            "text": text.strip(),
-            "folder": folder,
-            "mark": _MARK,
-            "limit": _HITS_MAX,
-        }
-        hits = []
-        for number, excerpt in self._database.execute(_QUERY, parameters):
-            page, section = self._sections[number - 1]
-            hits.append(Hit(page, section, excerpt.split(_MARK)))
-        return hits
+        weights = [sum(rarities.get(t, 0) for t in self._terms(w[0])) for w in words]
+        first = max(0, weights.index(max(weights)) - _EXCERPT_WORDS_BEFORE)
+        shown = range(len(words))[first : first + _EXCERPT_WORDS]
+        is_cut = shown.stop < len(words)
+        cuts = [
+            words[first].start() if first else 0,
+            *(edge for each in shown if weights[each] for edge in words[each].span()),
+            words[shown[-1]].end() if is_cut else len(text),
+        ]
+        pieces = [text[start:end] for start, end in pairwise(cuts)]
+        pieces[0] = ("…" if first else "") + pieces[0]
+        pieces[-1] += "…" if is_cut else ""
+        return pieces
+
+
+def _spaced(terms: Iterable[str]) -> str:
+    return f" {' '.join(terms)} "

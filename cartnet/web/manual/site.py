@@ -13,6 +13,7 @@ from cartnet.web.http.static_file import StaticFile
 from cartnet.web.manual.contents import FOLDERS, ManualPage, load_pages
 from cartnet.web.manual.markdown import MANUAL_PATH, url_of
 from cartnet.web.manual.search import ManualIndex
+from cartnet.web.manual.vocabulary import SearchWords
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -69,9 +70,11 @@ class ManualSite:
 
     @cached_property
     def _index(self) -> ManualIndex:
-        return ManualIndex(self._pages.values())
+        return ManualIndex(self._pages.values(), SearchWords.load(resource("docs")))
 
     def _search(self, text: str, folder: str) -> tuple[int, StaticFile]:
+        if folder not in FOLDERS:
+            folder = "owner"  # Most readers are owners.
         if len(text) > _SEARCH_CHARACTERS_MAX:
             problem = f"A search can have at most {_SEARCH_CHARACTERS_MAX} characters."
             return 400, self._render("Search", folder, problem=problem)
