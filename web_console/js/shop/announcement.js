@@ -7,7 +7,7 @@ import { gettext } from "../lib/i18n.js";
 /**
  * Keep the bar up to date, and add it if an edited template of an earlier release has none.
  *
- * @param {import("./settings.js").ShopSettings & Partial<Api.ShopInfo>} settings
+ * @param {import("../lib/store.js").Store & Partial<Api.ShopInfo> & { trial?: string }} settings
  */
 export function announcementBar(settings) {
   const bar =
