@@ -192,6 +192,7 @@ def test_add_and_remove_variants(browsers, shop):
     check_accessibility(page)
     field(page, "Size of variant 2").fill("M")
     field(page, "In stock of M / Tan").fill("4")
+    click(page, "Keep it there")
     save_item(page)
     first, second = stored(shop, item), stored(shop, "coat-m-tan")
     assert (first["name"], first["group"]) == ("Coat, S / Tan", "Coat")

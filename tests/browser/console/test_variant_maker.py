@@ -77,14 +77,19 @@ def test_shirt_in_fifteen_variants(browsers, shop):
     page.get_by_role("link", name="Add product").first.click()
     enter("Title", "Shirt")
     enter("Price", "25")
-    add_option(page, "Size", "XS, S, M, L, XL")
-    add_option(page, "Colour", "Red, Blue, Green")
+    for button, values in {
+        "Add sizes": "XS, S, M, L, XL",
+        "Add colours": "Red, Blue, Green",
+    }.items():
+        click(page, button)
+        type_text(page, values)
+        page.keyboard.press("Enter")
     expect(rows(page)).to_have_count(15)
     enter("New stock", "10")
     click(page, "Apply")
     click(page, "Add product")
     expect(page.get_by_role("heading", level=1)).to_have_text("Shirt")
-    assert 15 < page.evaluate("steps") < 25
+    assert 10 < page.evaluate("steps") < 20
 
     sizes, colours = ("XS", "S", "M", "L", "XL"), ("Red", "Blue", "Green")
     assert {
@@ -113,6 +118,7 @@ def test_later_values_keep_the_variants(browsers, shop):
     click(page, "Remove option 3")
     expect(rows(page)).to_have_count(6)
     click(page, "Remove S / Blue")
+    click(page, "Keep it there")
     check_accessibility(page)
     assert keyboard_problems(page) == []
     save_item(page)
@@ -127,6 +133,7 @@ def test_later_values_keep_the_variants(browsers, shop):
 
     click(page, "Remove M")
     expect(page.get_by_text("Saving will remove")).to_have_count(2)
+    expect(page.get_by_text("and its stock of 20.")).to_have_count(1)
     add_chip(page, "Values of option 1", "M, XL")
     save_item(page)
     after = variants(shop, "Shirt")
@@ -156,11 +163,69 @@ def test_retyped_values_keep_their_variants(browsers, shop):
     click(values, "Remove Rde")
     add_chip(page, "Values of option 2", "Red")
     add_chip(page, "Values of option 1", "S, m, L")
+    click(page, "Keep it there")
     save_item(page)
     found = variants(shop, "Shirt")
     assert len(found) == 6
     assert [found[f"{size} / Red"]["id"] for size in "SmL"] == ids
     assert [shop.stock(each) for each in ids] == [20, 20, 20]
+
+
+@pytest.mark.parametrize(
+    ("answer", "stocks"),
+    [
+        ("Keep it there", [14, 0, 0, 0]),
+        ("Divide it evenly", [4, 4, 3, 3]),
+        ("Give each variant 14", [14] * 4),
+        ("Apply", [2] * 4),
+    ],
+)
+def test_stock_typed_before_the_options(browsers, shop, answer, stocks):
+    page = open_page(browsers, shop, "add-item")
+    for label, text in {"Title": "Cap", "Price": "5", "In stock": "14"}.items():
+        field(page, label).fill(text)
+    add_option(page, "Size", "S, M")
+    add_option(page, "Colour", "Red, Blue")
+
+    click(page, "Add product")
+
+    question = field(page, "Earlier stock")
+    expect(question.get_by_role("button", name="Keep it there")).to_be_focused()
+    expect(question).to_contain_text(re.compile("stock of 14 .* all on S / Red"))
+    assert variants(shop, "Cap") == {}
+    if answer == "Apply":
+        field(page, "New stock").fill("2")
+    click(page, answer)
+    expect(question).to_be_hidden()
+    click(page, "Add product")
+    expect(page.get_by_role("heading", level=1)).to_have_text("Cap")
+    ids = ["cap-s-red", "cap-m-red", "cap-s-blue", "cap-m-blue"]
+    assert [shop.stock(each) for each in ids] == stocks
+
+
+def test_stock_of_a_saved_product_is_divided(browsers, shop):
+    """Units that are sold before or after the answer are not counted again."""
+    item = shop.put_item("HAT", "Hat", stock=20)
+    page = open_page(browsers, shop, f"items/{item}")
+    question = field(page, "Earlier stock")
+    add_option(page, "Colour", "Red, Blue")
+    expect(question).to_be_visible()
+    click(page, "Remove option 1")
+    expect(question).to_be_hidden()
+    click(page, "Add sizes")
+    type_text(page, "S, M, L")
+    page.keyboard.press("Enter")
+    click(page, "Save")
+    expect(question).to_contain_text("Decide this before you save.")
+    check_accessibility(page)
+
+    shop.operator.call("update_inventory", {"item": item, "quantity_change": -2})
+    expect(question).to_contain_text("The stock of 18")
+    click(page, "Divide it evenly")
+    shop.operator.call("update_inventory", {"item": item, "quantity_change": -1})
+    save_item(page)
+
+    assert [shop.stock(each) for each in (item, "hat-m", "hat-l")] == [5, 6, 6]
 
 
 def test_values_that_are_refused_or_taken_back(browsers, shop):

@@ -64,6 +64,26 @@ export function isSame(first, second) {
   return JSON.stringify(first) === JSON.stringify(second);
 }
 
+/** Return a list of pictures that starts with `main`, and goes on with the others. */
+export function withMainPicture(pictures, main) {
+  return [main, ...pictures.filter((each) => each !== main)];
+}
+
+/**
+ * Return the list of pictures from which each of these lists differs only in its main picture, or
+ * null if there is none. The shop stores a list for each variant, and none for their product.
+ */
+export function commonPictures(lists) {
+  if (lists.length === 0) return [];
+  const [main, ...others] = lists[0];
+  const candidates = lists[0].map((_, index) => others.toSpliced(index, 0, main));
+  const fits = (common) =>
+    lists.every(
+      (list) => common.includes(list[0]) && isSame(list, withMainPicture(common, list[0])),
+    );
+  return candidates.find(fits) ?? (lists.every((list) => isSame(list, lists[0])) ? lists[0] : null);
+}
+
 /**
  * The API's arguments for the values that are not sent as they are. Each uses the oldest field that
  * suffices, because a newer one shuts out the processes of older releases.

@@ -8,6 +8,14 @@ import { reportEdit } from "../widgets/fields.js";
 import { OptionValues } from "./variant_maker.js";
 
 const USUAL_NAMES = ["Size", "Colour", "Material", "Style"];
+/** The options that a button adds, in the shop's language because customers read their names. */
+const SIZE_AND_COLOUR = {
+  de: ["Größe", "Farbe"],
+  en: ["Size", "Colour"],
+  "en-US": ["Size", "Color"],
+  es: ["Talla", "Color"],
+  fr: ["Taille", "Couleur"],
+};
 
 let lastId = 0;
 
@@ -58,8 +66,8 @@ export class OptionNames {
   columns = [];
   #removed = new Set(); // The stored names of the options that the user has removed.
 
-  constructor(product) {
-    this.product = product;
+  constructor(product, shop) {
+    Object.assign(this, { product, shop });
     this.element = h("div", { class: "stack option-names" });
     this.rows = new KeyedList(
       this.element,
@@ -69,22 +77,24 @@ export class OptionNames {
         update: () => column.draw(this.columns.indexOf(column) + 1),
       }),
     );
-    this.addButton = h(
-      "button",
-      { type: "button", class: "button", onclick: () => this.add().input.focus() },
-      icon("plus"),
-      "Add option",
+    this.addButton = addButton("Add option", () => this.add().input.focus());
+    this.shortcuts = ["Add sizes", "Add colours"].map((label, index) =>
+      addButton(label, () => this.add(this.#shortcutNames[index]).values.input.focus()),
     );
-    // Otherwise typed values would become chips, and move the button from under the pointer.
-    this.addButton.onmousedown = (event) => event.preventDefault();
+  }
+
+  get #shortcutNames() {
+    const language = this.shop.info?.language ?? "en";
+    return SIZE_AND_COLOUR[language] ?? SIZE_AND_COLOUR[language.split("-")[0]] ?? [];
   }
 
   get touched() {
     return this.#removed.size > 0 || this.columns.some(({ touched }) => touched);
   }
 
-  add() {
+  add(name = "") {
     const column = this.#create(null);
+    if (name) column.enter(name);
     this.columns.push(column);
     reportEdit(this.addButton);
     return column;
@@ -109,6 +119,11 @@ export class OptionNames {
     for (const name of names) if (!this.#removed.has(name)) this.columns.push(this.#create(name));
     this.rows.show(this.columns);
     this.addButton.hidden = this.columns.length >= ITEM_OPTIONS_MAX;
+    for (const [index, button] of this.shortcuts.entries()) {
+      const usual = Object.values(SIZE_AND_COLOUR).map((pair) => pair[index].toLowerCase());
+      const isUsed = this.columns.some(({ text }) => usual.includes(text.toLowerCase()));
+      button.hidden = this.addButton.hidden || isUsed || !this.#shortcutNames[index];
+    }
   }
 
   /** Return whether the names are valid, and show the errors. */
@@ -130,4 +145,15 @@ export class OptionNames {
     for (const column of this.columns)
       Object.assign(column, { stored: column.text, touched: false });
   }
+}
+
+function addButton(label, onclick) {
+  // Otherwise typed values would become chips, and move the button from under the pointer.
+  const onmousedown = (event) => event.preventDefault();
+  return h(
+    "button",
+    { type: "button", class: "button", onclick, onmousedown },
+    icon("plus"),
+    label,
+  );
 }

@@ -7,6 +7,7 @@ import { copyOf, isSame } from "../items/item_values.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
 import { OptionNames } from "./option_names.js";
 import { showThumbnails } from "./pictures_field.js";
+import { PortraitOffer } from "./portrait_offer.js";
 import { listVariants } from "./product_api.js";
 import { SharedFields } from "./shared_fields.js";
 import { Variant } from "./variant.js";
@@ -16,13 +17,15 @@ import { VariantsCard } from "./variants_card.js";
 export class ProductForm {
   variants = [];
   awaited = new Map(); // The entries of `list_preorders`, by item.
+  pictures = []; // The pictures of all variants.
   #isReordered = false;
   #copies = null; // The items that a duplicate began with. They give the shared fields their values.
 
-  constructor(shop) {
+  constructor(shop, account) {
     this.shared = new SharedFields(shop);
-    this.options = new OptionNames(this);
+    this.options = new OptionNames(this, shop);
     this.gallery = h("div", { class: "picture-list" });
+    this.portraitOffer = new PortraitOffer(shop, account);
     this.card = new VariantsCard(this);
     this.forSale = new CheckboxField("for_sale", "Visible", {
       hint: "When this is off, only you and your staff can see the product.",
@@ -46,12 +49,14 @@ export class ProductForm {
       h("section", { class: "card card-pad stack", "aria-label": title }, children);
     const titledCard = (title, ...children) =>
       card(title, h("h2", { class: "card-title" }, title), children);
+    const pictures = titledCard("Pictures", this.gallery, place(shared.pictures));
+    this.portraitOffer.addTo(pictures);
     return [
       h(
         "div",
         {},
         card("Details", place(shared.title), place(shared.description)),
-        titledCard("Pictures", this.gallery, place(shared.pictures)),
+        pictures,
         this.card.element,
         titledCard("Shipping and tax", place(shared.shipped), row(shared.taxClass, shared.tax)),
       ),
@@ -126,13 +131,21 @@ export class ProductForm {
     const isShared = peers.every((each) => isSame(each.shownPictures, model.shownPictures));
     const own = model && {
       hidden: !this.forSale.value,
-      pictures: isShared ? model.shownPictures : [],
+      pictures: isShared ? model.shownPictures : this.shared.productPictures,
     };
     const variant = new Variant(own ?? { stock: 1 }, this);
+    if (model && isShared) variant.mainPicture = model.mainPicture;
     for (const name of model ? ["price", "usualPrice", "weight", "preorderDate"] : [])
       variant[name].enter(model[name].text);
     this.variants.push(variant);
     return variant;
+  }
+
+  /** Put a picture first for some variants. The others keep theirs, even if the order changes. */
+  chooseMainPicture(variants, picture) {
+    const [usual = null] = this.shared.productPictures;
+    for (const each of this.kept) each.mainPicture = each.shownPictures[0] ?? usual;
+    for (const each of variants) each.chooseMainPicture(picture);
   }
 
   /** Mark a stored variant for removal, or unmark it. A new variant is dropped at once. */
@@ -156,16 +169,11 @@ export class ProductForm {
     const items = this.#copies ?? this.variants.map(({ item }) => item).filter(({ id }) => id);
     this.shared.draw(items);
     this.options.draw(items);
+    this.#drawPictures();
     for (const variant of this.variants) variant.draw();
     for (const { values } of this.options.columns) values.update();
     this.card.draw();
     const { kept } = this;
-    const pictures = new Set(kept.flatMap(({ shownPictures }) => shownPictures));
-    showThumbnails(
-      this.gallery,
-      this.shared.pictures.element.hidden ? [...pictures] : [],
-      "medium",
-    );
     const count = kept.filter(({ forSale }) => forSale.input.checked).length;
     this.forSale.showValue(count > 0);
     const verb = count === 1 ? "is" : "are";
@@ -176,10 +184,25 @@ export class ProductForm {
     );
   }
 
+  #drawPictures() {
+    const { kept, shared } = this;
+    const listed = kept.flatMap(({ listedPictures }) => listedPictures);
+    const pictures = new Set([...shared.productPictures, ...listed]);
+    this.pictures = [...pictures];
+    for (const variant of this.variants)
+      if (!pictures.has(variant.mainPicture)) variant.mainPicture = null;
+    showThumbnails(this.gallery, shared.pictures.element.hidden ? this.pictures : [], "medium");
+    const [first] = shared.productPictures;
+    const isMain = kept.every(({ shownPictures: [main = first] }) => main === first);
+    shared.pictures.element.classList.toggle("without-main", !isMain);
+    this.portraitOffer.draw();
+  }
+
   /** Resolve to the edit for `changeItems`. If a field is invalid, show why and resolve to null. */
   async read() {
     const areNamesValid = this.options.check();
     const isApplied = this.card.tools.check();
+    const isStockSettled = this.card.stockQuestion.check();
     const { kept } = this;
     await Promise.all(kept.filter(({ isNew }) => isNew).map(({ sku }) => sku.settle()));
     const shared = this.shared.read();
@@ -190,10 +213,11 @@ export class ProductForm {
       !isApplied ||
       values.includes(null) ||
       !this.#checkVariants(kept) ||
+      !isStockSettled ||
       !(await this.shared.categories.checkCurrent())
     ) {
       this.card.revealErrors();
-      this.element.querySelector("[aria-invalid]")?.focus();
+      (this.element.querySelector("[aria-invalid]") ?? this.card.stockQuestion).focus();
       return null;
     }
     const title = shared.title ?? this.shared.shown.title;

@@ -39,7 +39,7 @@ export class ProductPage {
     Object.assign(this, { socket, id, copy, retitle });
     if (id === null) this.title = "Add product";
     this.backLink = h("a", { class: "back-link", href: "#items" }, icon("back"), "Products");
-    this.product = new ProductForm(shop);
+    this.product = new ProductForm(shop, account);
     this.preorders = new PreorderCard(shop, account, () => {
       this.product.awaited = this.preorders.awaited;
       this.draw();

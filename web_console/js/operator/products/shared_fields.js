@@ -2,7 +2,7 @@
 
 import { h, setText } from "../../lib/dom.js";
 import { ItemField, ItemSwitch, readAll, TaxClassField } from "../items/item_fields.js";
-import { formValues, isSame } from "../items/item_values.js";
+import { commonPictures, formValues, isSame } from "../items/item_values.js";
 import { TextFieldSettings } from "../personal_text/text_field_settings.js";
 import { reportEdit } from "../widgets/fields.js";
 import { CategoriesField } from "./categories_field.js";
@@ -15,6 +15,8 @@ const EMPTY = formValues({});
 export class SharedFields {
   /** The values that the fields show unless they are edited. A new variant starts with them. */
   shown = {};
+  /** Whether the stored variants have the same pictures, but not the same main one. */
+  hasMainPictures = false;
 
   constructor(shop) {
     this.title = new ItemField("title", "Title", { check: "name" });
@@ -58,6 +60,11 @@ export class SharedFields {
     };
   }
 
+  /** The pictures of the whole product. There are none if each variant has its own. */
+  get productPictures() {
+    return this.pictures.element.hidden ? [] : this.pictures.value;
+  }
+
   /** Show the values of the stored variants. Where they differ, show the first that is set. */
   draw(items) {
     const all = items.map(formValues);
@@ -65,15 +72,19 @@ export class SharedFields {
     for (const field of this.fields) {
       const { name } = field;
       const set = all.map((values) => values[name]).filter((each) => !isSame(each, EMPTY[name]));
-      const conflict = set.some((each) => !isSame(each, set[0]));
+      const common = field === this.pictures && commonPictures(set);
+      const differs = set.some((each) => !isSame(each, set[0]));
+      const conflict = differs && !common;
       const isMixed = conflict || (set.length > 0 && set.length < all.length);
       // A switch stays on unless it is off for all variants.
       const isDefault = set.length === 0 || (isMixed && field instanceof ItemSwitch);
-      this.shown[name] = isDefault ? EMPTY[name] : set[0];
+      this.shown[name] = isDefault ? EMPTY[name] : common || set[0];
       field.showValue(this.shown[name]);
       this.notes.get(field).show(isMixed, all.length);
+      if (field !== this.pictures) continue;
+      this.hasMainPictures = differs && !conflict;
       // Adding one photo must not replace those that each colour has for itself.
-      if (field === this.pictures) field.element.hidden = conflict && !field.touched;
+      field.element.hidden = conflict && !field.touched;
     }
   }
 

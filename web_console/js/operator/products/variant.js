@@ -17,6 +17,7 @@ import {
   nameFor,
   optionsOf,
   optionText,
+  withMainPicture,
 } from "../items/item_values.js";
 import { areValid } from "../widgets/fields.js";
 import { NetContentField } from "./net_content_field.js";
@@ -28,6 +29,8 @@ let lastId = 0;
 /** One variant in the product form. A product without variants has one too. */
 export class Variant {
   isRemoved = false; // Whether saving will remove it.
+  mainPicture = null; // The picture that has been chosen to come first.
+  hasEarlierStock = false; // Whether its stock dates from before a new option, and is unconfirmed.
   #optionFields = new Map(); // By column.
   #pictures = null;
   #stockAtEdit = null; // The stock when the user began to edit it.
@@ -53,6 +56,7 @@ export class Variant {
     this.stock = text("stock", "In stock");
     this.stock.input.addEventListener("input", () => {
       this.#stockAtEdit ??= formValues(this.item).stock;
+      this.hasEarlierStock = false;
     });
     this.preorderDate = new PreorderDateField(
       prefix,
@@ -81,10 +85,28 @@ export class Variant {
     return this.#pictures;
   }
 
-  /** The pictures that it will have once it is saved. */
-  get shownPictures() {
+  /** Its pictures, before its main picture is moved to the front. */
+  get listedPictures() {
     if (this.#pictures?.touched) return this.#pictures.value;
     return this.product.shared.draft.pictures ?? this.#unedited.pictures;
+  }
+
+  /** The pictures that it will have once it is saved. */
+  get shownPictures() {
+    const { shared } = this.product;
+    const listed = this.listedPictures;
+    if (this.#pictures?.touched) return listed;
+    // A colour keeps its main picture when the product's pictures are edited.
+    const stored = shared.hasMainPictures && this.#unedited.pictures[0];
+    const main = this.mainPicture ?? listed.find((each) => each === stored);
+    if (!main) return listed;
+    const isOwn = listed.length > 0 && !shared.hasMainPictures;
+    return withMainPicture(isOwn ? listed : shared.productPictures, main);
+  }
+
+  chooseMainPicture(picture) {
+    this.mainPicture = picture;
+    if (this.#pictures?.touched) this.pictures.enter(withMainPicture(this.pictures.value, picture));
   }
 
   get #fields() {
@@ -96,7 +118,7 @@ export class Variant {
 
   get touched() {
     const fields = [this.sku, ...this.#fields, ...this.#optionFields.values()];
-    return this.isRemoved || fields.some(({ touched }) => touched);
+    return this.isRemoved || this.mainPicture !== null || fields.some(({ touched }) => touched);
   }
 
   /** Return the field for its value of an option. */
@@ -139,6 +161,7 @@ export class Variant {
   /** Update the unedited fields, because sales, other staff and the shared fields change them. */
   draw() {
     const values = { ...this.#unedited, ...this.product.shared.draft };
+    values.pictures = this.shownPictures;
     const stored = new Map(values.options);
     for (const column of this.product.options.columns)
       this.optionField(column).showValue(stored.get(column.stored));
@@ -191,7 +214,7 @@ export class Variant {
 
   /** Return the API's arguments for its own `values`, and for those of the whole product. */
   changes(values, productValues) {
-    const all = { ...productValues, ...values };
+    const all = { ...productValues, ...values, pictures: this.shownPictures };
     if (this.isNew) return changesTo({}, { ...pickWritable(this.#unedited), ...all });
     // A variant that leaves its product takes neither the title nor the old address along.
     if (this.isLeaving) Object.assign(all, { title: this.item.title && "", handle: "" });
@@ -211,7 +234,7 @@ export class Variant {
   markSaved() {
     this.item = { ...this.item, id: this.id };
     this.isNew = false;
-    this.#stockAtEdit = null;
+    this.#stockAtEdit = this.mainPicture = null;
     for (const field of [this.sku, ...this.#fields, ...this.#optionFields.values()])
       field.touched = false;
   }

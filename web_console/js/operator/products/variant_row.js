@@ -1,8 +1,8 @@
 // One variant in the table of the product form: its row, and below it, its details.
 
 import { h, icon, setAttribute, setChildren, setText } from "../../lib/dom.js";
-import { formatIsoDate } from "../../lib/format.js";
-import { optionText, variantName } from "../items/item_values.js";
+import { formatInteger, formatIsoDate } from "../../lib/format.js";
+import { formValues, optionText, variantName } from "../items/item_values.js";
 import { fieldRow, reportEdit } from "../widgets/fields.js";
 import { showThumbnails } from "./pictures_field.js";
 
@@ -70,8 +70,10 @@ export class VariantRow {
   #drawNote(label) {
     const { isRemoved, isNew, name, price, stock, preorderDate, item } = this.variant;
     const isRenamed = !isNew && !name.touched && name.text !== item.name;
+    const { stock: units } = formValues(item);
+    const withStock = units > 0 ? ` and its stock of ${formatInteger(units)}` : "";
     const notes = isRemoved
-      ? [`Saving will remove ${variantName(item)}.`]
+      ? [`Saving will remove ${variantName(item)}${withStock}.`]
       : [
           price.hint.textContent,
           preorderDate.text &&

@@ -3,6 +3,8 @@
 import { ITEM_IDS_MAX } from "../../../generated/constants.js";
 import { h, icon, KeyedList, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { fieldRow, reportEdit } from "../widgets/fields.js";
+import { MainPictures } from "./main_pictures.js";
+import { StockQuestion } from "./stock_question.js";
 import { VariantRow } from "./variant_row.js";
 import { VariantTools } from "./variant_tools.js";
 
@@ -16,6 +18,8 @@ export class VariantsCard {
     this.product = product;
     const { shared, options } = product;
     this.tools = new VariantTools();
+    this.mainPictures = new MainPictures(product);
+    this.stockQuestion = new StockQuestion(product);
     this.heading = h("h2", { class: "card-title" });
     this.content = h("div", { class: "stack" });
     this.addButton = h(
@@ -25,14 +29,15 @@ export class VariantsCard {
       "Add variant",
     );
     this.list = h("div", { class: "stack" });
-    this.prompt = h("span", { class: "muted small" }, "Sell it in several sizes or colours.");
     this.element = h(
       "section",
       { class: "card card-pad stack variants-card" },
       this.heading,
       this.content,
       options.element,
-      h("div", { class: "row-s" }, options.addButton, this.prompt),
+      h("div", { class: "row-s" }, options.shortcuts, options.addButton),
+      this.stockQuestion.element,
+      this.mainPictures.element,
       this.list,
     );
     this.tracked = shared.place(shared.tracked);
@@ -43,10 +48,11 @@ export class VariantsCard {
     const isSingle = variants.length === 1 && options.columns.length === 0;
     if (isSingle) this.#drawSingle(variants[0]);
     else this.#drawTable(variants, options);
+    this.stockQuestion.draw();
+    this.mainPictures.draw();
     const title = isSingle ? "Price and stock" : "Variants";
     setText(this.heading, title);
     setAttribute(this.element, "aria-label", title);
-    this.prompt.hidden = !isSingle;
     this.list.hidden = isSingle;
     this.addButton.hidden = variants.length >= ITEM_IDS_MAX;
   }
