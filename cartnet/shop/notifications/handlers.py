@@ -149,8 +149,8 @@ def _describe(tables: Tables, subscriber: SubscriberRow, now: int) -> ReceiverSt
     ]
     failed = undelivered.count_failed(tables, name)
     waiting = backlog.count_events(tables, subscriber)
+    waiting += undelivered.count_queued(tables, name)
     if name == CUSTOMERS:
-        waiting += undelivered.count_queued(tables, name)
         deferred += [(m.queued_at, m.why) for m in document_rules.deferred(tables)]
         failed += document_rules.count_failed(tables)
     since, why = subscriber.failing_since, subscriber.why

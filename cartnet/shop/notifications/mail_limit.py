@@ -4,6 +4,9 @@ Anyone can place such orders with a stranger's address. Mails are counted for ea
 mailbox, and for each client address that placed the orders. The counts are in the
 inventory group's state machine, so they cover all shards and survive a change of
 leader.
+
+An *unpaid notice* tells the owner of a new order that awaits a bank transfer. All such
+notices share one count, as if they had a mailbox of their own.
 """
 
 from __future__ import annotations
@@ -12,21 +15,25 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from cartnet.config.notifications import CUSTOMERS, OWNER
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.machines.results import NoResult
+from cartnet.shop.notifications.commands import CountMail
 from cartnet.shop.notifications.tables import RecentMailRow, SubscriberRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.notifications.commands import CountMail
     from cartnet.shop.orders.results import Order
 
 UNPAID_MAILS_PER_HOUR_MAX: Final = 10
 """The most mails that one mailbox gets in an hour about orders that were never paid or
-shipped. Further ones are listed as undelivered.
+shipped. Further ones are listed as undelivered. The owner gets as many about new orders
+that await a bank transfer, and further ones are left out.
 """
 
 _HOUR_SECONDS: Final = 3600
+
+_NOTICES_MAILBOX: Final = "unpaid notices"
 
 _EXPIRED_AT_ONCE_MAX: Final = 16
 """The most expired rows that one log entry deletes."""
@@ -46,6 +53,28 @@ HELD_BACK_REASONS: Final = (BUSY_MAILBOX, BUSY_CLIENT)
 def applies_to(order: Order) -> bool:
     """Return whether a customer placed an order that was never paid or shipped."""
     return not (order.staff_entry or order.payment) and order.first_shipped_at() is None
+
+
+def is_unpaid_notice(subscriber: str, event: str) -> bool:
+    """Return whether a subscriber's mail about a kind of event is an unpaid notice."""
+    return (subscriber, event) == (OWNER, "unpaid")
+
+
+def count_notice(offset: int) -> CountMail:
+    """Return the command that counts the unpaid notice about an event of the feed.
+
+    The offset is negated, because the customer's mail about that event is counted under
+    it. The command then advances no subscriber. It names the customers' subscriber so
+    that all counts take the same lock on PostgreSQL.
+    """
+    return CountMail(CUSTOMERS, -offset, _NOTICES_MAILBOX)
+
+
+def are_notices_used_up(tables: Tables, now: int) -> bool:
+    """Return whether a further unpaid notice would exceed the limit."""
+    condition, since = "mailbox = ? AND sent_at >= ?", now - _HOUR_SECONDS
+    recent = tables.select(RecentMailRow, condition, _NOTICES_MAILBOX, since)
+    return len(recent) >= UNPAID_MAILS_PER_HOUR_MAX
 
 
 def count(tables: Tables, now: int, command: CountMail) -> NoResult | CommandRejected:

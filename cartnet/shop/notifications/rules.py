@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from cartnet.base import versions
+from cartnet.config.notifications import OWNER
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import owner_notices
@@ -27,15 +28,20 @@ DISCARDED_AT_ONCE_MAX: Final = 500
 """The most held-back mails that one log entry discards."""
 
 QUEUED: Final = "it waits its turn among the emails about a delay"
-"""The stored reason of an announcement that has not been tried yet. Nothing is wrong
-with such a mail, so it is not listed. Do not reword this text.
+"""The stored reason of an announcement or an unpaid notice that has not been tried yet.
+Nothing is wrong with such a mail, so it is not listed. Do not reword this text.
 """
 
-_IS_DUE: Final = """name = ? AND due_at <= ? AND NOT EXISTS (
+_HOLDS_UP: Final = f"failed = 0 AND (name <> '{OWNER}' OR event <> 'unpaid')"
+"""The condition under which later mails about an order wait for this one. They never
+wait for an unpaid notice.
+"""
+
+_IS_DUE: Final = f"""name = ? AND due_at <= ? AND NOT EXISTS (
   SELECT 1 FROM undelivered_mails other
   WHERE other.order_id = undelivered_mails.order_id
     AND other.name = undelivered_mails.name
-    AND other.place < undelivered_mails.place AND other.failed = 0)"""
+    AND other.place < undelivered_mails.place AND {_HOLDS_UP})"""  # noqa: S608 (made of constants)
 
 
 def record(tables: Tables, now: int, command: RecordMailFailure) -> NoResult:
@@ -130,7 +136,7 @@ def count_failed(tables: Tables, name: str) -> int:
 
 
 def count_queued(tables: Tables, name: str) -> int:
-    """Count a subscriber's announcements that have not been tried yet."""
+    """Count a subscriber's mails that have not been tried yet."""
     return _count(tables, "name = ? AND why = ?", name, QUEUED)
 
 
@@ -168,8 +174,7 @@ def due_announcements(
 
 
 def is_behind(tables: Tables, mail: UndeliveredMailRow) -> bool:
-    """Return whether an earlier mail about the same order is still deferred."""
-    return any(
-        other.name == mail.name and other.place < mail.place and not other.failed
-        for other in of_order(tables, mail.order_id)
-    )
+    """Return whether a mail must wait for an earlier one about the same order."""
+    condition = f"order_id = ? AND name = ? AND place < ? AND {_HOLDS_UP}"
+    values = mail.order_id, mail.name, mail.place
+    return bool(tables.select(UndeliveredMailRow, condition, *values))

@@ -42,7 +42,8 @@ class SubscriberRow(msgspec.Struct, frozen=True, gc=False):
 class UndeliveredMailRow(msgspec.Struct, frozen=True, gc=False):
     """An order mail whose delivery was deferred or failed (since format version 7).
 
-    A mail about a delay also has a row while it waits for its first attempt.
+    A mail about a delay, or to the owner about an unpaid order, also has a row while it
+    waits for its first attempt.
 
     The row holds no e-mail address and no text, because the inventory group stores it,
     and deleting a customer's account erases nothing there. Each attempt builds the mail
@@ -79,9 +80,9 @@ class UndeliveredMailRow(msgspec.Struct, frozen=True, gc=False):
     ),
 )
 class RecentMailRow(msgspec.Struct, frozen=True, gc=False):
-    """A mail to a customer that counts towards the hourly limit (since version 8).
+    """A mail that counts towards the hourly limit (since version 8).
 
-    :ivar place: The feed offset of its event.
+    :ivar place: The feed offset of its event, negated for a mail to the owner.
     :ivar mailbox: A 32-bit hash of the mailbox, from which no address can be recovered.
     :ivar sent_at: The time of the latest attempt to send it.
     :ivar client: A 16-bit hash of the client address that placed the order, or null.

@@ -4,7 +4,7 @@ Read in this order::
 
     mail_texts.py    the subjects and texts of mails
     mail_preview.py  shows the owner's own text in a mail about a made-up order
-    payment_mails.py the owner's mails about disputes and failed payments
+    payment_mails.py the owner's mails about disputes, and awaited or failed payments
     delay_mail.py    the notice of a pre-order's new date
     mail_parts.py    the letterheads, links and dates that mails share
     mail_tables.py   the amounts of an order or a refund

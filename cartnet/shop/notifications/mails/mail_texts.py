@@ -41,7 +41,10 @@ from cartnet.shop.notifications.mails.mail_tables import (
     refund_rows,
     unrefunded_lines,
 )
-from cartnet.shop.notifications.mails.payment_mails import payment_alert
+from cartnet.shop.notifications.mails.payment_mails import (
+    payment_alert,
+    transfer_advice,
+)
 from cartnet.shop.orders.move_to_cart import is_moved_to_cart
 from cartnet.shop.payments.transfer_qr import transfer_code, transfer_reference
 from cartnet.shop.refunds.disputes import is_disputed_after
@@ -556,41 +559,55 @@ def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | N
         alert = payment_alert(
             order, partial(_money, shop, order), partial(format_time, shop)
         )
+        unpaid_advice = transfer_advice(order, partial(format_time, shop))
+    link = shop_link(shop, "Open the order", f"/operator#/orders/{order.id}")
+    at, letterhead = change_time(order), owner_letterhead(shop)
     if alert is not None:
         title, texts = alert
-        link = shop_link(shop, "Open the order", f"/operator#/orders/{order.id}")
-        at = change_time(order)
-        return MailMessage(owner, title, [*texts, *link], at, owner_letterhead(shop))
-    if latest_change(order) not in (("placed", "placed"), ("paid", "placed")):
+        return MailMessage(owner, title, [*texts, *link], at, letterhead)
+    is_placed = latest_change(order) in (("placed", "placed"), ("paid", "placed"))
+    if not (is_placed or unpaid_advice):
         return None
-    contact, entry = order.contact, order.staff_entry
-    if entry and entry.handed_over:
+    if order.staff_entry and order.staff_entry.handed_over:
         return None  # Nothing is left to do.
-    user = order.user or ""
+    with use_language("en"):
+        blocks: list[Block] = [
+            _customer_details(order, with_links=is_placed),
+            _order_summary(shop, order, with_texts=is_placed),
+            *link,
+        ]
+    title = f"New order {_order_reference(order)}"
+    if unpaid_advice:
+        title = f"Order {_order_reference(order)} awaits payment"
+        blocks.insert(0, unpaid_advice)
+    elif any(line.waiting for line in order.lines):
+        advice = 'Click "Goods have arrived" on the product\'s page to release it.'
+        blocks.insert(0, f"This pre-order is on hold. {advice}")
+    return MailMessage(owner, title, blocks, at, letterhead)
+
+
+def _customer_details(order: Order, *, with_links: bool) -> str:
+    """Describe an order's customer to the owner.
+
+    :param with_links: False if a stranger could send her a link without paying for it.
+    """
+    contact, user = order.contact, order.user or ""
     details = ["Guest" if is_guest(user) else user]
     if contact is not None:
         fields = (contact.name, contact.email, contact.phone, contact.address)
         details += [each for each in fields if each]
         labelled = [("Note", contact.note), *labelled_values(contact)]
         details += [f"{label}: {value}" for label, value in labelled if value]
-    if entry:
-        details.append(f"Entered by {entry.by}")
+    if not with_links:
+        email = contact and contact.email
+        details = [each if each == email else break_links(each) for each in details]
+    if order.staff_entry:
+        details.append(f"Entered by {order.staff_entry.by}")
     if order.payment_method and order.payment_method.id == "on_delivery":
         details.append("Pays on delivery")
     if order.payment and order.payment.test:
         details.append("Test payment: no money has arrived, so do not ship this order")
-    customer = "\n".join(isolate_bidi(each) for each in details)
-    with use_language("en"):
-        blocks: list[Block] = [
-            f"Customer:\n{customer}",
-            _order_summary(shop, order, with_texts=True),
-            *shop_link(shop, "Open the order", f"/operator#/orders/{order.id}"),
-        ]
-    if any(line.waiting for line in order.lines):
-        advice = 'Click "Goods have arrived" on the product\'s page to release it.'
-        blocks.insert(0, f"This pre-order is on hold. {advice}")
-    title = f"New order {_order_reference(order)}"
-    return MailMessage(owner, title, blocks, change_time(order), owner_letterhead(shop))
+    return "\n".join(["Customer:", *map(isolate_bidi, details)])
 
 
 def password_reset_mail(

@@ -1,20 +1,49 @@
-"""The texts of the owner's mails about disputes, and failed or doubtful payments."""
+"""The texts of the owner's mails about disputes, and payments that need her care."""
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
+
+from cartnet.shop.notifications.mail_limit import UNPAID_MAILS_PER_HOUR_MAX
+from cartnet.shop.notifications.mails.mail_parts import shop_link
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
+    from cartnet.shop.notifications.mails.mail_layout import MailMessage
     from cartnet.shop.orders.results import Order
     from cartnet.shop.refunds.results import Dispute
+    from cartnet.shop.settings.cache import SettingsCache
 
 _DISPUTE_TITLES: Final = {
     "open": "The payment for order %s is disputed",
     "won": "The dispute about order %s has ended in your favour",
     "lost": "The payment for order %s has been taken back",
 }
+
+
+def transfer_advice(order: Order, date: Callable[[int], str]) -> str | None:
+    """Return the advice on a customer's new order that still awaits a bank transfer."""
+    method = order.payment_method
+    is_transfer = method is not None and method.id == "bank_transfer"
+    if not is_transfer or order.staff_entry or order.changes or order.pay_by is None:
+        return None
+    return (
+        "Do not ship this order yet. When the bank transfer has arrived, click"
+        f' "Mark as paid". The customer has until {date(order.pay_by)} to pay.'
+    )
+
+
+def add_limit_warning(shop: SettingsCache, notice: MailMessage) -> MailMessage:
+    """Return a mail about an unpaid order, with the warning that it is the last."""
+    warning = (
+        "Further emails about unpaid orders are left out for up to an hour, because you"
+        f" get at most {UNPAID_MAILS_PER_HOUR_MAX} an hour. You can see all these"
+        " orders under Orders → Unpaid. You still get an email about each paid order."
+    )
+    link = shop_link(shop, "Open the unpaid orders", "/operator#/orders?show=unpaid")
+    return replace(notice, blocks=[warning, *link, *notice.blocks])
 
 
 def payment_alert(

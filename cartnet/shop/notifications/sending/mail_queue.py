@@ -9,6 +9,9 @@ once. It is recorded without an attempt, and sent when no other recorded mail is
 mails about new orders do not wait for it. Older releases take it for a deferred mail,
 and send it too.
 
+The owner's notice of an unpaid order is recorded without an attempt as well, so that
+her mails about paid orders do not wait for it. Older releases drop it.
+
 A change of leader can repeat up to 26 mails to customers, and as many to the owner: a
 batch of 10, and 16 slow or delayed ones. A repeated mail keeps its ``Message-ID``.
 """
@@ -43,6 +46,7 @@ from cartnet.shop.notifications.commands import (
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mails.mail_pictures import MailPictures
 from cartnet.shop.notifications.mails.mail_texts import change_time, latest_change
+from cartnet.shop.notifications.mails.payment_mails import add_limit_warning
 from cartnet.shop.notifications.sending.mail_retries import (
     RETRY_SECONDS_MIN,
     after_failure,
@@ -61,6 +65,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.call import BoundCall
     from cartnet.shop.jobs.context import JobContext
+    from cartnet.shop.notifications.mails.mail_layout import MailMessage
     from cartnet.shop.notifications.sending.mail import MailSubscriber
     from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 
@@ -104,6 +109,7 @@ class MailQueue:
     ) -> None:
         self._subscriber = subscriber
         self._store = context.store
+        self._settings = context.settings
         self._orders = orders
         self._pictures = MailPictures(context)
         self._clock = context.clock
@@ -140,6 +146,9 @@ class MailQueue:
         offset = _offset(event.cursor)
         if order is None or not self._has_mail(order):
             return
+        is_notice = self._is_unpaid_notice(order)
+        if is_notice and not await self._may_send_notice():
+            return
         if not versions.TRACKED_DELIVERIES.is_available(self._store.version):
             await self._send_unrecorded(event.cursor, order)
             return
@@ -155,7 +164,7 @@ class MailQueue:
             due_at=now,
             failed=0,
         )
-        if mail.event == DELAYED:
+        if is_notice or mail.event == DELAYED:
             await self._record(replace(mail, why=undelivered.QUEUED))
             return
         is_behind = partial(undelivered.is_behind, mail=mail)
@@ -205,6 +214,8 @@ class MailQueue:
         subscriber = self._subscriber
         try:
             message = subscriber.compose(order)
+            if message is not None and self._is_unpaid_notice(order):
+                message = await self._admit_notice(cursor, message)
             if message is not None and not await self._is_outdated(order):
                 if not is_exempt:
                     await self._admit(cursor, order, message.to)
@@ -261,6 +272,30 @@ class MailQueue:
             current = await self._ask_shard(order, GET_ORDER(order=order.id))
             if current is None or mail_limit.applies_to(current):
                 raise MailRejected(result.message, permanent=True)
+
+    def _is_unpaid_notice(self, order: Order) -> bool:
+        event, _ = latest_change(order)
+        return mail_limit.is_unpaid_notice(self._subscriber.name, event)
+
+    async def _may_send_notice(self) -> bool:
+        """Return whether a further unpaid notice can be counted now."""
+        return self._store.version >= CountMail.since and not await self._read(
+            partial(mail_limit.are_notices_used_up, now=self._store.now())
+        )
+
+    async def _admit_notice(
+        self, cursor: str, notice: MailMessage
+    ) -> MailMessage | None:
+        """Count an unpaid notice, and return it unless it exceeds the limit.
+
+        The last notice within the limit says that further ones are left out.
+        """
+        result = await self._propose(mail_limit.count_notice(_offset(cursor)))
+        if isinstance(result, CommandRejected):
+            return None
+        if await self._may_send_notice():
+            return notice
+        return add_limit_warning(self._settings, notice)
 
     async def _ask_shard(self, order: Order, call: BoundCall[T]) -> T | None:
         """Ask about an order. Return None if its shard is lost, or lacks the call.
