@@ -83,6 +83,7 @@ class Console:
         self._inventory = inventory = clients[topology.inventory.name]
         self._settings = SettingsCache(configuration.shop)
         self._catalogue = CatalogueCache(inventory)
+        logos = LogoCache(pictures.store, environment, logger)
         self._router = Router(
             topology,
             clients,
@@ -94,6 +95,7 @@ class Console:
             mail=configuration.can_mail_links,
             shard_map=health.shard_map,
             checkout_failures=health.checkout_failures,
+            logos=logos,
         )
         self._stock = StockLevels(self._catalogue, inventory, self._clock)
         bind_address = parse_endpoint(endpoint)
@@ -138,7 +140,6 @@ class Console:
         )
         calls.add_call_listener(metrics.record_call)
         self._sockets = WebSocketServer(calls, environment, timeout, self._load, logger)
-        logos = LogoCache(pictures.store, environment, logger)
         self._pdfs = PdfRenderer(
             environment,
             logger,

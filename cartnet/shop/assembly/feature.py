@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.discounts.guess_limit import GuessLimit
     from cartnet.shop.jobs.context import JobContext
+    from cartnet.shop.notifications.mails.mail_logo import LogoCache
     from cartnet.shop.notifications.sending.mail_check import MailChecker
     from cartnet.shop.notifications.subscriber_list import SubscriberList
     from cartnet.shop.orders.feed import OrderFeed
@@ -109,6 +110,7 @@ class InRouter:
     :ivar locate_locally: Looks a username up in a balancer's own copy of the directory.
     :ivar mail: Whether the shop mails password reset links.
     :ivar stripe: The service for card payments; None if the shop takes no cards.
+    :ivar logos: Provides the logo of mails; None at a balancer.
     """
 
     routes: Routes
@@ -125,6 +127,7 @@ class InRouter:
     order_feed: OrderFeed
     payments: PaymentRecords
     stripe: StripeService | None
+    logos: LogoCache | None
 
 
 @dataclass(frozen=True)

@@ -442,7 +442,9 @@ FEATURES: Final = (
             SubscriberHandlers(i.dispatcher, i.mail_checker),
             MailCheckHandler(i.dispatcher, i.mail_checker),
         ),
-        in_router=lambda r: MailPreviewRoutes(r.routes, r.settings, r.environment.wall),
+        in_router=lambda r: MailPreviewRoutes(
+            r.routes, r.settings, r.logos, r.environment.wall
+        ),
         jobs=[make_document_job],
         outside_jobs=[make_notification_job, make_notice_job],
     ),

@@ -46,6 +46,7 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.shard_locator import LocalLookup
     from cartnet.shop.catalogue.cache import CatalogueCache
     from cartnet.shop.checkout.failures import CheckoutFailures
+    from cartnet.shop.notifications.mails.mail_logo import LogoCache
     from cartnet.shop.shards.follower import ShardMap
 
 
@@ -68,6 +69,7 @@ class Router:
     :param mail: Whether the shop mails password reset links.
     :param shard_map: This process's copy of the shard map; None on PostgreSQL.
     :param checkout_failures: Records the outcome of each checkout.
+    :param logos: Provides the logo for previews of mails.
     """
 
     def __init__(
@@ -84,6 +86,7 @@ class Router:
         mail: bool = False,
         shard_map: ShardMap | None = None,
         checkout_failures: CheckoutFailures | None = None,
+        logos: LogoCache | None = None,
     ) -> None:
         settings = settings or SettingsCache(ShopConfig())
         self._clock = clock = environment.clock
@@ -122,6 +125,7 @@ class Router:
             order_feed=self._feed,
             payments=records,
             stripe=self.stripe,
+            logos=logos,
         )
         for feature in FEATURES:
             if feature.in_router is not None:

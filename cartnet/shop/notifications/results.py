@@ -87,15 +87,19 @@ class MailCheck(msgspec.Struct, frozen=True):
     advice: str | None = None
 
 
-class MailPreview(msgspec.Struct, frozen=True):
+class MailPreview(msgspec.Struct, frozen=True, omit_defaults=True):
     """An email about a made-up order, in the shop's language.
 
     :ivar subject: The subject line.
     :ivar text: The email's body, as plain text.
+    :ivar html: The email's body as an HTML document, with its pictures as ``data:``
+        URLs. It is missing if an edited template fails, because such an email is sent
+        as plain text. Only the web server includes the logo.
     """
 
     subject: str
     text: str
+    html: str | None = None
 
 
 class Recipient(msgspec.Struct, frozen=True, omit_defaults=True):

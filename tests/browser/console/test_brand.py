@@ -171,7 +171,8 @@ def test_filters_and_mail_texts(browsers: Browsers, shop: ShopHelper) -> None:
     fill(page, {"Request to pay": "We <b>wrap</b> it."})
     assert violations(page) == []
     click(page, "Preview: Request to pay")
-    expect(page.get_by_role("dialog")).to_contain_text("We <b>wrap</b> it.")
+    mail = page.frame_locator(".mail-frame").get_by_role("main")
+    expect(mail).to_contain_text("We <b>wrap</b> it.")
     assert violations(page) == []
     click(page.get_by_role("dialog"), "Close")
     save(page)

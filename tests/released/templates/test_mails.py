@@ -27,7 +27,12 @@ from cartnet.shop.notifications.sending.mail_check import MailChecker
 from cartnet.shop.notifications.tables import AlertRow
 from cartnet.shop.orders.results import Change, Paid, ShownLine, StaffEntry
 from cartnet.shop.refunds.results import Refund
-from cartnet.shop.settings.model import PaymentMethod, ShippingMethod, ShopPage
+from cartnet.shop.settings.model import (
+    MailTexts,
+    PaymentMethod,
+    ShippingMethod,
+    ShopPage,
+)
 from cartnet.shop.withdrawals import mails as withdrawal_mails
 from cartnet.shop.withdrawals.results import Withdrawal
 from cartnet.supervisor.alerts.mail import alert_mail
@@ -46,6 +51,7 @@ SHOP = shop(
     iban=IBAN,
     account_holder="Lumen GmbH",
     withdrawal=True,
+    mail_texts=MailTexts(shipped="Wash it cold.\nSee www.shop.example/care."),
 )
 ENGRAVED = ShownLine(
     "A",

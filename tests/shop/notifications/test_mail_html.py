@@ -99,7 +99,7 @@ def test_time_zone_has_its_local_abbreviation_if_there_is_one(language, zone, ti
 
 def test_wide_logo_replaces_the_name():
     mail = customer_mail(shop(name="Hudson"), ORDER)
-    compact, wide = (mail.html(Logo(b"", width, 50), "cid:a") for width in (99, 100))
+    compact, wide = (mail.html(Logo(b"", width, 50)) for width in (99, 100))
 
     counts = [Document(html).text.count("Hudson") for html in (compact, wide)]
     assert counts == [3, 2]  # The title and the footer have it too.

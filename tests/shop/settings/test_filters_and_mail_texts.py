@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.shop.notifications.mails import mail_template
 from cartnet.shop.notifications.mails.mail_texts import customer_mail
 from cartnet.shop.orders.results import Change
 from cartnet.shop.settings.model import MailTexts, PaymentMethod
@@ -114,3 +115,26 @@ def test_a_preview_shows_the_unsaved_text_with_the_shops_settings(market):
     assert "Sparkasse" in mail["text"]
     assert "Saved" not in mail["text"]
     assert "1970" not in mail["text"]
+
+
+def test_a_preview_has_the_html_with_its_pictures_inside(market):
+    iban = "DE02120300000000202051"
+    market.change_settings(
+        currency="EUR",
+        iban=iban,
+        account_holder="Lumen GmbH",
+        payment_methods=[{"id": "bank_transfer"}],
+    )
+    mail = market.ask("preview_mail", market.operator, kind="unpaid", text="www.a.de")
+
+    code, link = Document(mail["html"]).urls
+    assert code.startswith("data:image/png;base64,iVBOR")
+    assert link == "https://www.a.de"
+
+
+def test_a_preview_has_only_the_text_if_the_template_fails(market, monkeypatch):
+    monkeypatch.setattr(mail_template, "load_template", lambda: 1 / 0)
+
+    mail = market.ask("preview_mail", market.operator, kind="shipped")
+
+    assert mail.keys() == {"subject", "text"}

@@ -9,6 +9,7 @@ Read in this order::
     mail_parts.py    the letterheads, links and dates that mails share
     mail_tables.py   the amounts of an order or a refund
     mail_layout.py   lays out a mail as plain text and as HTML
+    web_addresses.py finds the addresses that become links in the owner's texts
     mail_template.py loads the template of the HTML
     mail_logo.py     prepares the shop's logo for mails
     mail_pictures.py links an order's lines to the products' pictures

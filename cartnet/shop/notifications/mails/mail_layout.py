@@ -10,6 +10,7 @@ from textwrap import indent
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.shop.notifications.mails import mail_template
+from cartnet.shop.notifications.mails.web_addresses import split_at_addresses
 from cartnet.shop.settings.accent import DEFAULT_ACCENT, palettes
 
 if TYPE_CHECKING:
@@ -38,6 +39,20 @@ class Link(NamedTuple):
 
     label: str
     url: str
+
+
+class OwnerText(str):
+    """A paragraph that the owner wrote. In the HTML, its web addresses are links.
+
+    To the templates of releases before 0.12.0, it is a paragraph like any other.
+    """
+
+    __slots__ = ()
+
+    @property
+    def linked_lines(self) -> list[Iterator[tuple[str, str | None]]]:
+        """The parts of each line, with the URLs that they link to."""
+        return [split_at_addresses(line) for line in self.splitlines()]
 
 
 class Row(NamedTuple):
@@ -69,7 +84,7 @@ class Panel(NamedTuple):
     code: QrCode | None = None
 
 
-Block = str | Link | Table | Panel
+Block = str | OwnerText | Link | Table | Panel
 """A part of a mail's body. A string is a paragraph."""
 
 
@@ -131,7 +146,15 @@ class MailMessage:
         ]
         return "\n\n".join(filter(None, parts))
 
-    def html(self, logo: Logo | None = None, logo_url: str | None = None) -> str:
+    def embedded_pictures(self, logo: Logo | None) -> list[tuple[str, bytes]]:
+        """Return the file name and content of each PNG that the HTML may embed."""
+        pictures = [("logo.png", logo.png)] if logo else []
+        for block in self.blocks:
+            if isinstance(block, Panel) and block.code:
+                pictures.append(("qr-code.png", block.code.png))
+        return pictures
+
+    def html(self, logo: Logo | None = None) -> str:
         light, dark = palettes(self.shop.accent or DEFAULT_ACCENT)
         template = mail_template.load_template()
         blocks = [new for old in self.blocks for new in _adapt(old, template)]
@@ -139,7 +162,7 @@ class MailMessage:
             mail=replace(self, blocks=blocks),
             shop=self.shop,
             logo=logo,
-            logo_url=logo_url,
+            logo_url=f"cid:{content_id(logo.png)}" if logo else None,
             light=light,
             dark=dark,
             content_id=content_id,

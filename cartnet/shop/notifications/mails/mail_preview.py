@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from base64 import b64encode
 from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
@@ -9,6 +10,7 @@ from msgspec.structs import replace
 from cartnet.base.contact import Contact
 from cartnet.base.i18n import _, use_language
 from cartnet.shop.notifications import calls
+from cartnet.shop.notifications.mails.mail_layout import content_id
 from cartnet.shop.notifications.mails.mail_texts import customer_mail
 from cartnet.shop.notifications.results import MailPreview
 from cartnet.shop.orders.results import Change, Order, ShownLine
@@ -20,6 +22,8 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.notifications.mails.mail_layout import MailMessage
+    from cartnet.shop.notifications.mails.mail_logo import Logo, LogoCache
     from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.shop.settings.model import MailKind, Settings
@@ -36,12 +40,19 @@ _CHANGES: Final[dict[MailKind, tuple[str, str]]] = {
 
 
 class MailPreviewRoutes:
-    """Serves ``preview_mail``, which needs no mail server."""
+    """Serves ``preview_mail``, which needs no mail server.
+
+    :param logos: None at a balancer, which cannot read pictures.
+    """
 
     def __init__(
-        self, routes: Routes, shop: SettingsCache, wall: Callable[[], float]
+        self,
+        routes: Routes,
+        shop: SettingsCache,
+        logos: LogoCache | None,
+        wall: Callable[[], float],
     ) -> None:
-        self._routes, self._shop, self._wall = routes, shop, wall
+        self._routes, self._shop, self._logos, self._wall = routes, shop, logos, wall
         routes.add(calls.PREVIEW_MAIL, self._preview)
 
     async def _preview(
@@ -54,7 +65,23 @@ class MailPreviewRoutes:
         texts: dict[str, str] = {args.kind: args.text.strip()}
         mail = customer_mail(self._shop, order, owner_texts=MailTexts(**texts))
         assert mail is not None
-        return MailPreview(mail.subject, mail.text)
+        logo = None
+        if self._logos is not None and mail.shop.logo is not None:
+            logo = await self._logos.get(mail.shop.logo)
+        return MailPreview(mail.subject, mail.text, _standalone_html(mail, logo))
+
+
+def _standalone_html(mail: MailMessage, logo: Logo | None) -> str | None:
+    """Return a mail's HTML with its pictures inside, or None if the template fails."""
+    try:
+        html = mail.html(logo)
+        html.encode()
+    except Exception:  # An edited template can raise anything.
+        return None
+    for _name, png in mail.embedded_pictures(logo):
+        url = f"data:image/png;base64,{b64encode(png).decode()}"
+        html = html.replace(f"cid:{content_id(png)}", url)
+    return html
 
 
 def _sample_order(settings: Settings, kind: MailKind, now: int) -> Order:

@@ -22,6 +22,7 @@ from cartnet.shop.notifications.mails.delay_mail import delay_notice
 from cartnet.shop.notifications.mails.mail_layout import (
     Link,
     MailMessage,
+    OwnerText,
     Panel,
     QrCode,
     Table,
@@ -114,10 +115,11 @@ def customer_mail(
     return MailMessage(address, title, blocks, at, letterhead, greeting=hello)
 
 
-def _paragraphs(text: str | None) -> Iterator[str]:
+def _paragraphs(text: str | None) -> Iterator[OwnerText]:
     """Split a text from the shop's settings at its blank lines."""
     if text:
-        yield from map(isolate_bidi, re.split(r"\n\s*\n", text))
+        for paragraph in re.split(r"\n\s*\n", text):
+            yield OwnerText(isolate_bidi(paragraph))
 
 
 def _origin(order: Order) -> Iterator[str]:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from cartnet.shop.addresses.mail_addresses import encode_address
 from cartnet.shop.notifications.errors import MailRejected
-from cartnet.shop.notifications.mails.mail_layout import Panel, content_id
+from cartnet.shop.notifications.mails.mail_layout import content_id
 from cartnet.shop.notifications.mails.mail_template import describe_failure
 from cartnet.shop.notifications.sending.reply_address import (
     find_reply_address,
@@ -147,14 +147,10 @@ def _encode(
 
 def _add_html(mail: EmailMessage, message: MailMessage, logo: Logo | None) -> None:
     """Add the HTML part, with the pictures that it shows."""
-    markup = message.html(logo, f"cid:{content_id(logo.png)}" if logo else None)
+    markup = message.html(logo)
     mail.add_alternative(markup, subtype="html")
     html: Any = mail.get_body(("html",))
-    pictures = [("logo.png", logo.png)] if logo else []
-    for block in message.blocks:
-        if isinstance(block, Panel) and block.code:
-            pictures.append(("qr-code.png", block.code.png))
-    for name, png in pictures:
+    for name, png in message.embedded_pictures(logo):
         if (cid := content_id(png)) in markup:
             html.add_related(
                 png, "image", "png", cid=f"<{cid}>", disposition="inline", filename=name
