@@ -16,6 +16,7 @@ from tests.shop.pictures.photos import encode
 from tests.system.clusters import temporary_cluster
 from tests.system.surroundings import ShopFolders
 
+IBAN = "DE02120300000000202051"
 TEXTS = "settings?show=email-texts"
 
 
@@ -51,9 +52,11 @@ def test_preview_has_the_brand_and_links(browsers: Browsers, shop: ShopHelper) -
         {
             "accent": "#ffcc00",
             "currency": "EUR",
-            "iban": "DE02120300000000202051",
+            "iban": IBAN,
             "account_holder": "Lumen GmbH",
-            "payment_methods": [{"id": "bank_transfer"}],
+            "payment_methods": [
+                {"id": "bank_transfer", "instructions": f"Lumen GmbH {IBAN}"}
+            ],
         },
     )
     page = open_page(browsers, shop, TEXTS, width=390)
@@ -71,7 +74,7 @@ def test_preview_has_the_brand_and_links(browsers: Browsers, shop: ShopHelper) -
     expect(link).to_have_attribute("href", "https://www.shop.example/care")
     expect(link).to_have_attribute("target", "_blank")
     logo, code = mail.locator("img").all()
-    expect(logo).to_have_js_property("naturalWidth", 300)
+    expect(logo).to_have_js_property("naturalWidth", 440)
     expect(code).not_to_have_js_property("naturalWidth", 0)
     assert mail.locator("html").evaluate("(e) => e.scrollWidth <= e.clientWidth")
     assert violations(page) == []

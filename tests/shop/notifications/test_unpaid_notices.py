@@ -128,6 +128,7 @@ class UnpaidNoticeTests(MailQueueCase):
         self.assertEqual((self.kinds(), self.undelivered()), (["Order", "New"], []))
 
     def test_last_notice_says_that_further_ones_are_left_out(self):
+        self.market.settings.config = shop().config
         self.flood(LIMIT + 3)
 
         warnings = [WARNING in mail.text for mail in self.owner.sent]

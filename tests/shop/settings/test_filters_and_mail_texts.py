@@ -123,7 +123,7 @@ def test_a_preview_has_the_html_with_its_pictures_inside(market):
         currency="EUR",
         iban=iban,
         account_holder="Lumen GmbH",
-        payment_methods=[{"id": "bank_transfer"}],
+        payment_methods=[{"id": "bank_transfer", "instructions": f"Lumen GmbH {iban}"}],
     )
     mail = market.ask("preview_mail", market.operator, kind="unpaid", text="www.a.de")
 
