@@ -7,7 +7,7 @@ from tests.released.rollout import PASSWORD, SETTINGS, Rollout
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
-from tests.system.mail import engine, mail_section, smtp
+from tests.system.mail import BOB, engine, mail_section, smtp
 
 __all__ = ["engine", "smtp"]
 
@@ -36,7 +36,7 @@ def test_mails_about_bank_transfers(tmp_path, engine, smtp):
         with RetryingClient("", cluster.balancers) as guest:
             guest.session = guest.call("create_guest")["session"]
             guest.call("add_to_cart", {"item": "A", "quantity": 1})
-            contact = {"email": "ann@example.org"}
+            contact = {"email": BOB}
             terms = {"contact": contact, "payment_method": "bank_transfer"}
             orders.append(order := guest.call("checkout", terms))
         eventually(lambda: count("pay for your order %s", order), "the request to pay")

@@ -59,6 +59,7 @@ function applyStyles(mail, css) {
   for (const element of styled) element.style.cssText = element.dataset.style ?? "";
   // compatible: without it, the email keeps its light colours.
   if (!mail.defaultView || !mail.adoptedStyleSheets) return;
+  // compatible: the same browsers have adoptedStyleSheets.
   const sheet = new mail.defaultView.CSSStyleSheet();
   // compatible: the same browsers have adoptedStyleSheets.
   sheet.replaceSync(css);
