@@ -9,6 +9,7 @@ Read in this order::
     accent.py          derives readable colours from the accent colour
     calls.py           the API calls and their arguments
     languages.py       the languages that the owner can choose from
+    proposal.py        proposes the first settings from the shop's country
     validation.py      merges changes into the settings, and validates the result
     seller_fields.py   checks the address fields and the IBAN for e-invoices
     stripe_amounts.py  Stripe's currencies, minor units and minimum charges

@@ -9,14 +9,17 @@ from msgspec import UNSET, UnsetType
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.addresses.calls import Country
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.field_types import SingleLine, Total
+from cartnet.shop.api.field_types import Flag, SingleLine, Total
 from cartnet.shop.api.marks import Omittable, Trusted, marked_fields
 from cartnet.shop.settings import upgrade
 from cartnet.shop.settings.commands import SaveSettings
+from cartnet.shop.settings.field_types import TimeZone
 from cartnet.shop.settings.languages import Languages
 from cartnet.shop.settings.model import Accepts, Settings
+from cartnet.shop.settings.proposal import SettingsProposal
 
 
 def _argument(name: str, accepted: Any) -> tuple[str, Any, UnsetType]:
@@ -60,6 +63,19 @@ class ChangeSettings(_Changes, frozen=True):
     # The settings in the configuration file of the process that received the call. The
     # first save uses them as its starting point.
     from_file: Annotated[Trusted[Settings], Omittable(versions.V8)] | None = None
+
+
+class ProposeSettings(Arguments, frozen=True):
+    """Facts about a new shop.
+
+    :ivar country: The shop's country. It defaults to that of ``timezone``.
+    :ivar timezone: The owner's time zone. It is proposed if it is in the country.
+    :ivar has_prices: Whether products have prices that must keep their meaning.
+    """
+
+    country: Country | None = None
+    timezone: TimeZone | None = None
+    has_prices: Flag = False
 
 
 class CompareFileSettings(Arguments, frozen=True):
@@ -112,6 +128,18 @@ CHANGE_SETTINGS: Final = Call(
     shuts_out_older=lambda args: upgrade.version_for(msgspec.to_builtins(args)),
 )
 
+PROPOSE_SETTINGS: Final = Call(
+    "propose_settings",
+    ProposeSettings,
+    "staff",
+    "Propose the currency, time zone and language of a new shop, and whether its prices"
+    " include tax. Values from the configuration file are kept. Nothing is saved",
+    SettingsProposal,
+    http="GET /settings/proposal",
+    right="settings",
+    group="router",
+)
+
 LIST_LANGUAGES: Final = Call(
     "list_languages",
     NoArguments,
@@ -138,6 +166,7 @@ COMPARE_FILE_SETTINGS: Final = Call(
 CALLS: Final = (
     GET_SETTINGS,
     CHANGE_SETTINGS,
+    PROPOSE_SETTINGS,
     LIST_LANGUAGES,
     WATCH_SETTINGS,
     COMPARE_FILE_SETTINGS,

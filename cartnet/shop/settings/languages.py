@@ -30,6 +30,11 @@ async def list_languages(_context: object) -> Languages:
     return _describe(*translated_languages())
 
 
+def language_tags() -> set[str]:
+    """Return the tags that :func:`list_languages` offers."""
+    return {each.tag for each in _describe(*translated_languages()).languages}
+
+
 @lru_cache(1)
 def _describe(*tags: str) -> Languages:
     english = Locale("en")

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from cartnet.shop.settings import calls
 from cartnet.shop.settings.languages import list_languages
 from cartnet.shop.settings.model import Settings
+from cartnet.shop.settings.proposal import SettingsProposal, propose_settings
 
 if TYPE_CHECKING:
     from cartnet.shop.api.request_context import RequestContext
@@ -40,6 +41,7 @@ class SettingsRoutes:
         self._currency = currency
         routes.add(calls.GET_SETTINGS, self._get)
         routes.add(calls.CHANGE_SETTINGS, self._change)
+        routes.add(calls.PROPOSE_SETTINGS, self._propose)
         routes.add(calls.LIST_LANGUAGES, list_languages)
 
     async def _from_file(self, deadline: float) -> Settings:
@@ -54,6 +56,15 @@ class SettingsRoutes:
             from_file = await self._from_file(context.deadline)
             context = replace(context, args=replace(context.args, from_file=from_file))
         return await self._forward_and_cache(context)
+
+    async def _propose(
+        self, context: RequestContext[calls.ProposeSettings]
+    ) -> SettingsProposal:
+        args = context.args
+        from_file = await self._from_file(context.deadline)
+        return propose_settings(
+            from_file, args.country, args.timezone, has_prices=args.has_prices
+        )
 
     async def _forward_and_cache(self, context: RequestContext) -> Settings:
         response = await self._forward(context)

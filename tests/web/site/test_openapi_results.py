@@ -86,6 +86,7 @@ def configure_shop(call: Client, shop: Bookshop) -> None:
     call("create_trial_link")
     call("get_shop")
     call("get_shop_id")
+    call("propose_settings", country="DE")
     call("list_languages")
     call("list_countries")
     call("get_address_form", country="US")
