@@ -16,7 +16,7 @@ OPERATOR_LAYERS = (
     (".",),
     ("new_order",),
     ("accounts", "apps", "books", "settings"),
-    ("orders", "sales"),
+    ("orders", "sales", "setup"),
     ("products",),
     ("arranging", "cluster", "imports", "personal_text", "preorders", "withdrawals"),
     ("items",),

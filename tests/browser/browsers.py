@@ -48,6 +48,7 @@ class Browsers:
         width: int = 1280,
         height: int = 860,
         scripts: bool = True,
+        timezone: str | None = None,
     ) -> Page:
         """Return a blank page in a new browser context."""
         context = self._browser.new_context(
@@ -55,6 +56,7 @@ class Browsers:
             color_scheme=theme,
             java_script_enabled=scripts,
             reduced_motion="reduce",
+            timezone_id=timezone,
             viewport={"width": width, "height": height},
         )
         context.set_default_timeout(WAIT_MS)

@@ -49,7 +49,12 @@ def _log_in(page: Page, password: str) -> None:
     page.goto("/operator")
     fill(page, {"Username": "operator", "Password": password})
     click(page, "Log in")
-    expect(section(page, "Setup guide")).to_be_visible()
+    fill(page, {"Shop name": "Alder & Clay"})
+    field(page, "Country").select_option(label="Germany")
+    expect(field(page, "Currency")).to_have_value("EUR")
+    field(page, "Shop language").select_option("en")
+    click(page, "Save and continue")
+    expect(page.get_by_role("button", name="Open the shop")).to_be_visible()
     expect(section(page, "Sample catalogue")).to_be_visible()
     _save_picture(page, "setup")
 
@@ -57,7 +62,6 @@ def _log_in(page: Page, password: str) -> None:
 def _set_up(page: Page) -> None:
     open_settings(page, "details")
     details = {
-        "Shop name": "Alder & Clay",
         "Street and number": "Torstraße 12",
         "Postcode": "10119",
         "City": "Berlin",
@@ -65,11 +69,6 @@ def _set_up(page: Page) -> None:
         "Tax number": "27/123/45678",
     }
     fill(page, details)
-    field(page, "Country").select_option(label="Germany")
-    field(page, "Time zone").select_option("Europe/Berlin")
-    save(page)
-    open_settings(page, "currency")
-    page.get_by_role("combobox", name="Currency").select_option(label="Euro (EUR)")
     save(page)
     open_settings(page, "shipping")
     add_method(page, "Parcel", "5.90", "Germany")
@@ -77,9 +76,6 @@ def _set_up(page: Page) -> None:
     open_settings(page, "tax")
     click(page, "Add the missing rates")
     fill(page, {"Standard rate": "19", "Reduced rate": "7"})
-    save(page)
-    open_settings(page, "checkout")
-    field(section(page, "Checkout"), "Email address").check()
     save(page)
     open_settings(page, "legal")
     click(page, "Terms and conditions")
@@ -93,6 +89,8 @@ def _set_up(page: Page) -> None:
         page, {"IBAN": "DE02 1203 0000 0000 2020 51", "Account holder": "Alder & Clay"}
     )
     save(page)
+    click(page, "Open the shop")
+    confirm(dialog(page, "Open the shop?"), "Open the shop")
     expect(page.locator(".toast")).to_have_count(0)
     page.evaluate("scrollTo(0, 0)")
     _save_picture(page, "payment")

@@ -32,7 +32,7 @@ SETTINGS_VIEWS = tuple(
     for group in (
         ("details", "brand", "home", "menu", "filters", "footer", "language"),
         ("email", "email-texts"),
-        ("currency", "payment", "checkout", "shipping", "tax", "stock"),
+        ("opening", "currency", "payment", "checkout", "shipping", "tax", "stock"),
         ("invoices", "legal", "withdrawal", "reductions"),
     )
     for name in group

@@ -36,7 +36,7 @@ FOUR_GROUPS: Mapping[str, int] = {"lb": 3, "s1": 3, "s2": 3, "it": 3}
 """The default cluster's groups, with their replica counts."""
 
 EXPECTED_OUTPUT = re.compile(
-    r"cartnet \d\S*, cluster test:"
+    r"cartnet \d\S*, cluster (test|demo):"
     r" (\d+ replicas?|its console, no replica) here\n"
     r"(shop     nc \S+ \d+(  \(.+\))?\n)?"
     r"(admin    .+\n)?"  # A process can be killed between any two lines.

@@ -37,6 +37,8 @@ from cartnet.shop.notifications.handlers import MAILS_LISTED_MAX
 from cartnet.shop.orders.move_to_cart import MOVED_TO_CART_NOTE
 from cartnet.shop.overview.queries import ORDERS_COUNTED_MAX
 from cartnet.shop.pages.calls import PAGE_CHARACTERS_MAX, SLUG, SLUG_CHARACTERS_MAX
+from cartnet.shop.payments.stripe.objects import EVENTS as STRIPE_EVENTS
+from cartnet.shop.payments.stripe.objects import STRIPE_WEBHOOK
 from cartnet.shop.pictures.names import THUMBNAIL_WIDTHS
 from cartnet.shop.redirects.rules import REDIRECTS_MAX
 from cartnet.shop.refunds.failures import KEY_SECONDS
@@ -153,6 +155,8 @@ CONSTANTS: Final[dict[str, object]] = {
     "SLUG": SLUG,
     "SLUG_CHARACTERS_MAX": SLUG_CHARACTERS_MAX,
     "STANDARD_CLASS": STANDARD_CLASS,
+    "STRIPE_EVENTS": STRIPE_EVENTS,
+    "STRIPE_WEBHOOK": STRIPE_WEBHOOK,
     "TAX_CLASS_CHARACTER": field_types.TAX_CLASS_CHARACTER,
     "TAX_CLASS_CHARACTERS_MAX": field_types.TAX_CLASS_CHARACTERS_MAX,
     "DISCOUNT_FILE_BYTES_MAX": DISCOUNT_FILE_BYTES_MAX,

@@ -66,8 +66,12 @@ class StaticFiles:
         settings: SettingsCache | None = None,
         outside: OutsideAccess | None = None,
         theme: Theme | None = None,
+        *,
+        is_demo: bool = False,
     ) -> None:
-        """:param settings: supplies the shop's name and currency for the pages."""
+        """:param settings: supplies the shop's name and currency for the pages.
+        :param is_demo: whether to tell the pages' scripts that this is the demo.
+        """
         self.outside = outside or OutsideAccess()
         self.theme = theme
         self._theme_assets = {
@@ -105,8 +109,11 @@ class StaticFiles:
         self._build_once = cache(StaticFile.build)
         self._operator_bundle: StaticFile | None = None
         versioned_prefix = f"{STATIC}{self.version}/".encode()
+        root = b"<html data-demo " if is_demo else b"<html "
         self._sources = {
-            name: found[name].replace(STATIC.encode(), versioned_prefix)
+            name: found[name]
+            .replace(STATIC.encode(), versioned_prefix)
+            .replace(b"<html ", root, 1)
             for name in pages
         }
         self._settings = settings or SettingsCache(ShopConfig())

@@ -23,6 +23,7 @@ from cartnet.replication.rpc.requests import Request
 from cartnet.shop.accounts.calls import LOGOUT
 from cartnet.shop.accounts.results import Session
 from cartnet.shop.api.identity import Whoami
+from cartnet.shop.payments.stripe.objects import STRIPE_WEBHOOK
 from cartnet.web.feeds.build import Feed
 from cartnet.web.feeds.routes import FEED_REPORT, FeedHandlers
 from cartnet.web.files import books_export, shipment_export
@@ -91,7 +92,6 @@ It holds the last session token, even after that session has ended.
 OLD_SESSION_SECONDS_MAX: Final = 0.5
 """The longest that a login waits while the client's previous session is logged out."""
 
-STRIPE_WEBHOOK: Final = "/webhooks/stripe"
 
 _Response: TypeAlias = "Deferred[bytes] | Coroutine[Any, Any, bytes]"
 _Handler: TypeAlias = "Callable[[HttpRequest, Mapping[str, str]], _Response]"

@@ -200,7 +200,8 @@ class ConsoleSite(WrappingFactory):
         :param pdfs: makes PDF files of invoices. Without it, their routes are absent.
         :param caching: the caches for shop pages. Without them, every page request
             reads the catalogue.
-        :param is_demo: whether the home page may suggest the sample catalogue.
+        :param is_demo: whether the home page may suggest the sample catalogue, and the
+            operator's page leaves out its welcome step.
         :param origins: the other sites whose pages may call the API.
         :param apps: serves WooCommerce's API. Without it, those routes are absent.
         :param inventory: supplies the product feed. Without it, there is no feed.
@@ -214,7 +215,9 @@ class ConsoleSite(WrappingFactory):
         self._api = HttpApp(
             calls,
             self.monitors,
-            StaticFiles(folder, settings, environment.outside, theme=theme),
+            StaticFiles(
+                folder, settings, environment.outside, theme=theme, is_demo=is_demo
+            ),
             environment,
             logger,
             settings,

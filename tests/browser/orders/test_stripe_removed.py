@@ -43,6 +43,8 @@ def test_cards_are_not_offered_and_the_owner_is_warned(
         with cluster.operator() as operator, open_browsers(chromium, cluster) as tabs:
             owner = open_page(tabs, ShopHelper(cluster, operator), "sales")
             expect(owner.locator("#shop-notices")).to_contain_text(WARNING)
+            todo = owner.get_by_role("link", name="Your shop is open, but")
+            expect(todo).to_contain_text("Nobody can order")
 
             page = open_filled_checkout(tabs)
             page.get_by_role("button", name="Place order for $82.20").click()

@@ -22,6 +22,7 @@ import { watchStripe } from "./orders/stripe_notices.js";
 import { showCurrencyNotice } from "./settings/currency_notice.js";
 import { pageOf, SettingsMenu } from "./settings/settings_menu.js";
 import { showShopSectionNotice } from "./settings/shop_section_notice.js";
+import { OPENING_URL } from "./setup/opening.js";
 import { Views } from "./views.js";
 import { icon } from "./widgets/icons.js";
 import { helpUrl } from "./widgets/manual.js";
@@ -104,6 +105,18 @@ class OperatorPage {
     this.#setTitle(byId("title").textContent);
     this.#views?.current?.draw();
     if (this.#stopWatches.length) showCurrencyNotice(this.shop);
+    this.#drawClosedBadge();
+  }
+
+  /** Tell all staff that the shop is closed, with a link for those who may open it. */
+  #drawClosedBadge() {
+    const badge = byId("closed");
+    badge.hidden = !this.#stopWatches.length || !this.shop.info?.closed;
+    setAttribute(
+      badge,
+      "href",
+      !badge.hidden && this.navigation.mayOpen(OPENING_URL) && OPENING_URL,
+    );
   }
 
   async #start() {
@@ -142,6 +155,8 @@ class OperatorPage {
     showCurrencyNotice(this.shop);
     this.#account = account;
     this.#stopWatches = this.#startWatches(account);
+    setChildren(byId("next-step"), this.#views.nextStep?.element);
+    this.#drawClosedBadge();
     this.#route();
   }
 
@@ -186,6 +201,8 @@ class OperatorPage {
     for (const stop of this.#stopWatches) stop();
     this.#stopWatches = [];
     this.#views?.leave(false);
+    this.#views?.nextStep?.show(null);
+    this.#drawClosedBadge();
     this.navigation.hide();
     this.settingsMenu.element.remove();
     shopNotices.element.remove();
@@ -235,6 +252,7 @@ class OperatorPage {
     const { view, isSubpage } = this.#views.show(route);
     this.settingsMenu.show(route);
     shopNotices.collapse();
+    this.#views.nextStep?.show(route.name);
     if (view === before) {
       view.opened?.(route.query); // The view is unchanged, so keep its DOM and focus.
       return;
@@ -250,6 +268,7 @@ class OperatorPage {
     this.#updateSubtitle();
     view.draw();
     view.opened?.(route.query);
+    this.#views.progress.refresh();
     if (!this.#isFirstRoute) {
       scrollTo(0, 0);
       byId("title").focus({ preventScroll: true });

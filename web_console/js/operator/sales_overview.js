@@ -7,7 +7,8 @@ import { formatInteger, formatMoney, plural } from "../lib/format.js";
 import { getItems } from "./items/item_api.js";
 import { variantName } from "./items/item_values.js";
 import { listUnmatchedPayments } from "./orders/unmatched_payments.js";
-import { SetupChecklist } from "./setup.js";
+import { Welcome } from "./settings/welcome.js";
+import { SetupGuide } from "./setup/guide.js";
 import { TodoCard } from "./todo_card.js";
 import { errorNotice } from "./widgets/error_notice.js";
 import { attempt, RequestSequence } from "./widgets/requests.js";
@@ -50,8 +51,8 @@ export class SalesOverview {
   #timer = 0;
   #loads = new RequestSequence();
 
-  constructor({ model, shop, account }) {
-    this.setup = account.isOperator ? new SetupChecklist(model, shop) : null;
+  constructor({ shop, account, progress }) {
+    this.setup = account.hasPermission("settings") ? new SetupGuide(progress, shop) : null;
     this.todos = new TodoCard(shop, account, this.setup?.element);
     this.todos.preorders.onRelease = () => this.#load();
     this.shop = shop;
@@ -73,6 +74,7 @@ export class SalesOverview {
     this.element = h(
       "div",
       { class: "stack" },
+      account.isOperator && new Welcome(progress, shop, () => this.#load()).element,
       this.problem,
       this.figures,
       this.todos.element,
@@ -129,7 +131,12 @@ export class SalesOverview {
   }
 
   #show(overview, unmatchedCount) {
-    const signature = JSON.stringify([overview, unmatchedCount, this.#days]);
+    const signature = JSON.stringify([
+      overview,
+      unmatchedCount,
+      this.#days,
+      this.shop.info?.currency,
+    ]);
     if (signature === this.#shownSignature) return;
     if (!this.#shownSignature && overview.sales.length === 0) this.setup?.expand();
     this.#shownSignature = signature;

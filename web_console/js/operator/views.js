@@ -33,6 +33,8 @@ import { Redirects } from "./settings/redirects.js";
 import { PAGES, pageOf } from "./settings/settings_menu.js";
 import { SettingsPage } from "./settings/settings_page.js";
 import { TaxTable } from "./settings/tax_table.js";
+import { NextStep } from "./setup/next_step.js";
+import { SetupProgress } from "./setup/progress.js";
 import { Withdrawals } from "./withdrawals/withdrawals.js";
 
 /**
@@ -51,8 +53,10 @@ export class Views {
     this.page = page;
     const { model, shop, slips } = page;
     const menu = new CommandMenu(model);
+    this.progress = new SetupProgress(model, shop, account);
+    this.nextStep = account.isOperator ? new NextStep(this.progress, shop) : null;
     this.topLevel = {
-      sales: new SalesOverview({ model, shop, account }),
+      sales: new SalesOverview({ shop, account, progress: this.progress }),
       orders: new Orders(model, shop, slips, account),
       items: new Products(model, page.socket, shop, account),
       people: new Customers(shop, account),

@@ -207,11 +207,7 @@ class StripeLibrary:
         def read() -> Sequence[Event]:
             pages = self._api.events.list(
                 {
-                    "types": [
-                        *objects.SESSION_EVENTS,
-                        *objects.REFUND_EVENTS,
-                        *objects.DISPUTE_EVENTS,
-                    ],
+                    "types": list(objects.EVENTS),
                     "created": {"gte": since},
                     "limit": _PAGE_SIZE,
                 }

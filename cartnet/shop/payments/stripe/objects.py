@@ -25,6 +25,9 @@ if TYPE_CHECKING:
 
     from cartnet.base.stripe_api import Event, NewSession
 
+STRIPE_WEBHOOK: Final = "/webhooks/stripe"
+"""The path at which the web server receives Stripe's events."""
+
 SESSION_EVENTS: Final = (
     "checkout.session.completed",
     "checkout.session.async_payment_succeeded",
@@ -36,6 +39,8 @@ DISPUTE_EVENTS: Final = (
     "charge.dispute.updated",
     "charge.dispute.closed",
 )
+EVENTS: Final = (*SESSION_EVENTS, *REFUND_EVENTS, *DISPUTE_EVENTS)
+"""All events that the shop handles, and that its webhook must therefore receive."""
 
 _LOCALES: Final = frozenset(
     "ar bg cs da de el en en-GB es es-419 et fi fil fr fr-CA he hi-IN hr hu id it ja "  # noqa: SIM905

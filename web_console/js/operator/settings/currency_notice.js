@@ -41,6 +41,11 @@ export async function showCurrencyNotice(shop) {
   shopNotices.set("currency", [notice]);
 }
 
+/** Remember the currency of settings that were just saved, so that it causes no warning. */
+export function acceptCurrency({ currency, decimals }) {
+  writeStored("currency", { currency, decimals, isSaved: true });
+}
+
 /** Return whether a change of currency changes what prices mean. Naming the first one does not. */
 export function changesPrices(before, now) {
   return before.decimals !== now.decimals || ![null, now.currency].includes(before.currency);

@@ -161,7 +161,7 @@ export class PictureField {
 }
 
 /** A tag such as `de-CH`. This list has the variants of what is chosen in the list `language`. */
-class LanguageField extends SelectField {
+export class LanguageField extends SelectField {
   #known = [];
 
   constructor() {

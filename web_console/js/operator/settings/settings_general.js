@@ -23,6 +23,15 @@ const RENAMED_ZONES = {
 
 const currentName = (zone) => RENAMED_ZONES[zone] ?? zone;
 
+/** The browser's time zone. */
+export const LOCAL_ZONE = currentName(new Intl.DateTimeFormat().resolvedOptions().timeZone);
+
+export function timezoneField() {
+  const zones = new Set(["UTC", ...Intl.supportedValuesOf("timeZone").map(currentName).sort()]);
+  const choices = [...zones].map((zone) => [zone, zone.replaceAll("_", " ")]);
+  return new SelectField("timezone", "Time zone", choices);
+}
+
 export function detailsSection({ countries, draft }) {
   const name = new TextField("name", "Shop name", { missing: "Enter the shop's name." });
   const street = new TextField("street", "Street and number");
@@ -34,25 +43,19 @@ export function detailsSection({ countries, draft }) {
     spellcheck: "false",
   });
   const [country, region] = placeFields(countries, { anyRegion: "None" });
-  const zones = new Set(["UTC", ...Intl.supportedValuesOf("timeZone").map(currentName).sort()]);
-  const timezone = new SelectField(
-    "timezone",
-    "Time zone",
-    [...zones].map((zone) => [zone, zone.replaceAll("_", " ")]),
-  );
-  const localZone = currentName(new Intl.DateTimeFormat().resolvedOptions().timeZone);
+  const timezone = timezoneField();
   const useLocalZone = h(
     "button",
     {
       type: "button",
       class: "link-button small",
       onclick: () => {
-        timezone.showValue(localZone);
+        timezone.showValue(LOCAL_ZONE);
         timezone.input.focus();
         reportEdit(timezone.element);
       },
     },
-    `Use ${localZone.replaceAll("_", " ")}`,
+    `Use ${LOCAL_ZONE.replaceAll("_", " ")}`,
   );
   timezone.input.after(useLocalZone);
   return {
@@ -71,17 +74,21 @@ export function detailsSection({ countries, draft }) {
     complete: (changes) => "address" in changes && street.value && { street: street.value },
     update() {
       address.update();
-      useLocalZone.hidden = timezone.value !== "UTC" || localZone === "UTC";
+      useLocalZone.hidden = timezone.value !== "UTC" || LOCAL_ZONE === "UTC";
     },
   };
 }
 
-export function currencySection({ draft }) {
+export function currencyField() {
   const names = new Intl.DisplayNames("en", { type: "currency" });
   const choices = Intl.supportedValuesOf("currency")
     .map((code) => [code, `${names.of(code)} (${code})`])
     .sort((a, b) => a[1].localeCompare(b[1], "en"));
-  const currency = new SelectField("currency", "Currency", [[undefined, "None"], ...choices]);
+  return new SelectField("currency", "Currency", [[undefined, "None"], ...choices]);
+}
+
+export function currencySection({ draft }) {
+  const currency = currencyField();
   const decimals = new SelectField(
     "decimals",
     "Decimal places",

@@ -13,6 +13,7 @@ import { legalSection } from "./settings_legal.js";
 import { footerSection, menuSection } from "./settings_links.js";
 import { mailSection } from "./settings_mail.js";
 import { mailTextsSection } from "./settings_mail_texts.js";
+import { openingSection } from "./settings_opening.js";
 import { paymentSection } from "./settings_payment.js";
 import { shippingSection } from "./settings_shipping.js";
 import { taxSection } from "./settings_tax.js";
@@ -37,6 +38,7 @@ const GROUPS = {
     redirects: ["Redirects"],
   },
   Selling: {
+    opening: ["Open or close", openingSection, "holiday, vacation, pause, maintenance, banner"],
     currency: ["Currency", currencySection],
     payment: ["Payment", paymentSection],
     checkout: ["Checkout", checkoutSection],

@@ -6,6 +6,7 @@ import {
   PAYMENT_MINUTES_MAX,
 } from "../../../generated/constants.js";
 import { h, setText } from "../../lib/dom.js";
+import { stripeLines } from "../setup/server_lines.js";
 import { ChipsField } from "../widgets/chips_field.js";
 import {
   areValid,
@@ -59,8 +60,9 @@ export function paymentSection({ draft, shop }) {
   const keysNote = h(
     "p",
     { class: "notice", id: "stripe-keys-note" },
-    "To take cards, ask whoever runs your server to connect your Stripe account. Its keys go into the [stripe] section of cartnet.ini.",
+    "To take cards, ask whoever runs your server to connect your Stripe account.",
   );
+  const keysLines = h("details", {}, h("summary", {}, "What your server needs"), stripeLines());
   const stripeMethods = new SelectField(
     "stripe_methods",
     "Methods on Stripe's page",
@@ -72,7 +74,7 @@ export function paymentSection({ draft, shop }) {
   );
   methods.rows.stripe.details.prepend(stripeMethods.element);
   const stripeToggle = methods.rows.stripe.toggle;
-  stripeToggle.element.after(keysNote);
+  stripeToggle.element.after(keysNote, keysLines);
   const hintIds = stripeToggle.input.getAttribute("aria-describedby");
   const note = h("p", { class: "notice" }, "Without a method, orders are placed without payment.");
   const gaps = h("p", { class: "notice warn wrap-anywhere" });
@@ -87,7 +89,7 @@ export function paymentSection({ draft, shop }) {
       // Without keys the server would refuse the whole form. Turning Stripe off is always possible.
       stripeToggle.input.disabled = lacksKeys && !wasOn && !stripeToggle.value;
       stripeToggle.input.setAttribute("aria-describedby", lacksKeys ? keysNote.id : hintIds);
-      keysNote.hidden = !lacksKeys;
+      keysNote.hidden = keysLines.hidden = !lacksKeys;
       keysNote.classList.toggle("warn", wasOn);
       const shipping = draft.shipping_methods.filter(({ name }) => name);
       for (const row of Object.values(methods.rows)) {

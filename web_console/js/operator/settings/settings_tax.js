@@ -34,11 +34,15 @@ const TAXED_BY_REGION = ["US", "CA"];
 /** The values of `shipping_tax` that are not tax classes. */
 const SHIPPING_RULES = { goods: "Like the products in the order", none: "No tax" };
 
-export function taxSection({ countries, draft }) {
-  const included = new SelectField("prices_include_tax", "Prices", [
+export function pricesField() {
+  return new SelectField("prices_include_tax", "Prices", [
     [true, "Include tax (usual in Europe)"],
     [false, "Exclude tax (usual in the US)"],
   ]);
+}
+
+export function taxSection({ countries, draft }) {
+  const included = pricesField();
   const shipping = new SelectField("shipping_tax", "Tax on shipping", []);
   const placeIn = (country) => ({
     country,

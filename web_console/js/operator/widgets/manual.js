@@ -27,6 +27,7 @@ const HELP = {
   discounts: "owner/discounts",
   "upload-codes": "owner/discounts#upload-codes",
   settings: "owner/#set-up-the-shop",
+  opening: "owner/storefront#closing-the-shop",
   brand: "owner/storefront#brand",
   home: "owner/storefront#home-page-and-menu",
   menu: "owner/storefront#home-page-and-menu",

@@ -30,10 +30,14 @@ async function loadRegions(country) {
   return rows.flat().includes("region") ? toChoices(regions) : [];
 }
 
+export function countryField(countries, options) {
+  const choices = [[undefined, "Choose a country"], ...countries];
+  return new SelectField("country", "Country", choices, options);
+}
+
 /** Create the fields `country` and `region`. The region is hidden if the country has none. */
 export function placeFields(countries, { anyRegion, ...options }) {
-  const choices = [[undefined, "Choose a country"], ...countries];
-  const country = new SelectField("country", "Country", choices, options);
+  const country = countryField(countries, options);
   return [country, new RegionField(country, anyRegion)];
 }
 

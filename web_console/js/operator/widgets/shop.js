@@ -46,6 +46,7 @@ export class Shop extends Store {
     this.#update({
       ...this.info,
       ...{ name, address, currency, decimals, timezone, language, low_stock, tax_rates },
+      closed: settings.closed,
       country: settings.country ?? this.info?.country,
       prior_prices: settings.prior_prices,
       shipping_methods: settings.shipping_methods,

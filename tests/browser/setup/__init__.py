@@ -1,0 +1,1 @@
+"""Browser tests of a new shop: its welcome step, its setup guide, and its opening."""

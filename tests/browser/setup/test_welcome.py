@@ -1,0 +1,97 @@
+"""The welcome step of a shop that has neither saved settings nor orders."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.browsers import ShopHelper, expect_to_fit, violations
+from tests.browser.operator_page import open_page, open_view
+from tests.browser.settings_page import click, expect_error, field, saved, section
+
+CLOSE = "Keep the shop closed until I open it"
+
+
+def welcome(page):
+    return page.get_by_role("form", name="Welcome")
+
+
+def expect_no_welcome(page):
+    """Check this once the guide shows, and any countries for the form have loaded."""
+    expect(page.get_by_text("Setup guide:")).to_be_visible()
+    page.wait_for_load_state("networkidle")
+    expect(welcome(page)).to_have_count(0)
+
+
+def test_proposals_follow_the_country_but_keep_her_choices(shop, browsers):
+    page = open_page(browsers, shop, "", width=320)
+    click(page, "Save and continue")
+    expect_error(field(page, "Shop name"), "Enter the shop's name.")
+    field(page, "Shop name").fill("Kiku")
+    field(page, "Country").select_option(label="Germany")
+    expect(field(page, "Formats")).to_have_value("de-DE")
+    field(page, "Shop language").select_option("fr")
+    field(page, "Country").select_option(label="Japan")
+    expect(field(page, "Currency")).to_have_value("JPY")
+    expect_to_fit(page)
+    assert violations(page) == []
+    assert saved(shop)["version"] == 0
+
+    click(page, "Save and continue")
+
+    expect(page.get_by_role("link", name="Closed", exact=True)).to_be_visible()
+    expect(welcome(page)).to_have_count(0)
+    expect(page.locator("#shop-notices summary")).to_be_hidden()
+    expected = {"name": "Kiku", "decimals": 0, "language": "fr", "tax_rates": []}
+    assert saved(shop).items() >= (expected | {"timezone": "Asia/Tokyo"}).items()
+    click(page, "Load sample catalogue")
+    expect(section(page, "Setup guide")).to_contain_text("Remove the sample catalogue")
+    expect(section(page, "Setup guide")).to_contain_text("Add your first product")
+
+
+def test_file_and_prices_are_kept(new_cluster, browsers):
+    keys = "name = Alpina\ncurrency = CHF\ntimezone = Europe/Zurich\nask = phone\n"
+    with (new_cluster.folder / "cartnet.ini").open("a") as file:
+        file.write(f"[shop]\n{keys}")
+    new_cluster.warnings.append(r"warning  cartnet.ini: \[shop\] ask: ignored.*\n")
+    new_cluster.start_all()
+    with new_cluster.operator() as operator:
+        shop = ShopHelper(new_cluster, operator)
+        shop.put_item("mug", "Mug")
+        page = open_page(browsers, shop, "")
+        expect(field(page, "Currency")).to_be_disabled()
+        field(page, "Country").select_option(label="Japan")
+        field(page, CLOSE).uncheck()
+        click(page, "Save and continue")
+        expect(welcome(page)).to_have_count(0)
+
+        expected = {"name": "Alpina", "currency": "CHF", "decimals": 2, "closed": False}
+        expected |= {"timezone": "Europe/Zurich", "ask": ["phone", "email"]}
+        assert saved(shop).items() >= expected.items()
+
+
+def test_skipping_is_remembered_and_saves_nothing(shop, browsers):
+    page = open_page(browsers, shop, "")
+    expect(welcome(page)).to_be_visible()
+    open_view(page, "Products")
+    page.get_by_role("link", name="Shop administration").click()
+    click(page, "Skip")
+    expect(welcome(page)).to_have_count(0)
+    page.reload()
+    expect_no_welcome(page)
+    assert saved(shop)["version"] == 0
+
+
+@pytest.mark.parametrize("reason", ["demo", "order"])
+def test_no_welcome(new_cluster, browsers, reason):
+    if reason == "demo":
+        ini = new_cluster.folder / "cartnet.ini"
+        ini.write_text(ini.read_text().replace("name = test", "name = demo"))
+    new_cluster.start_all()
+    with new_cluster.operator() as operator:
+        shop = ShopHelper(new_cluster, operator)
+        if reason == "order":
+            with shop.customer(shop.create_account()) as customer:
+                customer.call("add_to_cart", {"item": "A", "quantity": 1})
+                customer.call("checkout")
+        expect_no_welcome(open_page(browsers, shop, ""))
