@@ -102,18 +102,17 @@ class Owner:
 def add_dress(owner):
     """Fill in the product form: two colours with a photo each, in three sizes."""
     owner.type({"Title": "Dress", "Price": "50"})
-    options = {"Colour": "Red, Blue", "Size": "S, M, L"}
-    for number, (name, values) in enumerate(options.items(), 1):
-        owner.click("Add option")
-        owner.type({f"Option {number}": name, f"Values of option {number}": values})
-    owner.type({"New stock": "5"})
-    owner.click("Apply")
-    pictures = owner.page.get_by_role("group", name="New pictures")
-    for colour in ("Red", "Blue"):
-        owner.choose("Change", f"Colour: {colour}")
+    pictures = owner.page.get_by_role("region", name="Pictures")
+    for count, colour in enumerate(("Red", "Blue"), 1):
         owner.upload(pictures, colour)
-        expect(pictures.get_by_role("listitem")).to_have_count(1)
-        owner.click("Apply")
+        expect(pictures.locator("li img")).to_have_count(count)
+    owner.click("Add colours")
+    owner.type({"Values of option 1": "Red, Blue"})
+    owner.click("Add sizes")
+    owner.type({"Values of option 2": "S, M, L", "New stock": "5"})
+    owner.click("Apply")
+    blue = owner.page.get_by_role("radiogroup", name="Main picture of Blue")
+    owner.click("Picture 2", "radio", blue)
     owner.click("Add product")
     expect(owner.page.get_by_role("heading", level=1)).to_have_text("Dress")
 
@@ -189,7 +188,7 @@ def test_from_init_to_the_first_parcel(shop, browsers, story):
     assert (settings["timezone"], settings["ask"]) == (story.timezone, ["email"])
     dresses = [e for e in shop.operator.call("list_items")["items"] if "group" in e]
     assert len(dresses) == 6
-    assert len({(each["options"]["Colour"], each["picture"]) for each in dresses}) == 2
+    assert len({(each["id"][:-2], each["picture"]) for each in dresses}) == 2
     assert len({each["picture"] for each in dresses}) == 2
 
     customer = open_guest_checkout(
