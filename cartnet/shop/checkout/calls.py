@@ -88,7 +88,9 @@ class CheckoutArgs(QuoteArgs, frozen=True):
         ``payment_minimum``, which comes with ``details.minimum``.
     :ivar billing_address: The address for the invoice. It does not affect tax.
     :ivar vat_id: The buyer's VAT ID for the invoice. It does not affect tax.
-    :ivar trial: The secret from ``create_trial_link``, for a shop that is closed.
+    :ivar trial: The secret from ``create_trial_link``. Without a valid one, a closed
+        shop answers ``conflict`` with the reason ``shop_closed``. Once it has opened,
+        use a new idempotency key.
     """
 
     expected_total: Total | None = None
@@ -216,8 +218,7 @@ CHECKOUT: Final = Call(
     " shipping methods needs `address`, unless every method is a pickup. Personal"
     " texts are checked as in `add_to_cart`. The call fails with `too_large` if the"
     " customer would have too many unpaid units of an item. It also fails if the total"
-    " exceeds 2^53. A closed shop answers `conflict` with the reason `shop_closed`."
-    " Once it has opened, use a new idempotency key",
+    " exceeds 2^53",
     PlacedOrder,
     http="POST /checkout 201",
     errors=(
