@@ -28,10 +28,13 @@ _MAIN_ZONES: Final = {
     "AU": "Australia/Sydney",
     "BR": "America/Sao_Paulo",
     "CA": "America/Toronto",
+    "FM": "Pacific/Pohnpei",
     "RU": "Europe/Moscow",
     "UA": "Europe/Kyiv",
+    "UZ": "Asia/Tashkent",
+    "XK": "Europe/Belgrade",
 }
-"""The main zone of each country for which the database lists an outlying one first."""
+"""The main zone of each country for which the database lists another one, or none."""
 
 
 class SettingsProposal(msgspec.Struct, frozen=True):

@@ -19,7 +19,7 @@ from tests.browser.shops import (
     shown_order,
 )
 
-WARNING = "Your shop is open, but has no way to pay"
+WARNING = "Your shop is open, but customers have no way to pay"
 
 
 def open_as_staff(browsers, shop, *rights):
@@ -105,7 +105,7 @@ def test_warning_needs_an_open_shop_with_products_and_no_payment(shop, browsers)
     change_settings(shop, {"closed": False})
     page.reload()
     warning.click()
-    page.get_by_text("What your server needs").click()
+    page.get_by_text("Lines for your operator").click()
     lines = page.locator(".server-lines pre")
     for text in ("[stripe]", f"{browsers.url}/webhooks/stripe", *EVENTS):
         expect(lines).to_contain_text(text)

@@ -70,6 +70,18 @@ def test_file_and_prices_are_kept(new_cluster, browsers):
         assert saved(shop).items() >= expected.items()
 
 
+def test_prices_without_a_currency_keep_their_decimals(shop, browsers):
+    shop.put_item("mug", "Mug", 1250)
+    page = open_page(browsers, shop, "")
+    field(page, "Shop name").fill("Kiku")
+    field(page, "Country").select_option(label="Japan")
+    expect(welcome(page)).to_contain_text("2 decimal places, which JPY does not use")
+    click(page, "Save and continue")
+    expect(welcome(page)).to_have_count(0)
+
+    assert saved(shop).items() >= {"currency": "JPY", "decimals": 2}.items()
+
+
 def test_skipping_is_remembered_and_saves_nothing(shop, browsers):
     page = open_page(browsers, shop, "")
     expect(welcome(page)).to_be_visible()

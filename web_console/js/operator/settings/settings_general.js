@@ -120,7 +120,7 @@ export function currencySection({ draft }) {
 }
 
 /** Return a currency's decimal places in ISO 4217. Browsers use other numbers. */
-function isoDecimals(code) {
+export function isoDecimals(code) {
   return ISO_DECIMALS[code] ?? 2;
 }
 

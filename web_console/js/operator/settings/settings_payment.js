@@ -62,7 +62,7 @@ export function paymentSection({ draft, shop }) {
     { class: "notice", id: "stripe-keys-note" },
     "To take cards, ask whoever runs your server to connect your Stripe account.",
   );
-  const keysLines = h("details", {}, h("summary", {}, "What your server needs"), stripeLines());
+  const keysLines = h("details", {}, h("summary", {}, "Lines for your operator"), stripeLines());
   const stripeMethods = new SelectField(
     "stripe_methods",
     "Methods on Stripe's page",

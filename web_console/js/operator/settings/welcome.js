@@ -13,7 +13,7 @@ import { countryField, loadCountries } from "../widgets/place_fields.js";
 import { attempt, RequestSequence, Submission } from "../widgets/requests.js";
 import { acceptCurrency } from "./currency_notice.js";
 import { LanguageField } from "./settings_brand.js";
-import { currencyField, LOCAL_ZONE, timezoneField } from "./settings_general.js";
+import { currencyField, isoDecimals, LOCAL_ZONE, timezoneField } from "./settings_general.js";
 import { pricesField } from "./settings_tax.js";
 import { disputedValues } from "./shop_section_notice.js";
 
@@ -22,7 +22,7 @@ import { disputedValues } from "./shop_section_notice.js";
  * @typedef {import("../widgets/shop.js").Shop} Shop
  */
 
-/** Shows the form while a shop has neither saved settings nor orders, until she skips it. */
+/** Shows the form while a shop has neither saved settings nor orders, until the owner skips it. */
 export class Welcome {
   element = h("div", { hidden: true });
   #isStarted = false;
@@ -69,6 +69,8 @@ class WelcomeForm {
   /** @type {Promise<Api.SettingsProposal | void> | null} The latest one; nothing if it failed. */
   #proposing = null;
   #edited = new Set(); // The proposed fields in which she has made her own choice.
+  /** @type {unknown} The decimals that existing amounts need, or null if there are none. */
+  #keptDecimals = null;
   #idempotency = new IdempotencyKeys();
   #submission = new Submission();
   #problem = h("div", { role: "alert" });
@@ -89,6 +91,7 @@ class WelcomeForm {
     this.country = countryField(countries, { missing: "Choose a country." });
     this.country.input.addEventListener("input", () => this.propose());
     this.currency = currencyField();
+    this.currency.input.addEventListener("input", () => this.#drawCurrencyHint());
     const [timezone, formats, prices] = [timezoneField(), new LanguageField(), pricesField()];
     this.proposed = [this.currency, timezone, formats, prices];
     this.fields = [this.name, this.country, ...this.proposed];
@@ -156,13 +159,21 @@ class WelcomeForm {
     this.#problem.replaceChildren();
     const isFixed = this.#hasPrices && Boolean(this.progress.setup?.settings.currency);
     this.currency.input.disabled = isFixed;
-    setText(
-      this.currency.element.querySelector(".hint"),
-      isFixed ? "Your products already have prices in it." : "",
-    );
     if (isFixed) this.#edited.delete(this.currency);
     for (const field of [this.country, ...this.proposed])
       if (!this.#edited.has(field)) field.showValue(proposal[field.name]);
+    this.#keptDecimals = proposal.decimals;
+    this.#drawCurrencyHint();
+  }
+
+  #drawCurrencyHint() {
+    const [currency, kept] = [this.currency.value, this.#keptDecimals];
+    let hint = this.currency.input.disabled ? "Your products already have prices in it." : "";
+    if (!hint && currency && kept !== null && kept !== isoDecimals(currency))
+      hint =
+        `Amounts keep their ${kept} decimal places, which ${currency} does not use. ` +
+        "Correct that under Settings → Currency, and then check your prices and fees.";
+    setText(this.currency.element.querySelector(".hint"), hint);
   }
 
   #submit() {

@@ -57,7 +57,7 @@ export class SetupGuide {
     const isComplete = steps.every(({ isAdvice }) => isAdvice) && (!closed || hasOrders);
     const isShown = account.isOperator && !isComplete && !isGuideDismissed();
     if (isShown) this.#sample.update(model, setup.catalogue?.summary);
-    const sells = !closed && setup.catalogue?.hasOwnProducts;
+    const sells = !closed && (setup.catalogue?.hasOwnProducts ?? true);
     const problem = sells && paymentProblem(setup.settings, hasStripeKeys);
     const signature = JSON.stringify([steps, closed, isShown, problem]);
     if (signature === this.#shownSignature) return;
@@ -113,7 +113,7 @@ function stepRow(/** @type {import("./steps.js").Step} */ step) {
 function paymentRow(/** @type {string} */ text) {
   const href = "#settings?show=payment";
   return todoRow({
-    title: "Your shop is open, but has no way to pay",
+    title: "Your shop is open, but customers have no way to pay",
     text,
     label: "Payment",
     href,

@@ -8,7 +8,7 @@ import { openDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
 import { toast } from "../../lib/toast.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
-import { Submission } from "../widgets/requests.js";
+import { attempt, Submission } from "../widgets/requests.js";
 import { loadSetup } from "./progress.js";
 import { missingSteps, stepLabel } from "./steps.js";
 
@@ -22,17 +22,18 @@ export const OPENING_URL = "#settings?show=opening";
 /** Create the button that lists what is still missing, and then opens the shop. */
 export function openButton(/** @type {Shop} */ shop, /** @type {Account} */ account, style = "") {
   return actionButton("Open the shop", style, async () => {
-    const setup = await loadSetup(account);
-    const steps = missingSteps(setup, shop.info?.stripe !== false);
-    const { announcement } = setup.settings;
+    // The list is only advice, so its failure must not keep the shop closed.
+    const setup = await attempt(() => loadSetup(account));
+    const steps = setup ? missingSteps(setup, shop.info?.stripe !== false) : [];
+    const announcement = setup?.settings.announcement;
+    const status =
+      steps.length > 0 ? "These steps are still missing:" : "No step of the setup is missing.";
     const rows = steps.map((step) =>
       h("li", {}, h(step.href ? "a" : "span", { href: step.href }, stepLabel(step))),
     );
     openFormDialog({
       title: "Open the shop?",
-      description: `Customers can order from then on. ${
-        rows.length > 0 ? "These steps are still missing:" : "No step of the setup is missing."
-      }`,
+      description: `Customers can order from then on. ${setup ? status : "The setup could not be checked."}`,
       content: [
         rows.length > 0 && h("ul", { class: "missing-steps stack-s" }, rows),
         announcement &&

@@ -101,10 +101,18 @@ export class SetupProgress extends Store {
     });
   }
 
+  /** Whether no step about products is left, so that counting them would be wasted. */
+  get #hasFinishedCatalogue() {
+    const catalogue = this.setup?.catalogue;
+    if (!catalogue?.hasOwnProducts) return false;
+    return !catalogue.hasSamples && catalogue.demoItemsOnSale.length === 0;
+  }
+
   /** After an inventory event, load the facts again if the number of products has changed. */
   async #checkCatalogue() {
     const { inventory } = this.model;
     if (inventory === this.#checkedEvent || inventory.stale || !this.#isNeeded) return;
+    if (document.hidden || this.#hasFinishedCatalogue) return;
     this.#checkedEvent = inventory;
     if (this.setup === null) return this.refresh();
     const before = this.setup.catalogue?.summary;
