@@ -37,6 +37,7 @@ class SettingsRoutes:
         self, routes: Routes, cache: SettingsCache, currency: ShopCurrency
     ) -> None:
         self._forward = routes.forward_to_inventory
+        self._require_right = routes.require_right
         self._cache = cache
         self._currency = currency
         routes.add(calls.GET_SETTINGS, self._get)
@@ -60,6 +61,7 @@ class SettingsRoutes:
     async def _propose(
         self, context: RequestContext[calls.ProposeSettings]
     ) -> SettingsProposal:
+        await self._require_right(context)
         args = context.args
         from_file = await self._from_file(context.deadline)
         return propose_settings(
