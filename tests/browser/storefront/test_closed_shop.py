@@ -14,6 +14,7 @@ from tests.browser.browsers import (
 )
 from tests.browser.shops import (
     BERLIN,
+    EMAIL,
     GERMANY,
     change_settings,
     fill_address,
@@ -54,7 +55,7 @@ def browsers(chromium, shop):
 def test_pages_say_so_before_the_address(browsers, shop, is_older_template):
     def remove_bar(route):
         response = route.fetch()
-        bar = re.compile('<aside id="announcement".*?</aside>', re.DOTALL)
+        bar = re.compile('<aside id="cartnet-announcement".*?</aside>', re.DOTALL)
         route.fulfill(response=response, body=bar.sub("", response.text()))
 
     change_settings(shop, {"closed": True})
@@ -63,7 +64,9 @@ def test_pages_say_so_before_the_address(browsers, shop, is_older_template):
         page.route("**/items/LAMP", remove_bar)
         browsers.allow_error("LOCAL_NETWORK")  # The replaced page counts as remote.
     assert page.goto("/items/LAMP").status == 200
-    expect(page.locator("#announcement")).to_have_text(f"{CLOSED} {ANNOUNCEMENT}")
+    expect(page.locator("#cartnet-announcement")).to_have_text(
+        f"{CLOSED} {ANNOUNCEMENT}"
+    )
     expect_to_fit(page)
     assert violations(page) == []
 
@@ -80,7 +83,7 @@ def test_closing_during_a_checkout_keeps_the_address(browsers, shop):
     browsers.allow_error("409")
     page = open_guest_checkout(browsers.page(), {"LAMP": 1})
     fill_address(page, BERLIN)
-    expect(page.locator("#announcement")).to_have_text(ANNOUNCEMENT)
+    expect(page.locator("#cartnet-announcement")).to_have_text(ANNOUNCEMENT)
     change_settings(shop, {"closed": True})
     page.locator("#confirm").click()
     expect(page.get_by_text("You can order as soon as it opens.")).to_be_visible()
@@ -88,7 +91,7 @@ def test_closing_during_a_checkout_keeps_the_address(browsers, shop):
     change_settings(shop, {"closed": False, "announcement": None})
     page.reload()
     expect(page.locator("#address-city")).to_have_value(BERLIN["city"])
-    expect(page.locator("#announcement")).to_be_hidden()
+    expect(page.locator("#cartnet-announcement")).to_be_hidden()
     expect(page.locator("#confirm")).to_be_enabled()
     page.locator("#confirm").click()
     assert shown_order(page, shop)["status"] == "unpaid"
@@ -98,14 +101,27 @@ def test_closing_during_a_checkout_keeps_the_address(browsers, shop):
 def test_trial_link(browsers, shop):
     change_settings(shop, {"closed": True})
     page = browsers.page()
-    page.goto(shop.operator.call("create_trial_link")["path"])
-    expect(page.locator("#announcement")).to_contain_text("one trial order")
+    link = shop.operator.call("create_trial_link")["path"]
+    page.goto(link)
+    expect(page.locator("#cartnet-announcement")).to_contain_text("one trial order")
     assert "trial" not in page.url
 
     page.goto("/items/LAMP")
     fill_address(open_guest_checkout(page, {"LAMP": 1}), BERLIN)
     page.locator("#confirm").click()
     assert shown_order(page, shop)["status"] == "unpaid"
-    expect(page.locator("#announcement")).to_contain_text(CLOSED)
+    expect(page.locator("#cartnet-announcement")).to_contain_text(CLOSED)
     expect(page.get_by_role("button", name="Cancel order")).to_be_visible()
     expect(page.get_by_role("button", name="Change order")).to_be_hidden()
+
+    browsers.allow_error("409")
+    page.goto(link)
+    expect(page.locator("#cartnet-announcement")).to_contain_text("one trial order")
+    line = {"item": "LAMP", "quantity": 1}
+    assert page.context.request.post("/api/v1/cart/items", data=line).ok
+    page.goto("/#/checkout")
+    fill_address(page, BERLIN)
+    page.get_by_label("Email address").fill(EMAIL)
+    page.locator("#confirm").click()
+    expect(page.locator(".toast")).to_contain_text("trial link is used up")
+    expect(page.get_by_text("You can order as soon as it opens.")).to_be_visible()

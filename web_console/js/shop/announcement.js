@@ -4,6 +4,8 @@
 import { h, setChildren } from "../lib/dom.js";
 import { gettext } from "../lib/i18n.js";
 
+const ID = "cartnet-announcement"; // An edited template may have its own "announcement".
+
 /**
  * Keep the bar up to date, and add it if an edited template of an earlier release has none.
  *
@@ -11,9 +13,9 @@ import { gettext } from "../lib/i18n.js";
  */
 export function announcementBar(settings) {
   const bar =
-    document.getElementById("announcement") ??
-    h("aside", { id: "announcement", "aria-label": gettext("Announcement"), hidden: true });
-  if (!bar.isConnected) document.getElementById("skip")?.after(bar);
+    document.getElementById(ID) ??
+    h("aside", { id: ID, "aria-label": gettext("Announcement"), hidden: true });
+  if (!bar.isConnected) document.body.prepend(bar);
 
   settings.subscribe(() => {
     if (settings.closed === undefined) return; // The settings could not be loaded.

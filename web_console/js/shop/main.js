@@ -436,7 +436,12 @@ function drawNavigation() {
 checkout.subscribe(() => {
   const isTrialOver =
     checkout.state === "placed" || checkout.error?.details.reason === "shop_closed";
-  if (isTrialOver && settings.trial) settings.trial = undefined;
+  if (!isTrialOver || !settings.trial) return;
+  if (checkout.state !== "placed") toast(gettext("This trial link is used up or has expired."));
+  settings.trial = undefined;
+});
+
+checkout.subscribe(() => {
   if (checkout.state === "placed") writeStored("cart_open", false);
   if (checkout.state === "placed" && !socket.open) cart.load();
   if (checkout.state === "placed" && document.body.dataset.route !== "checkout") {

@@ -44,6 +44,12 @@ export class Orders {
   #timer = 0;
   #loads = new RequestSequence();
   #countLoads = new RequestSequence();
+  // On a phone, the tab of the unpaid orders is out of sight.
+  #unpaidLink = h(
+    "a",
+    { class: "button", href: ordersUrl({ filter: "unpaid" }), hidden: true },
+    "View the orders that await payment",
+  );
   #searchTimer = 0;
   #shownMissingShards = "";
 
@@ -303,7 +309,9 @@ export class Orders {
     const isOutdated = this.#countLoads.start();
     const isPartial = this.text || this.method || this.period || this.pages.missingShards.length;
     const counts = isPartial ? null : await attempt(() => countOrders(this.account));
-    if (!isOutdated()) this.tabs.showCounts(counts ?? {});
+    if (isOutdated()) return;
+    this.tabs.showCounts(counts ?? {});
+    this.#unpaidLink.hidden = !counts?.unpaid;
   }
 
   async #loadMore() {
@@ -400,6 +408,7 @@ export class Orders {
       this.emptyState,
       icon(loaded && this.filter === DEFAULT_FILTER && !isSearch ? "check" : "box"),
       h("p", {}, text),
+      loaded && this.filter === DEFAULT_FILTER && !isSearch && this.#unpaidLink,
       loaded && isFilteredSearch
         ? h(
             "a",

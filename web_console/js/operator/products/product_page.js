@@ -275,9 +275,13 @@ export class ProductPage {
     // If this fails, the edit is saved all the same, and the loader tries again.
     const saved = id === this.id && (await loadProduct(id, ids).catch(() => null));
     const { text: title } = product.shared.title;
+    const isSoldOut = product.kept.every(
+      ({ stock }) => !stock.element.hidden && stock.text === "0",
+    );
+    const added = `“${title}” was added${isSoldOut ? ", but is sold out until you enter its stock" : ""}.`;
     product.markSaved();
     if (this.id !== null) toast("Saved.");
-    else toast(`“${title}” was added.`, ["Add another", () => location.assign("#add-item")]);
+    else toast(added, ["Add another", () => location.assign("#add-item")]);
     if (!this.element.isConnected) return;
     if (id !== this.id) return location.replace(itemUrl(id));
     this.preorders.reportNewDates(edit.changes);

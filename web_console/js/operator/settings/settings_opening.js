@@ -16,7 +16,12 @@ export function openingSection({ shop, account }) {
   });
   const state = h("h2", { class: "card-title" });
   const whileClosed = h("div", { class: "row-s" }, openButton(shop, account), trialButton());
-  const whileOpen = h("div", {}, closeButton(shop));
+  // Customers of the closed shop should also see the announcement that has just been typed.
+  const saveAnnouncement = () => {
+    if ((announcement.value ?? null) !== shop.info?.announcement)
+      announcement.input.form.requestSubmit();
+  };
+  const whileOpen = h("div", {}, closeButton(shop, saveAnnouncement));
   return {
     description:
       "Close the shop before its opening, or for a holiday. Customers can still browse, and see " +

@@ -47,14 +47,18 @@ export function openButton(/** @type {Shop} */ shop, /** @type {Account} */ acco
   });
 }
 
-export function closeButton(/** @type {Shop} */ shop) {
+/** Create the button that closes the shop after a question, and then calls `onClosed`. */
+export function closeButton(/** @type {Shop} */ shop, /** @type {() => void} */ onClosed) {
   return actionButton("Close the shop", "", () =>
     openFormDialog({
       title: "Close the shop?",
       description: "Customers cannot order until you open it again. Their carts are kept.",
       confirmLabel: "Close the shop",
       send: () => saveClosed(shop, true),
-      done: () => finish("Your shop is closed."),
+      done() {
+        finish("Your shop is closed.");
+        onClosed();
+      },
     }),
   );
 }

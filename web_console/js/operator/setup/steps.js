@@ -93,7 +93,7 @@ export function allSteps({ settings, hasMail, catalogue }, hasStripeKeys) {
       "Offer the withdrawal form",
       isMember(country) &&
         !settings.withdrawal &&
-        "Consumers in the EU must be able to withdraw online. The form needs a mail server.",
+        `Consumers in the EU must be able to withdraw online.${hasMail ? "" : " The form needs a mail server."}`,
     ),
   ];
 }
