@@ -124,7 +124,8 @@ def _place_orders(shop: ShopHelper) -> dict[str, Order]:
         "unpaid": enter("Paul Richter", MUG, payment_method="bank_transfer"),
         "held": enter("Tom Becker", OTHER_MUG),
         "preordered": enter("Sofia Rossi", PREORDERED, MUG),
-        "mail_refused": enter("Eve Brandt", MUG),
+        # A transfer would also be asked for, unless its payment came first.
+        "mail_refused": enter("Eve Brandt", MUG, payment_method="on_delivery"),
         "withdrawn": enter("Noah Fischer", OTHER_MUG),
         "paid": enter("Clara Neumann", MUG, OTHER_MUG),
     }

@@ -9,6 +9,7 @@ from PIL import Image
 from playwright.sync_api import Browser, Page, expect
 
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
+from tests.browser.keyboard import press
 from tests.browser.operator_page import open_page
 from tests.browser.settings_page import GROUPS, click, field, fill, save, saved
 from tests.browser.shops import change_settings
@@ -82,7 +83,7 @@ def test_preview_has_the_brand_and_links(browsers: Browsers, shop: ShopHelper) -
     page.emulate_media(color_scheme="dark")
     expect(card).to_have_css("background-color", "rgb(21, 25, 32)")
 
-    link.press("Escape")
+    press(link, "Escape")
     expect(page.get_by_role("dialog")).to_have_count(0)
     expect(field(page, "Request to pay")).to_have_value(text)
 
