@@ -1,0 +1,92 @@
+"""Finds texts that probably spell the same option or value, such as Grey and Gray.
+
+The result is only a suggestion for the owner. Nothing is merged because of it.
+"""
+
+from __future__ import annotations
+
+import re
+from fractions import Fraction
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base.folded_text import fold_option
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+MONTH_WORDS: Final = "months?|mths?|mos?|monate?n?|mon|mois|mes|meses"
+"""A pattern for the folded words for months in children's sizes."""
+
+YEAR_WORDS: Final = "years?|yrs?|y|jahre?n?|j|ans?|anos?"
+"""A pattern for the folded words for years in children's sizes."""
+
+_VULGAR_FRACTION: Final = re.compile("[\u00bc-\u00be\u2150-\u215e]")
+_RANGE: Final = r"([0-9]+) ?(?:[-/]|to|bis|a) ?(?=[0-9]+ ?"
+_REWRITES: Final = tuple(
+    (re.compile(pattern), replacement)
+    for pattern, replacement in (
+        (r"(?<=[a-z])'(?=[a-z])|(?<=[a-z])\.|:$", ""),
+        (r"&", " and "),
+        (rf"{_RANGE}(?:{MONTH_WORDS}|m|{YEAR_WORDS})\b)", r"\1-"),
+        (rf"(?<=[0-9]) ?(?:{MONTH_WORDS})\b", "m"),
+        (rf"(?<=[0-9]) ?(?:{YEAR_WORDS})\b", "y"),
+        (r'(?<=[0-9]) ?(?:inch(?:es)?\b|")', "in"),
+        (r"colour", "color"),
+        (r"grey", "gray"),
+        (r"(?<=[a-z][tb])re(?=s?\b)", "er"),
+        (r"(?<=[aou])e(?=[a-z])", ""),  # German, as in "Groesse" and "gruen"
+        (r"\bextra[- ]?(?=extra|small|large)", "x"),
+        (r"(?<![a-z])(x*)[- ]?(?:(s)mall|(m)edium|(l)arge)\b", r"\1\2\3\4"),
+        (r"\b(x*[sml]) ?[- ] ?(?=[0-9]?x*[sml]\b)", r"\1/"),
+        (r"(?<=[a-z]{2}[a-rt-z])s\b", ""),
+    )
+)
+"""Patterns with their replacements, which turn other spellings into one, in order."""
+
+_TOKEN: Final = re.compile(
+    r"\b(?P<times>[2-9])-?x-?(?P<size>[sl])\b"
+    r"|(?P<whole>[0-9]+)[- ](?P<fraction>[1-7]/[2348])(?![0-9])"
+    # Three digits after a point or a comma may be thousands.
+    r"|(?P<decimal>(?:[1-9][0-9]*|0)(?:[.,][0-9]{1,2})?)(?![.,]?[0-9])"
+    r"|(?P<digits>[0-9][0-9.,]*)"
+    # A hyphen matters only as a minus sign, or in a range.
+    r"|(?<![a-z])-(?= ?[0-9])|[^-_\s]"
+)
+
+
+def find_spellings(texts: Iterable[str]) -> list[list[str]]:
+    """Return the groups of texts that are probably spellings of one thing.
+
+    Each group has two or more texts, in the order of ``texts``. Of the texts that
+    :func:`~cartnet.base.folded_text.fold_option` makes equal, only the first counts.
+
+    :param texts: The names of options, or the values of one option.
+    """
+    groups: dict[str, dict[str, str]] = {}
+    for text in texts:
+        if key := _spelling_key(text):
+            groups.setdefault(key, {}).setdefault(fold_option(text), text)
+    return [list(group.values()) for group in groups.values() if len(group) > 1]
+
+
+def fold_fractions(text: str) -> str:
+    """Fold an option so that "38½" becomes "38 1/2", and not a fraction of 381."""
+    spaced = text if text.isascii() else _VULGAR_FRACTION.sub(r" \g<0>", text)
+    return fold_option(spaced).replace("\N{FRACTION SLASH}", "/")
+
+
+def _spelling_key(text: str) -> str:
+    text = fold_fractions(text)
+    for pattern, replacement in _REWRITES:
+        text = pattern.sub(replacement, text)
+    return "".join(map(_token_key, _TOKEN.finditer(text)))
+
+
+def _token_key(token: re.Match[str]) -> str:
+    if token["times"]:
+        return "x" * int(token["times"]) + token["size"]
+    if token["whole"]:
+        return f"<{int(token['whole']) + Fraction(token['fraction'])}>"
+    if token["decimal"]:
+        return f"<{Fraction(token['decimal'].replace(',', '.'))}>"
+    return f"<{token[0].replace(',', '.')}>" if token["digits"] else token[0]

@@ -1,0 +1,44 @@
+"""Probable spellings of one option or value."""
+
+from __future__ import annotations
+
+import pytest
+
+from cartnet.base.spellings import find_spellings
+
+ALIKE = [
+    ["Color", "Colour", "Colours"],
+    ["Light grey", "Light Gray", "light-grey"],
+    ["Size", "Sizes", "Size:"],
+    ["Größe", "Groesse"],
+    ["38", "38.0", "38,0", "38.00"],
+    ["38.5", "38,5", "38 1/2", "38½"],
+    ["2-3 years", "2-3yrs", "2 - 3 Years", "2-3Y", "2 to 3 years", "2/3 ans"],
+    ["0-3 months", "0-3M", "0-3 mo."],
+    ["Navy-Blue", "Navy blue", "navy_blue"],
+    ["XXL", "2XL", "XX-Large", "2X Large"],
+    ["XS", "Extra small"],
+    ["S/M", "S / M", "S-M", "Small/Medium"],
+    ["One size", "Onesize"],
+    ["500 ml", "500ml"],
+    ["Black & white", "Black and White"],
+]
+DIFFERENT = [
+    *("23 years", "1.5", "15", "-1.5", "+1.5", "3 m", "3 years", "3", "SM", "S", "M"),
+    *("10-12", "1012", "10 12", "10/12", "10.12", "0", "00", "1", "1,000", "10", "XL"),
+    *("3XL", "381/2", "38 2/3", "A", "A+", "Blue", "Navy", "-", "_", "1/0", "5 1/0"),
+]
+
+
+@pytest.mark.parametrize("texts", ALIKE, ids=lambda texts: texts[0])
+def test_spellings_form_a_group(texts):
+    assert find_spellings(texts) == [texts]
+
+
+def test_different_things_stay_apart():
+    assert find_spellings([*DIFFERENT, *(each[0] for each in ALIKE)]) == []
+
+
+def test_texts_that_filters_already_merge_count_once():
+    assert find_spellings(["Rosé", "rose", "ROSE "]) == []
+    assert find_spellings(["Grey", "GREY", "Gray", "Grey"]) == [["Grey", "Gray"]]
