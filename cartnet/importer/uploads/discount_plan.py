@@ -26,6 +26,7 @@ DISCOUNT_ROWS_MAX: Final = 50_000
 _UNCLEAR_MINIMUMS: Final = {
     "shopify": "The file does not say whether the minimum counts money or items.",
     "woocommerce": "The file does not say whether the minimum includes tax.",
+    "database": "The file does not say whether the minimum includes tax.",
 }
 
 
@@ -83,9 +84,10 @@ def plan_upload(
             if counts[code] > 1:
                 raise Skipped("The file has this code more than once.")
             discount = _to_discount(code, cells, shop, now)
-            if discount.minimum and cells["platform"] and not trusts_minimums:
+            source = "database" if cells["database"] else cells["platform"]
+            if discount.minimum and source and not trusts_minimums:
                 report.has_unclear_minimums = True
-                raise Skipped(_UNCLEAR_MINIMUMS[cells["platform"]])
+                raise Skipped(_UNCLEAR_MINIMUMS[source])
             if len(stored) + len(report.discounts) >= DISCOUNTS_MAX:
                 raise Skipped(TOO_MANY.message)
             report.discounts.append(discount)

@@ -19,6 +19,9 @@ or if it could become more generous than it was. These codes are skipped too:
 - From a list: rows with a value in an unknown column or an error such as ``#N/A``,
   hidden or struck-out rows, totals, and used codes if there is no column
   ``Usage limit``.
+- From a database's export, also: codes with a usage limit if no column counts their
+  uses, and amounts if a title says that the file counts cents. Minimums need the same
+  confirmation as a platform's.
 """
 
 from __future__ import annotations
@@ -40,6 +43,7 @@ from cartnet.importer.uploads.discount_tables import PLACEHOLDER, Remarks, Table
 from cartnet.importer.uploads.discount_terms import Cells, Skipped
 
 _COUNT: Final = re.compile(r"([0-9]+([.,]00?)?)?")
+_AMOUNT_TYPE: Final = "fixed(.cart|.?amount)?|amount(.off)?|flat"
 _AMBIGUOUS_NO: Final = ("-1", "draft", "archived", "inactive", "unlisted")
 """Words that mean no in a product's column, but not in the column Used."""
 
@@ -50,9 +54,11 @@ _RENAME_OR_DELETE: Final = (
 _SHOPIFY_COLUMNS: Final = frozenset(
     "minimum customers used status start end".split()
 ) | {"discount class", "once per customer", "usage limit"}
+_INACTIVE: Final = "The file marks the code as inactive."
 _REQUIREMENTS: Final = (
     ("status", "(?!hidden).*", "The code is hidden or struck out in the file."),
-    ("status", "active|scheduled|publish", "The file marks the code as inactive."),
+    ("status", "active|enabled|true|scheduled|publish(ed)?", _INACTIVE),
+    ("inactive", "", _INACTIVE),
     ("discount class", "order|shipping", "The code is only for certain products."),
     ("customers", "all", "The code is only for certain customers."),
     ("context", "all", "The code is only for certain customers or markets."),
@@ -142,6 +148,12 @@ def check_restrictions(cells: Cells) -> None:
     if titles := ", ".join(unknown):
         advice = "" if cells["platform"] else _RENAME_OR_DELETE
         raise Skipped(f"These fields may restrict the code: {titles}.{advice}")
+    has_limit = cells.get("usage limit") or yes_or_no(cells["single use"])
+    if cells["database"] and has_limit and "used" not in cells:
+        raise Skipped(
+            "The code has a usage limit, but the file does not say how often it was"
+            " used. Add a column Times used."
+        )
     if cells["used as"] == "mark" and re.fullmatch(r"0*[1-9][\d.,]*", cells["used"]):
         raise Skipped(
             "The code has been used. If the column counts uses, call it Times used."
@@ -168,11 +180,13 @@ def resolve_value(cells: Cells) -> None:
     given = [column for column in ("percent", "amount", "value") if cells[column]]
     if not given:
         return
+    # A table with a column for each kind of discount may have 0 in the other one.
+    given = [c for c in given if not re.fullmatch("0[.,0]*", cells[c])] or given
     text = cells.pop(given[0]).removeprefix("-")
     kind = f"{cells['value type']} {cells['type']}".lower()
-    if re.fullmatch(r" *(percent(age)?)( | amount off)?", kind):
+    if re.fullmatch(r" *(percent(age)?(.off)?|pct)( | amount off)?", kind):
         column = "percent"
-    elif re.fullmatch(r" *(fixed(.cart|.amount)?|amount)( | amount off)?", kind):
+    elif re.fullmatch(rf" *({_AMOUNT_TYPE})( | amount off)?", kind):
         column = "amount"
     elif kind.strip():
         raise Skipped("The discount is per item, or of a type that this shop lacks.")
@@ -183,6 +197,11 @@ def resolve_value(cells: Cells) -> None:
     if not cells["platform"] and re.fullmatch(r"0[.,]\d+|1([.,]0+)?", text):
         raise Skipped("A number up to 1 may be a fraction. Add its unit, as in 10%.")
     contradicts = (given[0], column) == ("percent", "amount")
-    if column == "value" or contradicts or len(given) > 1:
+    if column == "value" or contradicts or len(given) > 1 or cells[column]:
         raise Skipped("Write one discount with its unit, as in 10% or 10 EUR.")
+    if column == "amount" and cells["counts cents"]:
+        raise Skipped(
+            "The amount may be in cents. Write it as in 12.50, and rename or delete the"
+            " columns that count cents."
+        )
     cells[column] = text

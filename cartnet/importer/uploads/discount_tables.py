@@ -19,7 +19,7 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator
 from functools import cache
-from itertools import zip_longest
+from itertools import compress, zip_longest
 from typing import Final
 
 from cartnet.importer.fields.cells.currencies import currency_in
@@ -33,6 +33,8 @@ from cartnet.importer.uploads.discount_columns import (
     by_column,
     column_of,
     find_platform,
+    is_bookkeeping,
+    is_unmapped,
 )
 from cartnet.importer.uploads.discount_terms import Cells
 
@@ -49,6 +51,9 @@ _MERGEABLE: Final = (
     {"free shipping", "once per customer", "exclude sale items"},
 )
 """The columns that can share a cell that is merged sideways."""
+
+_NULLS: Final = frozenset({"NULL", "null", "\\N", "[]", "{}"})
+"""The texts that databases write for a missing value or an empty list."""
 
 _DEFAULT_NAME: Final = re.compile(
     r"(Sheet|Tabelle|Feuil(le)?|Hoja|Foglio|Blad) ?\d+|(?i:codes|coupons|discounts)"
@@ -77,6 +82,7 @@ class TableReader:
         last_full_row = 0
         for shown in shown_rows(self._sheet, self._select_covered):
             number, own = shown.number, list(map(clean_cell, shown.own))
+            own = ["" if text in _NULLS else text for text in own]
             terms = (at for at in range(len(own)) if not self._is_note(at))
             cells = shown.own if shown.is_continuation(terms) else shown.cells
             row = [self._to_text(at, cell) for at, cell in enumerate(cells)]
@@ -122,6 +128,8 @@ class TableReader:
         elif column in (*_VALUES, "minimum"):  # 3 items must not become money.
             cell = with_unit(cell, lambda words: currency_in(words) or words)
         text = clean_cell(cell)
+        if text in _NULLS and column not in _WORDS:  # An empty status means active.
+            return ""
         has_no_unit = at in self._units and re.fullmatch(r"[\d\s.,']+", text)
         return f"{text} {self._units[at]}" if has_no_unit else text
 
@@ -149,6 +157,7 @@ class TableReader:
     def _looks_like_titles(self, row: list[str], follows_gap: bool) -> bool:
         """Tell unknown titles, such as ``Card,Worth``, from a code without discount."""
         terms = self._select(row, "minimum", "usage limit", "start", "end", "last day")
+        terms += compress(row, map(is_bookkeeping, self._titles))
         code = "".join(self._select(row, "code"))
         if re.fullmatch(r"\S*\d\S*", code) or any(map(_is_data, terms)):
             return any(map(_is_title, self._select(row, *_VALUES)))
@@ -171,7 +180,10 @@ class TableReader:
         code, has_new_title = "".join(self._select(row, "code")), False
         for at, (column, text) in enumerate(zip(self._columns, row, strict=False)):
             is_term = _is_data(text) or yes_or_no(text) is not None
-            if not text or is_term or column in ("code", *_WORDS, column_of(text)):
+            keeps_meaning = column in ("code", *_WORDS, column_of(text))
+            if is_unmapped(self._titles[at]):
+                keeps_meaning = text == self._titles[at]
+            if not text or is_term or keeps_meaning:
                 continue
             self._units.pop(at, None)
             fitting = ("percent",) if "%" in text else ("amount", "minimum")

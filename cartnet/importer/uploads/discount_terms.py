@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from contextlib import suppress
-from datetime import date, datetime, timedelta
+from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from zoneinfo import ZoneInfo
 
@@ -26,6 +26,10 @@ Cells = defaultdict[str, str]
 These keys are not columns:
 
 - ``platform``: the shop that exported the code, or nothing for a list.
+- ``database``: set if a list's titles show that it is a database's export.
+- ``counts cents``: set if a title such as ``min_order_cents`` names a minor unit.
+- ``excludes last day``: set if the code may have ended when its last day began.
+- ``inactive``: set if a column such as ``is_active`` or ``deleted_at`` disables it.
 - ``table``: a name that tells the tables of a file apart.
 - ``unknown``: a line for each unknown column that has a value.
 - ``unknown titles row``: the number of a row above that may begin another table.
@@ -46,6 +50,13 @@ def parse_terms(code: str, cells: Cells, shop: Settings, now: float) -> Discount
     end = min((each for each in ends if each is not None), default=None)
     if end is not None and end <= now:
         raise Skipped("The code has expired.")
+    currency = cells["currency"].upper()
+    if currency and not can_mean(currency_in(currency), shop.currency):
+        raise Skipped("The code is for another currency than the shop's.")
+    if _parse_flag(cells, "single use"):
+        if cells["usage limit"] not in ("", "1"):
+            raise Skipped("The code is for a single use, but has another usage limit.")
+        cells["usage limit"] = "1"
     uses = None
     if cells["usage limit"]:
         if not (limit := _parse_count(cells["usage limit"])):
@@ -107,13 +118,22 @@ def _parse_time(cells: Cells, column: str, shop: Settings) -> int | None:
         return None
     if re.fullmatch("@[0-9]{1,11}", text):  # Unix seconds
         return int(text[1:])
+    if re.fullmatch("[0-9]{9,}", text):
+        # Unix seconds or milliseconds. From 2033 on, they look like 2030123112.
+        if re.fullmatch("1[0-9]{9}([0-9]{3})?", text):
+            return int(text[:10])
+        raise Skipped(f"The {column} is unclear. Write dates as 2030-12-31.")
     with suppress(ValueError, OverflowError):
-        text = _with_iso_date(text)
+        text = _with_iso_date(re.sub(" UTC$", "Z", text))
         time = datetime.fromisoformat(re.sub(" (?=[-+])", "", text))
-        if column == "last day" and len(text) <= len("2030-12-31"):
+        zones = [time.tzinfo or ZoneInfo(shop.timezone)]
+        if cells["database"]:  # Most databases store UTC without saying so.
+            zones.append(time.tzinfo or UTC)
+        is_whole_day = column == "last day" and len(text) <= len("2030-12-31")
+        if is_whole_day and not cells["excludes last day"]:
             time += timedelta(days=1)
-        zone = time.tzinfo or ZoneInfo(shop.timezone)
-        return max(0, int(time.replace(tzinfo=zone).timestamp()))
+        times = [int(time.replace(tzinfo=zone).timestamp()) for zone in zones]
+        return max(0, max(times) if column == "start" else min(times))
     raise Skipped(f"The {column} is unclear. Write dates as 2030-12-31.")
 
 

@@ -208,7 +208,7 @@ SKIPPED = [
     (plain(code="#REF!"), "#REF!"),
     (plain(code="", name="Anna"), "no spaces"),
     (table(name="a", value="-10.0", value_type="percentage"), "missing"),
-    (plain(enabled="no"), "Enabled"),
+    (plain(enabled="no"), "inactive"),
     (plain(discount="10%;staff only"), "no title"),
     (plain() + "A;5%", "more than once"),
 ]
