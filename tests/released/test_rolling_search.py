@@ -8,7 +8,7 @@ from contextlib import closing
 import pytest
 
 from cartnet import __version__
-from tests.released import BEFORE_V10, BEFORE_V12
+from tests.released import BEFORE_V10, BEFORE_V12, BEFORE_V13
 from tests.released.rolling_shop import (
     OPERATOR,
     PASSWORD,
@@ -91,6 +91,21 @@ def test_filters_find_the_items_that_an_older_release_indexed(cluster):
     expect(cluster, 2, "AB", text="Make")
 
     expect(cluster, 0, "AB", options=["Size:M"])
+    assert "rebuilding the search index" not in cluster.logs()
+
+
+def test_chosen_filters_are_listed_beside_a_release_without_aliases(cluster):
+    open_old_shop(cluster, BEFORE_V13)
+    change(cluster, 2, item="A", options={"Size": "M"})
+
+    for host in range(2):
+        upgrade(cluster, host)
+        args = {"options": ["Size:M"], "with_options": True, "option_names": ["Size"]}
+        expect(cluster, host, "A", **args)
+        with closing(LineClient(cluster.balancers[host])) as line:
+            for _ in range(6):  # Any replica may answer.
+                found = line.call("find_items", args)["option_values"]
+                assert found == [{"name": "Size", "values": ["M"]}]
     assert "rebuilding the search index" not in cluster.logs()
 
 

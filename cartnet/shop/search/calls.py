@@ -15,9 +15,16 @@ from cartnet.shop.api.call import BoundCall, Call
 from cartnet.shop.api.field_types import Category, Flag, ItemId, Label, Stock
 from cartnet.shop.api.marks import Omittable, Trusted
 from cartnet.shop.search import cursors
-from cartnet.shop.search.results import Categories, FoundItems, ItemIdPage, StockSummary
+from cartnet.shop.search.results import (
+    Categories,
+    FoundItems,
+    ItemIdPage,
+    StockSummary,
+    SuggestedAliases,
+)
 from cartnet.shop.search.text import search_words
-from cartnet.shop.settings.field_types import LanguageTag, at_most
+from cartnet.shop.settings.field_types import FilterNames, LanguageTag, at_most
+from cartnet.shop.settings.model import OptionAlias
 
 SEARCH_CHARACTERS_MAX: Final = 200
 """The longest search text."""
@@ -115,8 +122,12 @@ class FindItemsArgs(Arguments, frozen=True):
         as ``Size:M``. Values of one name are alternatives. Whole values are compared,
         ignoring case and accents. The same variant must also match the other arguments,
         including ``in_stock`` and ``reduced``. The cheapest match, preferably one in
-        stock, represents the product, also in the order by price.
+        stock, represents the product, also in the order by price. Spellings that the
+        setting ``option_aliases`` merges count as one.
     :ivar with_options: Adds ``option_values`` to the response.
+    :ivar option_names: Limits ``option_values`` to these options, and lists them
+        however rare they are. A replica of release 0.11.0 ignores it.
+    :ivar aliases: The setting ``option_aliases``, which a balancer fills in.
     """
 
     text: SearchText | None = None
@@ -141,6 +152,8 @@ class FindItemsArgs(Arguments, frozen=True):
         Since(versions.V12),
     ] = ()
     with_options: Annotated[Flag, Omittable(versions.V12)] = False
+    option_names: Annotated[FilterNames, Omittable(versions.V13)] = ()
+    aliases: Annotated[Trusted[tuple[OptionAlias, ...]], Omittable(versions.V13)] = ()
 
     def __post_init__(self) -> None:
         if not self.all and (self.hidden or self.max_stock is not None):
@@ -173,6 +186,17 @@ class ListCategoriesArgs(Arguments, frozen=True):
     all: Flag = False
     with_revision: Annotated[Trusted[Flag], Omittable(versions.V8)] = False
     pictures: Annotated[Flag, Omittable(versions.V10)] = False
+
+
+class SuggestAliasesArgs(Arguments, frozen=True):
+    """The arguments of ``suggest_option_aliases``.
+
+    :ivar option_names: The setting ``filter_options``, which a balancer fills in.
+    :ivar aliases: The setting ``option_aliases``, which a balancer fills in.
+    """
+
+    option_names: Trusted[tuple[str, ...]] = ()
+    aliases: Trusted[tuple[OptionAlias, ...]] = ()
 
 
 class GetStockSummaryArgs(Arguments, frozen=True):
@@ -239,7 +263,28 @@ LIST_ITEM_IDS: Final = Call(
     group="inventory",
 )
 
-CALLS: Final = (FIND_ITEMS, LIST_CATEGORIES, GET_STOCK_SUMMARY, LIST_ITEM_IDS)
+SUGGEST_OPTION_ALIASES: Final = Call(
+    "suggest_option_aliases",
+    SuggestAliasesArgs,
+    "staff",
+    "List the names and values of options that are probably spellings of one thing,"
+    " and are not merged yet. In a large catalogue, only some variants are compared",
+    SuggestedAliases,
+    errors=("too_large",),
+    http="GET /settings/option-aliases/suggestions",
+    is_read=True,
+    right="settings",
+    since=versions.V13,
+    group="inventory",
+)
+
+CALLS: Final = (
+    FIND_ITEMS,
+    LIST_CATEGORIES,
+    GET_STOCK_SUMMARY,
+    LIST_ITEM_IDS,
+    SUGGEST_OPTION_ALIASES,
+)
 
 
 async def list_categories(

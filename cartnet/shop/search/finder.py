@@ -13,6 +13,7 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.categories import CATEGORY_SEPARATOR, category_path
+from cartnet.base.folded_text import fold_option
 from cartnet.shop.search import cursors, options
 from cartnet.shop.search.cursors import Cursor
 from cartnet.shop.search.ranking import COARSE_RANKS, Rank, TextMatcher
@@ -26,6 +27,8 @@ from cartnet.shop.search.text import name_key
 from cartnet.shop.search.updates import group_key, list_number
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from cartnet.shop.search.calls import FindItemsArgs
     from cartnet.shop.search.schema import Sql
 
@@ -83,9 +86,22 @@ def find(sql: Sql, args: FindItemsArgs, *, coarse: bool = False) -> Hits:
     return _Finder(sql, args, coarse).find()
 
 
-def find_options(sql: Sql, args: FindItemsArgs) -> options.FoundOptions:
+def find_options(
+    sql: Sql, args: FindItemsArgs, having: Sequence[str] = ()
+) -> options.FoundOptions:
     """Return the options of the variants that a search matches."""
-    return options.merge_labels(_Finder(sql, args, coarse=False).count_labels())
+    counts = count_labels(sql, args, having)
+    return options.merge_labels(counts, args.aliases, args.option_names)
+
+
+def count_labels(
+    sql: Sql, args: FindItemsArgs, having: Sequence[str] = ()
+) -> dict[str, int]:
+    """Count the first matching items by their column ``option_labels``.
+
+    :param having: Counts only the items that have an option with one of these names.
+    """
+    return _Finder(sql, args, coarse=False).count_labels(having)
 
 
 class _Finder:
@@ -103,7 +119,7 @@ class _Finder:
         self._words = self._matcher.words
         self._category = category_path(args.category or "")
         self._lists_variants = bool(args.group or args.ungrouped)
-        self._options = options.OptionMatcher(sql, args.options)
+        self._options = options.OptionMatcher(sql, args.options, args.aliases)
         # Whether in_stock and reduced apply to each variant, or else to its product.
         self._tests_variants = self._lists_variants or bool(args.options)
         self._sorts_by_variant_price = (
@@ -153,13 +169,16 @@ class _Finder:
                 hit.group["position"] = self._positions.get(hit.product)
         return Hits(hits[:limit], len(hits) > limit, total, bool(self._positions))
 
-    def count_labels(self) -> dict[str, int]:
-        """Count the first matching items by their column ``option_labels``."""
+    def count_labels(self, having: Sequence[str]) -> dict[str, int]:
+        starts = {f"start{n}": f"\n{fold_option(x)}:" for n, x in enumerate(having)}
+        has_name = " OR ".join(f"instr(i.options, :{each}) > 0" for each in starts)
         return dict(
             self._rows(
                 "SELECT option_labels, count(*) FROM"
                 f" (SELECT i.option_labels {self._all_items()} AND i.options <> ''"
-                f" LIMIT {options.OPTION_VARIANTS_MAX + 1}) AS labels GROUP BY 1"
+                f" AND ({has_name or 'TRUE'})"
+                f" LIMIT {options.OPTION_VARIANTS_MAX + 1}) AS labels GROUP BY 1",
+                **starts,
             )
         )
 

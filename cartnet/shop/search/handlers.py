@@ -25,15 +25,17 @@ from cartnet.shop.search import calls, finder, listings
 from cartnet.shop.search.forgiving import search, search_plainly
 from cartnet.shop.search.indexer import Indexer
 from cartnet.shop.search.option_cache import OptionCache
-from cartnet.shop.search.options import FoundOptions
+from cartnet.shop.search.options import FoundOptions, suggest_aliases
 from cartnet.shop.search.results import (
     Categories,
     FoundItems,
     ItemIdPage,
     Product,
     StockSummary,
+    SuggestedAliases,
 )
 from cartnet.shop.search.updates import searched_text
+from cartnet.shop.settings.option_aliases import resolve_aliases
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -76,6 +78,7 @@ class SearchHandlers(Listener):
         dispatcher.serve_unchecked(calls.LIST_CATEGORIES, self._list_categories)
         dispatcher.serve(calls.GET_STOCK_SUMMARY, self._get_stock_summary)
         dispatcher.serve(calls.LIST_ITEM_IDS, self._list_item_ids)
+        dispatcher.serve(calls.SUGGEST_OPTION_ALIASES, self._suggest_aliases)
 
     @override
     def on_applied(self) -> None:
@@ -156,14 +159,32 @@ class SearchHandlers(Listener):
     async def _find_options(
         self, context: RequestContext, args: calls.FindItemsArgs
     ) -> FoundOptions:
-        """Return a search's options, or none if that exceeds the limit on work."""
-        job = partial(self._option_cache.find, args=args)
+        """Return a search's options, as far as the limit on work allows."""
+        find, names = self._option_cache.find, resolve_aliases(args.aliases).names
+        found = FoundOptions(is_capped=True)
         try:
-            return (await self._query(context, job))[0]
+            found, _ = await self._query(context, partial(find, args=args))
+            # A rare option may be missing from the variants that were read first.
+            for name in args.option_names if found.is_capped else ():
+                if all(names.key(name) != names.key(o.name) for o in found.values):
+                    one = replace(args, option_names=(name,))
+                    job = partial(find, args=one, having=names.group(name))
+                    rare, _ = await self._query(context, job)
+                    found = found._replace(values=found.values + rare.values)
         except ApiError as error:
             if error.code != "too_large":
                 raise
-            return FoundOptions(is_capped=True)
+        return found
+
+    async def _suggest_aliases(
+        self, context: RequestContext[calls.SuggestAliasesArgs]
+    ) -> SuggestedAliases:
+        def suggest(sql: Sql) -> SuggestedAliases:
+            counts = finder.count_labels(sql, calls.FindItemsArgs(ungrouped=True))
+            aliases, chosen = context.args.aliases, context.args.option_names
+            return SuggestedAliases(suggest_aliases(counts, aliases, chosen))
+
+        return (await self._query(context, suggest))[0]
 
     async def _find_items(
         self, context: RequestContext[calls.FindItemsArgs]

@@ -33,8 +33,13 @@ class OptionCache:
         self._entries: OrderedDict[Hashable, FoundOptions] = OrderedDict()
         self._revision = 0
 
-    def find(self, sql: Sql, args: FindItemsArgs) -> FoundOptions:
-        """Return the options of a search's variants in stock, ignoring ``options``."""
+    def find(
+        self, sql: Sql, args: FindItemsArgs, having: tuple[str, ...] = ()
+    ) -> FoundOptions:
+        """Return the options of a search's variants in stock, ignoring ``options``.
+
+        :param having: Reads only the variants with an option of one of these names.
+        """
         query = FindItemsArgs(
             text=args.text,
             category=args.category,
@@ -44,6 +49,8 @@ class OptionCache:
             language=args.language,
             in_stock=True,
             ungrouped=True,
+            option_names=args.option_names,
+            aliases=args.aliases,
         )
         state = read_state(sql)
         if state.revision < self._revision:
@@ -51,9 +58,9 @@ class OptionCache:
         self._revision = state.revision
         if state.rewritten_at is None or state.pass_after is not None:
             # Rows may change although the catalogue's revision does not.
-            return finder.find_options(sql, query)
-        key = (query, state.history, state.rewritten_at, state.row_format)
-        found = self._entries.pop(key, None) or finder.find_options(sql, query)
+            return finder.find_options(sql, query, having)
+        key = (query, having, state.history, state.rewritten_at, state.row_format)
+        found = self._entries.pop(key, None) or finder.find_options(sql, query, having)
         self._entries[key] = found
         if len(self._entries) > _LISTS_MAX:
             self._entries.popitem(last=False)

@@ -13,13 +13,16 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import msgspec
 
 from cartnet.base.folded_text import FOLDED_OPTION_CHARACTERS, fold_option
+from cartnet.base.spellings import find_spellings
 from cartnet.shop.search.patterns import split_at_boundaries
 from cartnet.shop.search.results import OptionValues
 from cartnet.shop.search.schema import Text
 from cartnet.shop.search.text import is_size, option_key
+from cartnet.shop.settings.model import OptionAlias
+from cartnet.shop.settings.option_aliases import resolve_aliases
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
+    from collections.abc import Iterable, Mapping, Sequence
 
     from cartnet.shop.search.schema import Sql
 
@@ -31,6 +34,12 @@ OPTION_NAMES_MAX: Final = 20
 
 OPTION_VALUES_MAX: Final = 50
 """The most values that a search lists for one option. The commonest are kept."""
+
+SUGGESTED_ALIASES_MAX: Final = 100
+"""The most merges of options' names or values that are suggested at once."""
+
+_COMPARED_MAX: Final = 500
+"""The most names, and the most values of one option, whose spellings are compared."""
 
 _decode_labels: Final = msgspec.json.Decoder(dict[str, str]).decode
 
@@ -51,21 +60,28 @@ class OptionMatcher:
         item's searchable text includes the values of its options.
     """
 
-    def __init__(self, sql: Sql, filters: Iterable[str]) -> None:
-        wanted = defaultdict(list)
+    def __init__(
+        self, sql: Sql, filters: Iterable[str], aliases: tuple[OptionAlias, ...]
+    ) -> None:
+        merged = resolve_aliases(aliases)
+        wanted: dict[str, list[str]] = defaultdict(list)
         for each in filters:
             name, _, value = each.partition(":")
-            wanted[fold_option(name)].append(fold_option(value))
+            spellings = merged.values(name).group(value)
+            wanted[merged.names.key(name)] += map(fold_option, spellings)
         self.conditions: list[str] = []
         self.values: dict[str, str] = {}
         self.texts: list[list[Text]] = []
-        for name, values in wanted.items():
-            lines = {
-                f"line{number}": f"{name}:{value}"
-                for number, value in enumerate(values, len(self.values))
-            }
-            self.values |= lines
-            self.conditions.append(sql.has_line("i.options", [f":{n}" for n in lines]))
+        for key, values in wanted.items():
+            tests = []
+            for name in map(fold_option, merged.names.group(key)):
+                lines = {
+                    f"line{number}": f"{name}:{value}"
+                    for number, value in enumerate(values, len(self.values))
+                }
+                self.values |= lines
+                tests.append(sql.has_line("i.options", [f":{n}" for n in lines]))
+            self.conditions.append(f"({' OR '.join(tests)})")
             # A value that is blank, or was cut short, is not among an item's words.
             are_words = all(0 < len(v) < FOLDED_OPTION_CHARACTERS for v in values)
             if are_words and not sql.indexes_options:
@@ -105,29 +121,72 @@ def choose_similar(options: str, variants: Mapping[str, str]) -> str:
     return max(sorted(variants), key=count_shared)
 
 
-def merge_labels(counts: Mapping[str, int]) -> FoundOptions:
-    """List the values of each option, merging spellings that fold to the same text.
+def merge_labels(
+    counts: Mapping[str, int],
+    aliases: tuple[OptionAlias, ...] = (),
+    chosen: Sequence[str] = (),
+) -> FoundOptions:
+    """List the values of each option, merging aliases and spellings that fold alike.
 
     :param counts: The number of variants with each value of ``option_labels``.
+    :param chosen: The names of the options to list. By default, the commonest are.
     """
-    spelled: dict[str, Counter[str]] = defaultdict(Counter)
-    for labels, count in counts.items():
-        for name, value in _decode_labels(labels).items():
-            spelled[name][value] += count
-    merged: dict[str, Counter[str]] = defaultdict(Counter)
-    for name, spellings in spelled.items():
-        merged[fold_option(name)].update(spellings)
-    names = _merge_spellings({name: each.total() for name, each in spelled.items()})
+    names, values = _count_options(counts, aliases)
+    if chosen:
+        keys = set(map(resolve_aliases(aliases).names.key, chosen))
+        names = {name: n for name, n in names.items() if fold_option(name) in keys}
     is_capped = sum(counts.values()) > OPTION_VARIANTS_MAX
     is_capped |= len(names) > OPTION_NAMES_MAX
     found = []
     for name in sorted(_take_commonest(names, OPTION_NAMES_MAX), key=fold_option):
-        values = _merge_spellings(merged[fold_option(name)])
-        is_capped |= len(values) > OPTION_VALUES_MAX
-        kept = _take_commonest(values, OPTION_VALUES_MAX)
+        merged = _merge_spellings(values[fold_option(name)])
+        is_capped |= len(merged) > OPTION_VALUES_MAX
+        kept = _take_commonest(merged, OPTION_VALUES_MAX)
         kept.sort(key=lambda value: (option_key(value), value))
         found.append(OptionValues(name, tuple(kept)))
     return FoundOptions(tuple(found), is_capped)
+
+
+def suggest_aliases(
+    counts: Mapping[str, int], aliases: tuple[OptionAlias, ...], chosen: Sequence[str]
+) -> tuple[OptionAlias, ...]:
+    """Suggest merging probable spellings into the chosen or else the commonest one.
+
+    The arguments are those of :func:`merge_labels`.
+    """
+    counted, values = _count_options(counts, aliases)
+    keys = set(map(resolve_aliases(aliases).names.key, chosen))
+    names = _take_commonest(counted, len(counted))
+    names.sort(key=lambda name: fold_option(name) not in keys)
+    compared: dict[str | None, list[str]] = {None: names[:_COMPARED_MAX]}
+    for name in names[:OPTION_NAMES_MAX]:
+        merged = _merge_spellings(values[fold_option(name)])
+        compared[name] = _take_commonest(merged, _COMPARED_MAX)
+    return tuple(
+        OptionAlias(spelling, shown_as, option)
+        for option, texts in compared.items()
+        for shown_as, *others in find_spellings(texts)
+        for spelling in others
+    )[:SUGGESTED_ALIASES_MAX]
+
+
+def _count_options(
+    counts: Mapping[str, int], aliases: tuple[OptionAlias, ...]
+) -> tuple[Mapping[str, int], Mapping[str, Counter[str]]]:
+    """Count the variants with each name, and with each value of each folded name."""
+    spelled: dict[str, Counter[str]] = defaultdict(Counter)
+    for labels, count in counts.items():
+        for name, value in _decode_labels(labels).items():
+            spelled[name][value] += count
+    merged = resolve_aliases(aliases)
+    names: Counter[str] = Counter()
+    values: dict[str, Counter[str]] = defaultdict(Counter)
+    for name, each in spelled.items():
+        names[merged.names.shown(name)] += each.total()
+        counter, spellings = values[merged.names.key(name)], merged.values(name)
+        for value, count in each.items():
+            counter[spellings.shown(value)] += count
+    return _merge_spellings(names), values
 
 
 def _merge_spellings(counts: Mapping[str, int]) -> Counter[str]:

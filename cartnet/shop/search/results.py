@@ -5,6 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from cartnet.shop.catalogue.results import Item
+from cartnet.shop.settings.model import OptionAlias
 
 
 class Product(Item, frozen=True, omit_defaults=True):
@@ -69,6 +70,15 @@ class FoundItems(msgspec.Struct, frozen=True, omit_defaults=True):
     featured: bool = False
     option_values: tuple[OptionValues, ...] = ()
     option_values_capped: bool = False
+
+
+class SuggestedAliases(msgspec.Struct, frozen=True):
+    """Merges that the owner may want.
+
+    :ivar aliases: Entries for the setting ``option_aliases``, those for names first.
+    """
+
+    aliases: tuple[OptionAlias, ...]
 
 
 class Category(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -29,6 +29,7 @@ class SearchRoutes:
         routes.add(calls.LIST_CATEGORIES, self._list_categories)
         routes.add(calls.GET_STOCK_SUMMARY, self._get_stock_summary)
         routes.add(calls.LIST_ITEM_IDS, self._forward)
+        routes.add(calls.SUGGEST_OPTION_ALIASES, self._suggest_aliases)
 
     async def _find_items(
         self, context: RequestContext[calls.FindItemsArgs]
@@ -40,6 +41,8 @@ class SearchRoutes:
         args = msgspec.to_builtins(context.args)
         if context.args.text:
             args["language"] = (await self._settings.get()).language
+        if context.args.options or context.args.with_options:
+            args["aliases"] = (await self._settings.get()).option_aliases
         if context.args.sort == "featured":
             args |= {"sort": "name", "featured": True}
         return await self._forward(context, args)
@@ -59,6 +62,14 @@ class SearchRoutes:
         if threshold is None:
             threshold = (await self._settings.get()).low_stock
         return await self._forward(context, {"threshold": threshold})
+
+    async def _suggest_aliases(self, context: RequestContext) -> msgspec.Raw:
+        await self._rights.require(
+            context.request.session, "settings", context.deadline
+        )
+        shop = await self._settings.get()
+        args = {"option_names": shop.filter_options, "aliases": shop.option_aliases}
+        return await self._forward(context, args)
 
     async def _require_right(self, context: RequestContext) -> None:
         session = context.request.session

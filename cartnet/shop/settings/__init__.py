@@ -5,6 +5,7 @@ Read in this order::
     model.py           the settings, with tax rates and shipping and payment methods
     field_types.py     the values that settings accept
     tax_classes.py     translates the names of imported tax classes
+    option_aliases.py  groups the spellings of options that the owner has merged
     upgrade.py         keeps newer settings safe during a rolling upgrade
     accent.py          derives readable colours from the accent colour
     calls.py           the API calls and their arguments

@@ -39,6 +39,12 @@ FILTER_OPTIONS_MAX: Final = 4
 SWATCHES_MAX: Final = 100
 """The most colour swatches in the settings."""
 
+OPTION_ALIASES_MAX: Final = 200
+"""The most merges of options' names or values in the settings."""
+
+MERGED_SPELLINGS_MAX: Final = 10
+"""The most spellings that can be merged into one filter, or into one of its values."""
+
 ACCOUNT_HOLDER_CHARACTERS_MAX: Final = 70
 """The longest name of a bank account's holder, as in a SEPA transfer."""
 
@@ -187,6 +193,13 @@ SwatchValue = Annotated[
     Meta(
         pattern=r"\A(?=\s*\S)[^\x00-\x1f\x7f-\x9f]{1,100}\Z",
         description="an option's value of 1 to 100 characters, such as Navy",
+    ),
+]
+Spelling = Annotated[
+    str,
+    Meta(
+        pattern=r"\A(?=\s*\S)[^\x00-\x1f\x7f-\x9f]{1,100}\Z",
+        description="an option's name or value of 1 to 100 characters",
     ),
 ]
 CheckoutField = Annotated[

@@ -45,6 +45,7 @@ from cartnet.shop.api.marks import Logged
 from cartnet.shop.pictures.calls import PictureName
 from cartnet.shop.settings.field_types import (
     MENU_LINKS_MAX,
+    OPTION_ALIASES_MAX,
     SHIPPING_METHODS_MAX,
     SHOP_PAGES_MAX,
     SOCIAL_LINKS_MAX,
@@ -56,6 +57,7 @@ from cartnet.shop.settings.field_types import (
     CurrencyCode,
     Decimals,
     Destinations,
+    FilterName,
     FilterNames,
     InvoiceAt,
     InvoiceYears,
@@ -72,6 +74,7 @@ from cartnet.shop.settings.field_types import (
     ShippingMethodId,
     ShippingMethodIds,
     ShopPath,
+    Spelling,
     StripeMethods,
     SwatchValue,
     TaxClass,
@@ -147,6 +150,22 @@ class Swatch(msgspec.Struct, frozen=True):
 
     value: str
     colour: str
+
+
+class OptionAlias(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A merge of two options' names, or of two values of one option. Case and accents
+    are ignored.
+
+    :ivar spelling: The name or value that filters no longer show, such as ``Color``.
+    :ivar shown_as: The one that they show instead, such as ``Colour``. If that is
+        merged into a third, they show the third.
+    :ivar option: The name of the option whose values are merged. Without it, two names
+        are merged.
+    """
+
+    spelling: str
+    shown_as: str
+    option: str | None = None
 
 
 class MailTexts(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -276,6 +295,16 @@ class SwatchArgs(Arguments, frozen=True):
     colour: Colour
 
 
+class OptionAliasArgs(Arguments, frozen=True):
+    """An entry of the setting ``option_aliases``."""
+
+    described_by = (OptionAlias,)
+
+    spelling: Spelling
+    shown_as: Spelling
+    option: FilterName | None = None
+
+
 class MailTextsArgs(Arguments, frozen=True):
     """The setting ``mail_texts``. A text that you omit is removed."""
 
@@ -341,6 +370,7 @@ Pages = Annotated[tuple[PageArgs, ...], at_most(SHOP_PAGES_MAX, "pages")]
 Menu = Annotated[tuple[MenuLinkArgs, ...], at_most(MENU_LINKS_MAX, "links")]
 SocialLinks = Annotated[tuple[SocialLinkArgs, ...], at_most(SOCIAL_LINKS_MAX, "links")]
 Swatches = Annotated[tuple[SwatchArgs, ...], at_most(SWATCHES_MAX, "swatches")]
+Aliases = Annotated[tuple[OptionAliasArgs, ...], at_most(OPTION_ALIASES_MAX, "merges")]
 TaxRates = Annotated[tuple[TaxRateArgs, ...], at_most(TAX_RATES_MAX, "tax rates")]
 ShippingMethods = Annotated[
     tuple[ShippingMethodArgs, ...], at_most(SHIPPING_METHODS_MAX, "shipping methods")
@@ -473,6 +503,9 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar closed: Whether the shop refuses customers' checkouts. They can still browse,
         fill their carts, and see or pay their orders, and staff can enter orders.
     :ivar announcement: One line of plain text at the top of every storefront page.
+    :ivar option_aliases: The names or values of options that count as one in filters
+        and swatches, and in ``options`` and ``option_values`` of ``find_items``. Items,
+        orders and exports keep their spelling.
     """
 
     version: int = 0
@@ -560,6 +593,9 @@ class Settings(msgspec.Struct, frozen=True):
     announcement: Annotated[
         str | None, Accepts(SingleLine), Public(), Since(versions.V13)
     ] = None
+    option_aliases: Annotated[
+        tuple[OptionAlias, ...], Accepts(Aliases), Since(versions.V13)
+    ] = ()
 
     @property
     def seller(self) -> Seller:

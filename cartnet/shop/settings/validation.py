@@ -25,6 +25,7 @@ from cartnet.shop.addresses.countries import (
     normalise_place,
 )
 from cartnet.shop.settings import seller_fields, stripe_amounts, upgrade
+from cartnet.shop.settings.field_types import MERGED_SPELLINGS_MAX
 from cartnet.shop.settings.model import (
     NO_TAX,
     OTHER_COUNTRIES,
@@ -33,6 +34,7 @@ from cartnet.shop.settings.model import (
     Settings,
     depends_on_region,
 )
+from cartnet.shop.settings.option_aliases import resolve_aliases
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable, Mapping
@@ -65,6 +67,7 @@ def apply_changes(
     _reject_duplicates("ask.{}", settings.ask, "is listed twice")
     names = map(fold_option, settings.filter_options)
     _reject_duplicates("filter_options.{}", names, "is listed twice")
+    _check_aliases(settings)
     settings = replace(
         settings,
         swatches=_swatches(settings),
@@ -168,6 +171,27 @@ def _swatches(settings: Settings) -> tuple[Swatch, ...]:
     values = [fold_option(each.value) for each in swatches]
     _reject_duplicates("swatches.{}.value", values, "already has a colour")
     return tuple(replace(each, colour=each.colour.lower()) for each in swatches)
+
+
+def _check_aliases(settings: Settings) -> None:
+    aliases = settings.option_aliases
+    keys = [(fold_option(a.option or ""), fold_option(a.spelling)) for a in aliases]
+    problem = "is already merged. Remove one of the two merges."
+    _reject_duplicates("option_aliases.{}.spelling", keys, problem)
+    for at, alias in reversed(list(enumerate(aliases))):
+        for name in ("spelling", "shown_as"):
+            if alias.option is None and ":" in getattr(alias, name):
+                problem = "must have no colon. To merge two values, name their option."
+                _reject(f"option_aliases.{at}.{name}", problem)
+        field = f"option_aliases.{at}.shown_as"
+        if fold_option(alias.spelling) == fold_option(alias.shown_as):
+            _reject(field, "must be another spelling. Filters ignore case and accents.")
+        if len(resolve_aliases(aliases).group(alias)) > MERGED_SPELLINGS_MAX:
+            _reject(
+                field,
+                f"would have more than {MERGED_SPELLINGS_MAX} spellings. Remove a"
+                " merge, and rename that option or value in its products instead.",
+            )
 
 
 def _with_home(settings: Settings) -> Settings:

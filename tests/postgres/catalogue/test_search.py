@@ -18,7 +18,7 @@ from cartnet.postgres.older_releases import VERSION_SETTING
 from cartnet.postgres.search_index import DatabaseIndex
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import EXTRA_CATEGORIES_BYTES_MAX
-from cartnet.shop.search import indexer
+from cartnet.shop.search import indexer, options
 from cartnet.shop.search.schema import Sql, read_state, write_state
 from tests.postgres.server import Server
 from tests.postgres.shop import DatabaseShop
@@ -133,6 +133,27 @@ class DatabaseIndexTests(ModelCase):
         self.assertEqual(await searcher.ids(reduced=True), ["cap"])
         self.assertEqual(searcher.log, [])
         self.assertFalse(await searcher.index.open())
+
+    async def test_merged_and_rare_options(self) -> None:
+        self.patch(options, "OPTION_VARIANTS_MAX", 1)
+        searcher = await self.start()
+        for item in "abc":
+            await searcher.put(item, "Cap", options={"Size": "M"})
+        await searcher.put("x", "Hat", options={"Color": "Gray"})
+        await searcher.put("y", "Hat", options={"Colour": "Grey"})
+        await searcher.settle()
+        aliases = [
+            {"spelling": "Color", "shown_as": "Colour"},
+            {"spelling": "Gray", "shown_as": "Grey", "option": "Color"},
+        ]
+        found = await searcher.ids(options=["Color:Grey"], aliases=aliases)
+        self.assertEqual(found, ["x", "y"])
+        page = await searcher.ask(
+            "find_items", with_options=True, option_names=["Color"], aliases=aliases
+        )
+        self.assertEqual(
+            page["option_values"], [{"name": "Colour", "values": ["Grey"]}]
+        )
 
     async def test_options_that_an_older_process_left_out_are_restored(self) -> None:
         self.patch(indexer, "_REPAIR_PAUSE_SECONDS_PER_ITEM", 1_000)

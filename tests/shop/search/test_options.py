@@ -143,7 +143,7 @@ def test_products_of_one_price_are_paged_in_order(market, monkeypatch, sort):
 
 
 def test_a_page_is_served_if_its_values_take_too_long(market, monkeypatch):
-    def give_up(sql, args):
+    def give_up(sql, args, having):
         raise too_much_work()
 
     monkeypatch.setattr(finder, "find_options", give_up)

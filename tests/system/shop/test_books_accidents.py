@@ -63,6 +63,7 @@ OTHER_SETTINGS = {
     "picture_shape": "portrait",
     "filter_options": ["Size"],
     "swatches": [{"value": "Navy", "colour": "#000080"}],
+    "option_aliases": [{"spelling": "Color", "shown_as": "Colour"}],
     "mail_texts": {"confirmed": "Other"},
     "withdrawal_holds": True,
     "closed": True,

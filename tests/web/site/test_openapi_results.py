@@ -88,6 +88,7 @@ def configure_shop(call: Client, shop: Bookshop) -> None:
     call("get_shop_id")
     call("propose_settings", country="DE")
     call("list_languages")
+    call("suggest_option_aliases")
     call("list_countries")
     call("get_address_form", country="US")
     call("describe")
