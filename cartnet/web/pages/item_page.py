@@ -12,6 +12,7 @@ from cartnet.base.categories import category_levels
 from cartnet.base.errors import ApiError
 from cartnet.shop.catalogue.calls import GET_ITEM, GET_ITEMS
 from cartnet.shop.search.calls import FIND_ITEMS, RESULTS_PER_PAGE_MAX
+from cartnet.shop.settings.option_aliases import resolve_aliases
 from cartnet.web.pages.catalogue import DisplayItem, DisplayItems, is_outage
 from cartnet.web.pages.listings import breadcrumbs
 from cartnet.web.pages.option_filters import Swatches
@@ -46,11 +47,13 @@ async def item_page(visit: Visit, item_id: str) -> Page | str:
     after, choose = visit.query.get("after") or None, visit.query.get("choose")
     variants, next_variants = await _read_variants(visit.catalogue, item, after)
     has_all = not (after or next_variants)
+    kept = filter(None, visit.query.get("keep", "").split(":"))
+    names = resolve_aliases(visit.shop.option_aliases).names
     choice = VariantChoice(
         item,
         variants,
         choose if has_all else None,
-        keep=visit.query.get("keep", ""),
+        keep=[name for each in kept for name in names.group(each)],
         by_name=has_all,
     )
     in_stock = [each for each in choice.candidates if each.stock]

@@ -289,6 +289,7 @@ async def _find(
         in_stock="in_stock" in filters or bool(options),
         options=options,
         with_options=bool(visit.shop.filter_options),
+        option_names=visit.shop.filter_options,
         after=visit.query.get("after") or None,
         limit=PRODUCTS_PER_PAGE,
     )

@@ -2,30 +2,48 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
 from typing import TYPE_CHECKING, NamedTuple
 
 from cartnet.base.folded_text import fold_option
 from cartnet.base.i18n import _
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.search.calls import OPTION_FILTERS_MAX, OptionFilter
-from cartnet.shop.search.text import option_key
+from cartnet.shop.settings.option_aliases import resolve_aliases
+from cartnet.web.pages.size_order import SizeOrder
 from cartnet.web.pages.urls import OPTIONS_SEPARATOR
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
     from cartnet.shop.search.results import OptionValues
-    from cartnet.shop.settings.model import Settings
+    from cartnet.shop.settings.model import OptionAlias, Settings, Swatch
 
 
 class Swatches:
-    """The colours that the owner has given to option values."""
+    """The colours that the owner has given to option values.
+
+    A value without a colour takes that of a spelling that it is merged with.
+    """
 
     def __init__(self, shop: Settings) -> None:
-        self._colours = {fold_option(each.value): each.colour for each in shop.swatches}
+        self._colours = _colours(shop.swatches, shop.option_aliases)
 
     def colour_of(self, value: str) -> str | None:
         return self._colours.get(fold_option(value)) if self._colours else None
+
+
+@lru_cache(maxsize=4)
+def _colours(
+    swatches: tuple[Swatch, ...], aliases: tuple[OptionAlias, ...]
+) -> Mapping[str, str]:
+    own = {fold_option(each.value): each.colour for each in swatches}
+    shared: dict[str, str] = {}
+    for alias in (each for each in aliases if each.option):
+        keys = [fold_option(each) for each in resolve_aliases(aliases).group(alias)]
+        if colour := next((own[key] for key in keys if key in own), None):
+            shared |= dict.fromkeys(keys, colour)
+    return shared | own
 
 
 class Checkbox(NamedTuple):
@@ -39,13 +57,16 @@ class OptionSelection:
     """The option values that a visitor has ticked, according to a page's query.
 
     Options that the shop does not filter by are ignored, so old bookmarks still work.
+    Merged spellings count as the one that filters show.
 
     :ivar ticked: the values in the form that ``find_items`` takes, such as ``Size:M``.
     :ivar error: a message for the visitor, if ``find_items`` would refuse the query.
     """
 
     def __init__(self, shop: Settings, query: Mapping[str, str]) -> None:
-        names = {fold_option(name): name for name in shop.filter_options}
+        aliases = resolve_aliases(shop.option_aliases)
+        shown = map(aliases.names.shown, shop.filter_options)
+        names = {fold_option(name): name for name in shown}
         # For each option, this maps the folded values to their spelling in the query.
         self._values: dict[str, dict[str, str]] = {name: {} for name in names.values()}
         self.error: str | None = None
@@ -55,7 +76,8 @@ class OptionSelection:
                 self.error = _("This link has an invalid filter. Please choose again.")
                 continue
             name, value = text.split(":", 1)
-            if known := names.get(fold_option(name)):
+            if known := names.get(aliases.names.key(name)):
+                value = aliases.values(name).shown(value)
                 self._values[known].setdefault(fold_option(value), value)
         self.ticked = tuple(
             f"{name}:{value}"
@@ -88,5 +110,6 @@ class OptionSelection:
             values = ticked | {fold_option(value): value for value in in_stock}
             boxes = [Checkbox(value, key in ticked) for key, value in values.items()]
             if boxes:
-                groups[name] = sorted(boxes, key=lambda b: (option_key(b.value), b))
+                order = SizeOrder(values.values())
+                groups[name] = sorted(boxes, key=lambda b: (order.key(b.value), b))
         return groups

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING
 
 from cartnet.base.folded_text import fold_option
 from cartnet.base.i18n import _
-from cartnet.shop.search.text import is_size, option_key
+from cartnet.web.pages.size_order import SizeOrder, is_size
 from cartnet.web.pages.urls import item_url
 
 if TYPE_CHECKING:
@@ -68,7 +68,7 @@ class VariantChoice:
     :ivar candidates: the variants that have all the values chosen so far.
     :param variants: the product's variants in display order, including ``item``.
     :param choose: the ``choose`` parameter of the address, if it has one.
-    :param keep: the names of options that are already chosen, separated by colons.
+    :param keep: the names of options that are already chosen.
     :param by_name: whether named options may be chosen separately.
     """
 
@@ -78,7 +78,7 @@ class VariantChoice:
         variants: Sequence[DisplayItem],
         choose: str | None,
         *,
-        keep: str = "",
+        keep: Iterable[str] = (),
         by_name: bool = True,
     ) -> None:
         self._item = item
@@ -93,7 +93,7 @@ class VariantChoice:
         listed = (choose or "").split(".")
         named = {n for n in self._positions if str(n) in listed}
         self._open = set() if choose is None else named or set(self._positions)
-        kept = {fold_option(name) for name in keep.split(":") if name}
+        kept = set(map(fold_option, keep))
         self._open -= {
             n for n, name in enumerate(self._names) if fold_option(name) in kept
         }
@@ -136,11 +136,18 @@ class VariantChoice:
         may lack the smallest size.
         """
         is_arranged = any(each.variant_position for each in self._variants)
+        if not self._names:
+            if is_arranged:
+                return values
+            labels = {each.id: each.option or each.name for each in self._variants}
+            order = SizeOrder(labels.values())
+            return sorted(values, key=lambda item: order.key(labels[item]))
+        order = SizeOrder(values)
         counts = (len(self._by_value(self._variants, n)) for n in self._positions)
-        may_have_gaps = all(map(is_size, values)) and prod(counts) > len(self._variants)
-        if not self._names or (is_arranged and not may_have_gaps):
+        has_gaps = prod(counts) > len(self._variants)
+        if is_arranged and not (has_gaps and all(map(is_size, values))):
             return values
-        return sorted(values, key=option_key)
+        return sorted(values, key=order.key)
 
     def _option(self, position: int) -> Option:
         everything = self._by_value(self._variants, position)

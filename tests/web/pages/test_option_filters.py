@@ -7,7 +7,8 @@ from typing import Any
 from msgspec.structs import replace
 
 from cartnet.shop.search.calls import OPTION_FILTERS_MAX
-from cartnet.shop.settings.model import Swatch
+from cartnet.shop.search.options import OPTION_NAMES_MAX
+from cartnet.shop.settings.model import OptionAlias, Swatch
 from cartnet.web.pages import listings
 from cartnet.web.pages.urls import parse_query
 from tests.web.pages.documents import Document
@@ -106,6 +107,59 @@ class OptionFilterTests(PagesTestCase):
             parse_query(b"options=a:1&options=b:2"),
             parse_query(b"options=b:2&options=a:1&options=b:2&options="),
         )
+
+    def merge_colours(self) -> None:
+        for colour in ("Crimson", "Teal"):
+            self.put(colour, "Vest", group="Vest", options={"Color": colour})
+        red = OptionAlias("Crimson", "Red", "Color")
+        self.set(option_aliases=(OptionAlias("Color", "Colour"), red))
+
+    def test_an_address_works_with_either_spelling(self):
+        self.merge_colours()
+        self.set(filter_options=("Color", "Colour"))
+        for query in (
+            "Color:Crimson",
+            "Colour:red",
+            "Color:Red&options=Colour:Crimson",
+        ):
+            page = self.page(f"/?options={query}")
+            self.assertEqual(page.cards, ["M-Red", "Crimson"])
+            self.assertEqual(page.texts("main//summary"), ["Colour"])
+            self.assertEqual(page.values(TICKED, "value"), ["Colour:Red"])
+            item = self.page(page.link("Vest"))
+            chosen = item.texts("a[@class='option'][@aria-current]/span[@dir]")
+            self.assertEqual(chosen, ["Crimson"])
+
+    def test_merged_spellings_count_once_towards_the_limit(self):
+        self.merge_colours()
+        more = "&".join(f"options=Color:{n}" for n in range(OPTION_FILTERS_MAX - 1))
+        page = self.page(f"/?options=Colour:Red&options=Color:Crimson&{more}")
+        self.assertEqual(page.cards, ["M-Red", "Crimson"])
+
+    def test_merged_values_share_a_swatch(self):
+        self.merge_colours()
+        self.set(swatches=(Swatch("Crimson", "#cc0000"),))
+        for url in ("/", "/items/S-Blue", "/items/Teal"):
+            colours = self.page(url).values("svg[@class='swatch']/circle", "fill")
+            self.assertEqual(colours, ["#cc0000"])
+
+    def test_a_chosen_filter_is_shown_among_many_commoner_options(self):
+        for n in range(2 * OPTION_NAMES_MAX):
+            self.put(f"x{n}", group=f"x{n}", options={f"Trim {n // 2}": "Plain"})
+        self.put("Apron", options={"Material": "Linen"})
+        self.assertIn("Material:Linen", self.page("/").values(BOXES, "value"))
+
+    def test_ages_sort_in_filters_and_on_the_items_page(self):
+        ages = ["Newborn", "9-12 months", "2 years"]
+        for n, age in enumerate(ages):
+            self.put(f"a{n}", group="Named", options={"Age": age})
+            self.put(f"b{n}", group="Unnamed", option=age)
+        self.set(filter_options=("Age",))
+        self.assertEqual(self.page("/").texts("fieldset[@aria-label='Age']/*"), ages)
+        for url in ("/items/a0", "/items/b0"):
+            self.assertEqual(
+                self.page(url).texts("a[@class='option']/span[@dir]"), ages
+            )
 
     def test_swatches_ignore_case(self):
         self.set(swatches=(Swatch("RED", "#cc0000"),))

@@ -1,0 +1,88 @@
+"""Sorts the values of an option for display, with sizes from small to large.
+
+This adds children's ages and fractions to :func:`~cartnet.shop.search.text.option_key`.
+That key cannot learn them: it is stored in an index that older releases share, and it
+sees one value at a time, although only its neighbours tell whether "6M" is an age.
+"""
+
+from __future__ import annotations
+
+import re
+from math import gcd
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base.spellings import MONTH_WORDS, YEAR_WORDS, fold_fractions
+from cartnet.shop.search.text import is_size as is_plain_size
+from cartnet.shop.search.text import option_key
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+_NUMBER: Final = r"[0-9]{1,2}(?:[.,][0-9]+)?"
+_AGE: Final = re.compile(
+    r"\b(?:(?P<preemie>pre+mie|prem|prematur[eoa]|frue?hchen|tiny baby)"
+    r"|(?P<newborn>new[- ]?born|nb|neugeboren\w*|naissance|nouveau[- ]ne|recien nacido)"
+    rf"|(?:(?P<up_to>up to|bis|hasta) |(?P<low>{_NUMBER}) ?(?:[-/]|to|bis|a) ?)?"
+    rf"(?P<high>{_NUMBER})\+? ?"
+    rf"(?:(?P<years>{YEAR_WORDS}|(?<![0-9]{{2}})t)|{MONTH_WORDS}|(?P<m>m)))\b\.?"
+)
+_FRACTION: Final = re.compile(
+    r"(?<![0-9.,/])(?:([0-9]{1,4})[- ]+)?([0-9]{1,3})/([0-9]{1,3})(?![0-9/])"
+)
+_DENOMINATORS: Final = (2, 3, 4, 8, 16, 32, 64)
+_BEFORE_UNIT: Final = re.compile(r"(?<=[0-9])(?=(?:in|inch|inches|ft)\b)")
+
+
+class SizeOrder:
+    """The order of the values of one option.
+
+    Ages come first, then amounts, clothing sizes and other words.
+    """
+
+    def __init__(self, values: Iterable[str]) -> None:
+        texts = [fold_fractions(value) for value in values]
+        ages = (age for text in texts for age in _AGE.finditer(text))
+        # Without other ages, "6 m" is a length.
+        self._has_ages = any(age["low"] or not age["m"] for age in ages)
+        pairs = (
+            pair for text in texts for pair in _FRACTION.finditer(_AGE.sub("", text))
+        )
+        # Beside "5/6", "7/8" is a double size.
+        self._has_double_sizes = not all(map(_is_fraction, pairs))
+
+    def key(self, value: str) -> str:
+        """Return the sort key of a value."""
+        text, keys, start = self._with_decimals(value), [], 0
+        for age in _AGE.finditer(text) if self._has_ages else ():
+            keys += [option_key(text[start : age.start()]), _age_key(age)]
+            start = age.end()
+        return " ".join(filter(None, [*keys, option_key(text[start:])]))
+
+    def _with_decimals(self, value: str) -> str:
+        def to_decimal(pair: re.Match[str]) -> str:
+            is_double = self._has_double_sizes or _AGE.match(pair.string, pair.start())
+            if not _is_fraction(pair) or (is_double and not pair[1]):
+                return pair[0]
+            return f"{int(pair[1] or 0) + int(pair[2]) / int(pair[3]):.4f}"
+
+        return _BEFORE_UNIT.sub(" ", _FRACTION.sub(to_decimal, fold_fractions(value)))
+
+
+def is_size(value: str) -> bool:
+    """Return whether a value consists only of ages, amounts and clothing sizes."""
+    return is_plain_size(_AGE.sub(" ", fold_fractions(value)))
+
+
+def _is_fraction(pair: re.Match[str]) -> bool:
+    above, below = int(pair[2]), int(pair[3])
+    return below in _DENOMINATORS and above < below and gcd(above, below) == 1
+
+
+def _age_key(age: re.Match[str]) -> str:
+    """Return a key that starts with a digit, and so sorts before those of options."""
+    if not age["high"]:
+        return "0" if age["preemie"] else "1"
+    low = "0" if age["up_to"] else age["low"] or age["high"]
+    unit = 12 if age["years"] else 1
+    months = (float(each.replace(",", ".")) * unit for each in (low, age["high"]))
+    return "2" + "".join(f"{each:07.2f}" for each in months)
