@@ -8,6 +8,7 @@ import { OpenChipsField } from "../widgets/chips_field.js";
 import { FieldGroup, FieldList, fieldRow } from "../widgets/fields.js";
 import { TextField } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
+import { AliasesField } from "./settings_aliases.js";
 import { ColourField } from "./settings_brand.js";
 
 const VALUES_LIST = "swatch-values";
@@ -28,35 +29,59 @@ export function filtersSection() {
   });
   /** @type {string[] | null} The options of the products in stock, if all of them are known. */
   let used = null;
+  /** @type {Api.OptionValues[]} */
+  let known = [];
+  const aliases = new AliasesField(() => {
+    const names = known.map(({ name }) => name);
+    const rare = options.chosen.filter((name) => !hasName(names, name));
+    return [...known, ...rare.map((name) => ({ name, values: [] }))];
+  });
+  /** @type {Api.Settings | null} */
+  let loaded = null;
 
-  function update() {
+  /** @param {Api.Settings} saved */
+  function update(saved) {
+    // Saved merges change the options and the suggestions.
+    if (loaded && saved.version !== loaded.version) load(saved);
+    loaded = saved;
     swatches.buttons.hidden = swatches.rows.length >= SWATCHES_MAX;
+    warn();
+  }
+
+  function warn() {
     const unused = options.chosen.filter((name) => used && !hasName(used, name));
     const names = unused.map((name) => `“${name}”`).join(" or ");
     setText(warning, names && `No product in stock has the option ${names}. Check the spelling.`);
   }
 
+  /** @param {Api.Settings} saved */
+  async function load(saved) {
+    aliases.refresh();
+    const found = await attempt(() => api("GET", "/search?with_options=true&limit=1"));
+    if (!found || saved.version !== loaded?.version) return; // Typing a name still works.
+    known = found.option_values ?? [];
+    const names = known.map(({ name }) => name);
+    const merged = (saved.option_aliases ?? []).filter(({ option }) => !option);
+    used = found.option_values_capped ? null : [...names, ...merged.map((each) => each.spelling)];
+    options.offer(names.map((name) => [name, name]));
+    const values = [...new Set(known.flatMap((option) => option.values))];
+    const choices = values.map((value) => h("option", { value }));
+    setChildren(suggestions, choices);
+    warn();
+  }
+
   return {
     description: "Let customers narrow a list of products to their size or colour.",
-    fields: [options, swatches],
+    fields: [options, swatches, aliases],
     content: [
       options.element,
       h("div", { class: "field" }, h("span", { class: "label" }, "Swatches"), swatchHint),
       swatches.element,
       suggestions,
+      aliases.element,
     ],
     update,
-    async opened() {
-      const found = await attempt(() => api("GET", "/search?with_options=true&limit=1"));
-      if (!found) return; // Typing a name still works.
-      const all = found.option_values ?? [];
-      used = found.option_values_capped ? null : all.map(({ name }) => name);
-      options.offer(all.map(({ name }) => [name, name]));
-      const values = [...new Set(all.flatMap((option) => option.values))];
-      const choices = values.map((value) => h("option", { value }));
-      setChildren(suggestions, choices);
-      update();
-    },
+    opened: () => loaded && load(loaded),
   };
 }
 
