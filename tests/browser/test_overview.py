@@ -95,7 +95,8 @@ def test_shipped_order_is_to_do_until_it_is_paid(busy: BusyShop) -> None:
     page = open_page(busy.browsers, busy.shop, "sales", width=390)
     row = page.get_by_role("link", name="1 shipped order not paid yet")
     row.click()
-    tab = page.get_by_role("link", name="Pays on delivery 1", exact=True)
+    # The tab also counts an order that has not been shipped.
+    tab = page.get_by_role("link", name="Pays on delivery 2", exact=True)
     expect(tab).to_have_attribute("aria-current", "true")
     page.go_back()
     expect(row).to_be_visible()

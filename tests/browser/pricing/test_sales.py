@@ -39,6 +39,11 @@ def sales(shop):
     return shop.operator.call("list_sales")["sales"]
 
 
+def is_preview_without_start(response):
+    is_preview = response.url.endswith("/sale-preview")
+    return is_preview and not response.request.post_data_json.get("starts_at")
+
+
 def test_weekend_sale(browsers, shop):
     """Follows the owner's guide, for a weekend on which the shop's clocks go back."""
     add_shirts(shop)
@@ -75,7 +80,9 @@ def test_weekend_sale(browsers, shop):
     assert shop.price("POT") == 1005
 
     click(page, "Edit Fall 1/2")
-    fill(page, {"Starts": ""})
+    # A preview that arrived after the saving would be refused, as the sale is running.
+    with page.expect_response(is_preview_without_start):
+        fill(page, {"Starts": ""})
     confirm(dialog(page, "Edit"), "Save")
     prices = [shop.price(item) for item in ("POT", "SHIRT-M", "JUG", "A")]
     assert prices == [904, 225, 900, 100]

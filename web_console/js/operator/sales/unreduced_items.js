@@ -45,6 +45,7 @@ export class UnreducedItems {
    */
   async #check(terms, query) {
     const isWanted = () => query === this.#query && this.element.isConnected;
+    if (!isWanted()) return;
     const items = [];
     /** @type {Api.SalePreview["next"] | undefined} */
     let after;
