@@ -193,7 +193,7 @@ class Importer:
             ImportPlan.begin_comparison, replace, dry_run, classes, has_sales
         )
         while query is not None:
-            self._progress(Progress("comparing", query.compared, total))
+            self._progress(Progress("comparing", min(query.compared, total), total))
             if query.is_past_end:
                 query = await plan.run(ImportPlan.compare_rest)
             elif query.ids and (found := await self._look_up(query.ids)) is not None:

@@ -206,6 +206,7 @@ def _parse_options(parsed: Namespace) -> ImportOptions:
         heading_names=parsed.heading_names,
         all_cells=parsed.all_cells,
         ignore_tax=parsed.ignore_tax,
+        update_options=parsed.update_options,
     )
     # With several sheets, each has its own --columns. Otherwise the last --columns
     # counts, as with any repeated option.

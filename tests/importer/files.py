@@ -83,7 +83,7 @@ def compare(plan: ImportPlan, known: Sequence[DescribedItem] = ()) -> ImportPlan
     page = msgspec.json.encode(DescribedItems(tuple(known), None))
     query = plan.compare_page(page)
     while query is not None:
-        query = plan.compare_rest()
+        query = plan.compare_rest() if query.is_past_end else plan.compare_page(page)
     return plan
 
 

@@ -11,11 +11,14 @@ import pytest
 from cartnet.importer.fields.columns.known_platforms import PLATFORMS, WOOCOMMERCE
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.rows.errors import UnreadableFile
-from tests.importer.files import by_row, csv_text, parse
+from tests.importer.files import csv_text, parse
 from tests.importer.platform_exports import EXPORTS
 
 FILES = {name: export.text for name, export in EXPORTS.items()} | {
     "list": "SKU,Name,Price,tax_class\nA,Hat,5.00,reduced\n",
+    "Shopify, linked": "Handle,Title,Option1 Name,Option1 Value,Option1 Linked To,"
+    "Variant Price,Color (product.metafields.shopify.color-pattern)\n"
+    "hat,Hat,Size,xs,product.metafields.shopify.size,5.00,red\n",
     "cartnet": "id,name,price,stock,hidden,group,option\nA,Hat,5.00,1,no,,\n",
     "Medusa 1": "Product Handle,Product Title,Price EUR,Option 1 Name,Option 1 Value\n"
     "hat,Hat,5.00,Size,S\n",
@@ -104,6 +107,10 @@ def read(rows):
     return parse(csv_text(rows), currency="EUR")
 
 
+def result(parsed):
+    return [(each.row, each.item, each.reading) for each in parsed.table.entries()]
+
+
 def has_effect(rows, at, *, may_warn=False):
     before = read(rows)
     everywhere = range(1, len(rows))
@@ -116,7 +123,7 @@ def has_effect(rows, at, *, may_warn=False):
                 after = read(changed)
                 if may_warn and (after.notices != before.notices or after.errors.count):
                     return True
-                if not after.errors.count and by_row(after) != by_row(before):
+                if not after.errors.count and result(after) != result(before):
                     return True
     return False
 

@@ -222,9 +222,9 @@ def test_prices_with_a_fraction_cannot_be_cents(price, is_asked):
 
 
 @pytest.mark.parametrize("size", ["", "M"])
-def test_variation_for_any_size_gets_a_warning(size):
+def test_counted_variation_for_any_size_gets_a_warning(size):
     text = (
-        f'{WOO}variable,T,Tee,,,,,Colour,Red,1,Size,"M, L",1\n'
-        f"variation,T-R,Tee - Red,9,T,,,Colour,Red,,Size,{size},\n"
+        f'Stock,{WOO},variable,T,Tee,,,,,Colour,Red,1,Size,"M, L",1\n'
+        f"4,variation,T-R,Tee - Red,9,T,,,Colour,Red,,Size,{size},\n"
     )
     assert ("cannot choose that option" in notices(text)) == (not size)

@@ -57,6 +57,8 @@ class ImportOptions:
     :ivar omit_zero_prices: whether to leave out the rows whose price is 0.
     :ivar all_cells: whether to import even the unedited cells of an export for editing.
     :ivar ignore_tax: whether to ignore the file's tax rates and classes.
+    :ivar update_options: whether products that are already in the shop get the
+        options and variants that new ones would.
     :ivar corrections: the user's replacements for the text of certain cells.
     :ivar preview: whether the report or the error is to show the file's first rows.
     """
@@ -80,6 +82,7 @@ class ImportOptions:
     preview: bool = False
     all_cells: bool = False
     ignore_tax: bool = False
+    update_options: bool = False
     inferred_prices: PriceReading | None = None
 
     def omits_row(self, number: int) -> bool:

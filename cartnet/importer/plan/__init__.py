@@ -7,6 +7,9 @@ Read in this order::
     import_plan.py      the steps of an import that need no network
     copied_pictures.py  replaces picture links with the shop's own copies
     comparison.py       compares a file's items with the catalogue
+    option_survey.py    finds out how the shop has stored the file's products
+    option_items.py     gives items the options and variants that the survey allows
+    option_spellings.py names the spellings that would split a filter
     variant_order.py    keeps new variants in the order of their rows
     items.py            adapts each item to the shop's, and warns of doubtful changes
     price_changes.py    uses the shop's prices to find a price column that was misread

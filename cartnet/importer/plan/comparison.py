@@ -26,9 +26,12 @@ from cartnet.importer.plan.changes import (
 from cartnet.importer.plan.damage import SimilarIds
 from cartnet.importer.plan.items import ItemReview
 from cartnet.importer.plan.newer_fields import FIELD_VERSIONS
+from cartnet.importer.plan.option_items import FormerItem, OptionItems
+from cartnet.importer.plan.option_spellings import OptionSpellings
 from cartnet.importer.plan.price_changes import PriceChanges
 from cartnet.importer.plan.report import Outcome
 from cartnet.importer.plan.variant_order import number_variants
+from cartnet.importer.products.choices import ID_SEPARATOR
 from cartnet.importer.products.errors import TOO_MANY_ITEMS
 from cartnet.importer.products.item_table import InvalidItem
 from cartnet.importer.products.parsed_file import IMPORT_BAD_ROWS_SHOWN_MAX, ParsedFile
@@ -44,6 +47,8 @@ if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Iterator, Mapping
     from sqlite3 import Connection
 
+    from cartnet.importer.plan.copied_pictures import CopiedPictures
+    from cartnet.importer.plan.option_survey import OptionSurvey
 
 _LOOKUP_COST: Final = 20
 """The cost of looking up one item by id, measured in items read as part of a page."""
@@ -111,7 +116,6 @@ class Comparison:
 
     It skips the stretches of the catalogue in which the file has no item.
 
-    :param items: the file's items with their row numbers, sorted by id.
     :param stock: the default stock for new items that have none in the file.
     :param reads_all: whether to read the whole catalogue, even the parts with none of
         the file's ids, in order to count the items that would be removed.
@@ -124,7 +128,8 @@ class Comparison:
     def __init__(
         self,
         parsed: ParsedFile,
-        items: Iterator[tuple[int, StagedItem]],
+        survey: OptionSurvey,
+        copies: CopiedPictures,
         scratch: Connection,
         stock: int | None,
         decimals: int,
@@ -155,7 +160,10 @@ class Comparison:
         self._stock = stock
         self._decimals = decimals
         self._reads_all = reads_all or protected_ids is not None
-        self._items = items
+        self._survey = survey
+        self._source = OptionItems(parsed, survey, scratch)
+        self._items = copies.apply(iter(self._source))
+        self._spellings = OptionSpellings()
         self._ahead: list[tuple[int, StagedItem]] = []
         self._after = ""
         self._is_demo = self._has_large_values = self._refuses_positions = False
@@ -182,7 +190,7 @@ class Comparison:
         self._picture_hosts: set[str] = set()
         self._execute(
             "CREATE TABLE IF NOT EXISTS changes "
-            "(item BLOB, is_change, row, product, label)"
+            "(item BLOB, is_change, row, place, product, label)"
         )
         self._execute("DELETE FROM changes")
         self._execute("CREATE TABLE IF NOT EXISTS old_groups (name)")
@@ -196,7 +204,8 @@ class Comparison:
             self._is_demo = has_demo_size and all(map(is_demo_item, page.items))
         if not self._after and self._parsed.header.may_have_former_ids:
             self._adopt_former_ids(page)
-        self._note_unlisted(list(existing))
+        self._survey.add_items(page.items)
+        self._note_unlisted(existing)
         groups = {(item.group,) for item in page.items if item.group}
         self._scratch.executemany("INSERT INTO old_groups VALUES (?)", groups)
         if not self._has_skipped or self._searched is not None:
@@ -218,34 +227,37 @@ class Comparison:
         self._lookups_left = cost if self._compared - before < cost else 0
         return self._next_query()
 
-    def _note_unlisted(self, ids: list[str]) -> None:
-        """Record which of the shop's ids the file lacks."""
-        unlisted = self._parsed.table.lacks(ids)
+    def _note_unlisted(self, items: Mapping[str, DescribedItem]) -> None:
+        """Record which of the shop's items the file lacks."""
+        unlisted = self._parsed.table.lacks(list(items))
         self._similar_ids.add_old(unlisted)
+        for item_id in () if self.replaces else unlisted:
+            self._spellings.add(items[item_id].options)
         if self._protected_ids is not None:
             for item_id in unlisted:
-                if sheet := self._protected_ids.get(item_id):
+                ids = item_id, item_id.rpartition(ID_SEPARATOR)[0]
+                for sheet in filter(None, map(self._protected_ids.get, ids)):
                     self.wrongly_removed = self.wrongly_removed or (item_id, sheet)
 
     def _finish(self) -> Query | None:
         """Return the next query, or number the new variants if there is none."""
-        query = self._find_similar_ids()
-        if query is None and self._added and number_variants(self._scratch):
-            self._changed_fields.add("variant_position")
-        return query
-
-    def _find_similar_ids(self) -> Query | None:
-        """Look for ids that resemble the new ones, in the skipped pages too."""
-        self._searched = self._searched or 0
-        new = self._added + self.errors.count
-        if not new or self._is_first:
-            return None
-        limit = _SIMILAR_ID_ITEMS + new * _LOOKUP_COST
-        if self._first_unread is not None and self._searched < limit:
-            return Query(self._first_unread, compared=self._compared)
-        for row, old_id in self._similar_ids.pairs():
+        if (after := self._next_unread_page()) is not None:
+            return Query(after, compared=self._compared)
+        for row, old_id in () if self._is_first else self._similar_ids.pairs():
             self._review.findings.add(SIMILAR_ID, row, f"like {old_id}")
+        if self._added and number_variants(self._scratch):
+            self._changed_fields.add("variant_position")
         return None
+
+    def _next_unread_page(self) -> str | None:
+        """Return the cursor of a skipped page that may have relatives of new items."""
+        self._searched = self._searched or 0
+        if self._first_unread is None:
+            return None
+        new = self._added + self.errors.count
+        if new and self._searched < _SIMILAR_ID_ITEMS + new * _LOOKUP_COST:
+            return self._first_unread
+        return self._survey.next_cursor(self._first_unread, has_new_ids=bool(new))
 
     def _adopt_former_ids(self, first_page: DescribedItems) -> None:
         names = {item.id: item.name for item in first_page.items}
@@ -258,6 +270,7 @@ class Comparison:
 
     def add_items(self, found: list[DescribedItem]) -> Query | None:
         items, self._ahead = self._ahead, []
+        self._survey.add_items(found)
         self._compare(items, {item.id: item for item in found})
         self._after = items[-1][1].item
         self._lookups_left = max(0, self._lookups_left - len(items))
@@ -265,8 +278,9 @@ class Comparison:
 
     def add_rest(self) -> Query | None:
         items, self._ahead = self._ahead, []
+        full_step = self._compared + len(items) + _ITEMS_PER_STEP
         self._compare(chain(items, islice(self._items, _ITEMS_PER_STEP)), {})
-        if self._compared == self._parsed.item_count:
+        if self._compared < full_step:
             return self._finish()
         return Query(compared=self._compared, is_past_end=True)
 
@@ -300,6 +314,11 @@ class Comparison:
         for row, item in items:
             self._compared += 1
             old = existing.get(item.item)
+            self._survey.add_row(item.item, old)
+            if isinstance(item, FormerItem):
+                if old is not None and not self.replaces:
+                    self._record(row, item.item, old, changed_fields(old, item))
+                continue
             if isinstance(item, InvalidItem):
                 if old is not None and self.replaces:
                     # List the item without changes, so that the replacement does not
@@ -385,8 +404,13 @@ class Comparison:
         if not (old or change.variant_position or self._parsed.header.is_own_export):
             label = change.option or " / ".join((change.options or {}).values())
         product = change.group or (old and old.group)
-        values = _encode(change), bool(changes), row, product, label
-        self._execute("INSERT INTO changes VALUES (?, ?, ?, ?, ?)", values)
+        place = self._source.place_in_row(item)
+        values = _encode(change), bool(changes), row, place, product, label
+        self._execute("INSERT INTO changes VALUES (?, ?, ?, ?, ?, ?)", values)
+        if change.options is not None:
+            self._spellings.add(change.options, is_new=True)
+        elif old is not None:
+            self._spellings.add(old.options)
         if not changes:
             self._unchanged += 1
             return
@@ -441,6 +465,8 @@ class Comparison:
     def notices(self, *, has_errors: bool) -> Iterator[Notice]:
         yield from self.prices.notices()
         yield from self._review.findings.notices()
+        yield from self._source.findings.notices()
+        yield from self._spellings.notices()
         if self._unstocked.count:
             yield Notice(
                 "The file gives no stock for these new items, so they start with 0: "
@@ -499,7 +525,8 @@ class Comparison:
             )
 
     def _list(self, rows: Sample[int]) -> str:
-        return abbreviate(map(self._parsed.label, rows.first), rows.count)
+        names = dict.fromkeys(map(self._parsed.label, rows.first))
+        return abbreviate(names, rows.count)
 
 
 def _id_below(item: str) -> str:

@@ -42,7 +42,8 @@ class SimilarIds:
         create_empty(scratch, "id_keys", "key TEXT PRIMARY KEY, id TEXT")
 
     def add_new(self, row: int, item_id: str) -> None:
-        self._scratch.execute("INSERT INTO new_ids VALUES (?, ?)", (row, item_id))
+        insert = "INSERT OR IGNORE INTO new_ids VALUES (?, ?)"
+        self._scratch.execute(insert, (row, item_id))
 
     def add_old(self, ids: Iterable[str]) -> None:
         """Add ids that the shop has, but the file lacks."""

@@ -30,5 +30,7 @@ class Findings:
             names = (self._parsed.label(row) + detail for row, detail in rows.first)
             options = dict([note.option]) if note.option else {}
             yield Notice(
-                f"{text}: {abbreviate(names, rows.count)}", options, note.is_warning
+                f"{text}: {abbreviate(dict.fromkeys(names), rows.count)}",
+                options,
+                note.is_warning,
             )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from io import SEEK_END
 from itertools import islice
 from typing import IO, TYPE_CHECKING, Final, NamedTuple
@@ -29,6 +30,7 @@ from cartnet.importer.plan.newer_fields import (
     fields_since,
     left_out_notice,
 )
+from cartnet.importer.plan.option_survey import OptionSurvey
 from cartnet.importer.plan.report import Outcome, Report
 from cartnet.importer.plan.slugs import NO_SLUGS, SlugImport
 from cartnet.importer.products.parsed_file import IMPORT_ERRORS_SHOWN_MAX, ParsedFile
@@ -172,9 +174,12 @@ class ImportPlan:
             return self._slugs.begin_comparison(), 0
         reader = self._reader
         self._has_compared = True
-        self._comparison = Comparison(
+        self._survey = OptionSurvey(self.parsed, self._scratch)
+        self._make_comparison = partial(
+            Comparison,
             self.parsed,
-            self._copies.apply(self.parsed.table.items()),
+            self._survey,
+            self._copies,
             self._scratch,
             self._options.stock,
             self._decimals,
@@ -184,19 +189,30 @@ class ImportPlan:
             protected_ids=reader.skipped_ids if replace and reader.skipped else None,
             has_sales=has_sales,
         )
+        self._comparison = self._make_comparison()
         return Query(), self.parsed.item_count
 
     def compare_page(self, page: bytes) -> Query | None:
         """Compare a page from ``list_items``, and return the next query, if any."""
-        return (self._slugs or self._comparison).add_page(_decode_page(page))
+        if self._slugs:
+            return self._slugs.add_page(_decode_page(page))
+        return self._comparison.add_page(_decode_page(page)) or self._compare_again()
 
     def compare_items(self, found: list[bytes]) -> Query | None:
         """Compare the items found for a query's ``ids``. Return the next query."""
-        return self._comparison.add_items([_decode_item(each) for each in found])
+        items = [_decode_item(each) for each in found]
+        return self._comparison.add_items(items) or self._compare_again()
 
     def compare_rest(self) -> Query | None:
         """Compare the file's last items, whose ids sort after all of the shop's."""
-        return self._comparison.add_rest()
+        return self._comparison.add_rest() or self._compare_again()
+
+    def _compare_again(self) -> Query | None:
+        """Start over if the shop has stored some products in an unexpected way."""
+        if not self._survey.finish():
+            return None
+        self._comparison = self._make_comparison()
+        return Query()
 
     def summary(self) -> Summary:
         """Return the result of the comparison.

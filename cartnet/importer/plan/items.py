@@ -10,6 +10,7 @@ from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.damage import is_damaged
 from cartnet.importer.plan.findings import Findings
 from cartnet.importer.products.edits import merge_edits
+from cartnet.importer.products.linked_options import make_readable
 from cartnet.importer.products.values.categories import (
     TOO_MANY_CATEGORIES,
     those_that_fit,
@@ -56,6 +57,12 @@ _RESTOCKED: Final = Note(
 _SHOWN: Final = Note("This export shows {items} that you have hidden", is_warning=True)
 _UNTAXED: Final = Note(
     "The old shop charged no tax on {items}, whose tax rate is therefore set to 0 %",
+    is_warning=True,
+    option=("ignore_tax", "true"),
+)
+_OWN_RATE: Final = Note(
+    "The tax rate in brackets becomes the own rate of {items} already in the shop, and"
+    " takes precedence over the rates in Settings",
     is_warning=True,
     option=("ignore_tax", "true"),
 )
@@ -170,6 +177,8 @@ class ItemReview:
             item = self._merge_export(row, old, item)
         if old and old.extra_categories and header.platform.categories.adds_further:
             item = self._add_categories(row, old.extra_categories, item)
+        if old and old.options and header.is_platform_export:
+            item = _keep_options(old, item)
         if old and old.handle and "handle" not in header.positions:
             # The file's links may be a supplier's, so they replace no old address.
             item = replace(item, handle=None)
@@ -267,6 +276,8 @@ class ItemReview:
         header, add = self._header(row), self.findings.add
         if changes.get("tax") == "0" and header.is_platform_export:
             add(_UNTAXED, row)
+        elif old is not None and changes.get("tax"):
+            add(_OWN_RATE, row, f"{changes['tax']} %")
         if "tax_class" in changes and "tax class" in header.positions:
             add(_CLASSIFIED, row, changes["tax_class"])
         # For other files, the reader has already warned of every price of 0.
@@ -302,6 +313,22 @@ class ItemReview:
 
     def _header(self, row: int) -> Header:
         return self._parsed.tables[self._parsed.sheet_index(row)].header
+
+
+def _keep_options(old: DescribedItem, item: StagedItem) -> StagedItem:
+    """Keep the fixed options and readable values, if a file lacks their columns."""
+    known, given = old.options or {}, item.options or {}
+    if not given or given == known or not known.keys() >= given.keys():
+        return item
+    if any(known[name] not in (v, make_readable(v)) for name, v in given.items()):
+        return item
+    label = " / ".join(known[name] for name in given)
+    if old.option not in (label, item.option):
+        return item
+    name = item.name
+    if name and item.option and name.endswith(item.option):
+        name = name.removesuffix(item.option) + (old.option or "")
+    return replace(item, name=name, option=None, options=None)
 
 
 def _regular_price(item: DescribedItem) -> int:

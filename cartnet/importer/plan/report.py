@@ -18,6 +18,7 @@ _LEAD_INS: Final = {
     "sheet": "to read only one sheet",
     "all_cells": "to apply the unedited cells too",
     "ignore_tax": "to ignore the file's tax",
+    "update_options": "to update them",
     "encoding": "if so",
     "skip_bad_rows": "to do so",
     "keep_repeats": "to give them ids from their names",

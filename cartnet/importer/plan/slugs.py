@@ -18,6 +18,7 @@ from cartnet.importer.fields.notices import Column, Notice, Sample, abbreviate
 from cartnet.importer.plan.comparison import Query, Summary
 from cartnet.importer.plan.newer_fields import FIELD_VERSIONS
 from cartnet.importer.plan.report import Report
+from cartnet.importer.products.choices import ID_SEPARATOR
 from cartnet.importer.products.completion import derive_id
 from cartnet.importer.products.scratch import DiskList, DiskMap
 from cartnet.importer.rows.errors import UnreadableFile
@@ -79,7 +80,11 @@ class SlugImport:
             # The file may lack the variations, and items that shared a SKU have ids
             # that were derived from their names.
             name = derive_id(item.title or item.group) if item.group else item.id
-            by_id = find(f"sku {item.id}") or find(f"post {item.id}")
+            ids = item.id, item.id.rpartition(ID_SEPARATOR)[0] if item.group else ""
+            keys = (
+                f"{kind} {each}" for each in ids if each for kind in ("sku", "post")
+            )
+            by_id = next(filter(None, map(find, keys)), None)
             slug = self._slugs.get(by_id or find(f"name {name}") or "none")
             if slug and (by_id or item.handle in (None, slug)):
                 self._used[slug] = True

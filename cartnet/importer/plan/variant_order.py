@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 _VARIANTS: Final = (
     "SELECT product, rowid, label FROM changes WHERE product != ''"
-    " AND product NOT IN old_groups ORDER BY product, row"
+    " AND product NOT IN old_groups ORDER BY product, row, place"
 )
 _SET_POSITION: Final = (
     "UPDATE changes SET item ="

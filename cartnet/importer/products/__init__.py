@@ -11,6 +11,10 @@ Read in this order::
     structures.py      the ways in which files link the rows of one product
     completion.py      completes a row from its product, and gives it an id and a name
     options.py         reads the options of a variant
+    option_readings.py reads the further options that only new products get
+    choices.py         makes variants of the choices that a row lists in one cell
+    fixed_options.py   reads the size or colour of a product that comes in only one
+    linked_options.py  makes Shopify's handles readable
     variant_rules.py   BigCommerce's rules for the prices of variants
     prices/            reads and checks the prices
     values/            reads all other values of an item

@@ -19,7 +19,7 @@ from cartnet.base.limits import (
 from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.fields.cells.money import parse_number
 from cartnet.importer.fields.cells.price_remarks import is_on_request
-from cartnet.importer.fields.product_rows import ProductRow, StoredNumber
+from cartnet.importer.fields.product_rows import Note, ProductRow, StoredNumber
 from cartnet.importer.products.options import (
     Option,
     has_open_option,
@@ -43,6 +43,19 @@ _SKIPPED_KINDS: Final = {
     "rule": "it only changes the variants of the product above",
     "other": "it is not a product",
 }
+_ANY_VALUE: Final = Note(
+    "These variants stood for any value of an option, such as any size. Customers"
+    " cannot choose that option until you add variants for it",
+    is_warning=True,
+)
+_WITHOUT_ROWS: Final = Note(
+    "Each of these products was imported as one item without variants, because its"
+    " options have no rows of their own",
+    is_warning=True,
+)
+CHOICES_LEFT_OUT: Final = (_ANY_VALUE, _WITHOUT_ROWS)
+"""The warnings about a row with choices, which apply unless the row is split."""
+
 _INHERITED_LISTS: Final = (
     "option name",
     "category",
@@ -72,6 +85,7 @@ class ItemRow(msgspec.Struct):
     :ivar former_id: the id that an earlier release gave the item, if it differs from
         the current id.
     :ivar has_only_additions: whether its description lacks a main text.
+    :ivar attributes: the names and values that its description lists, once it is read.
     """
 
     row: ProductRow
@@ -87,6 +101,7 @@ class ItemRow(msgspec.Struct):
     former_id: str = ""
     title: str | None = None
     has_only_additions: bool = False
+    attributes: list[tuple[str, str]] = []
 
 
 class RowCompleter:
@@ -275,19 +290,11 @@ class RowCompleter:
         row, product, structure = item.row, item.product, self._platform.structure
         if row.kind == "variant":
             if self._platform.name == "WooCommerce" and has_open_option(row):
-                text = (
-                    "These variants stood for any value of an option, such as any size."
-                    " Customers cannot choose that option until you add variants for it"
-                )
-                row.note(text, is_warning=True)
+                row.notes.append(_ANY_VALUE)
             return structure != "reference" or bool(item.parents)
         has_choices = product.has_choices or any(row.lists.get("choices", ()))
         if has_choices or (labels and structure == "position"):
-            text = (
-                "Each of these products was imported as one item without variants,"
-                " because its options have no rows of their own"
-            )
-            row.note(text, is_warning=True)
+            row.notes.append(_WITHOUT_ROWS)
             return False
         if self._platform.keeps_names:
             return product.variants > 1

@@ -111,6 +111,9 @@ def merge_edits(
     if item.description_markdown and "description_markdown" not in edits:
         # A description that is sent alone would clear the Markdown.
         values["description_markdown"] = old.description_markdown
+    if "options" in edits and "option" not in edits and item.option == "":
+        # Options that are sent alone would give a product in one size a label.
+        values["option"] = old.option or ""
     if "picture" not in edits and "pictures" in edits and item.pictures:
         values["pictures"] = tuple(filter(None, (old.picture, *item.pictures[1:])))
     return (

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from itertools import count, groupby
 from operator import itemgetter
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
 from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX, LABEL_CHARACTERS_MAX
+from cartnet.importer.products.choices import STEM_CHARACTERS, id_stem
 from cartnet.importer.products.completion import derive_id
+from cartnet.importer.products.option_readings import OptionReading
 from cartnet.importer.rows.text import short_hash, shorten_uniquely
 from cartnet.shop.catalogue.commands import StagedItem
 
@@ -21,9 +23,10 @@ if TYPE_CHECKING:
 
 _COLUMNS: Final = (
     "item BLOB, source TEXT, token TEXT, former_id TEXT, inherited_fields TEXT,"
-    " ignored_hash INTEGER, ignored_words TEXT, product TEXT, label TEXT, brand TEXT"
+    " ignored_hash INTEGER, ignored_words TEXT, product TEXT, label TEXT, brand TEXT,"
+    " reading BLOB, has_choices INTEGER"
 )
-_VALUES: Final = "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
+_VALUES: Final = "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
 _INSERT: Final = f"INSERT OR IGNORE INTO items {_VALUES}"
 _BY_SIGNS: Final = "UPDATE repeats SET id = id_with_token(source, lower(source))"
 """SQL that gives different ids to names that differ only in punctuation.
@@ -54,13 +57,28 @@ _VARIANTS: Final = "FROM items WHERE product != '' AND item IS NOT NULL"
 _HAS_REPEATED_OPTION: Final = "count(DISTINCT label) < count(*)"
 _HAS_SEVERAL_BRANDS: Final = "count(DISTINCT nullif(brand, '')) > 1"
 
+_PRODUCT: Final = "iif(product != '', 'g' || product, 'i' || id)"
+"""SQL for the key that the rows of one product share."""
+
+_ENTRIES: Final = f"SELECT row, id, item, {_PRODUCT}, reading FROM items"  # noqa: S608 (a constant)
+
 # The hook encodes the subclasses of str, StoredNumber and CorrectedText.
 _encode = msgspec.msgpack.Encoder(enc_hook=str).encode
 _decode = msgspec.msgpack.Decoder(StagedItem).decode
+_decode_reading = msgspec.msgpack.Decoder(OptionReading).decode
 
 
 class InvalidItem(StagedItem, frozen=True):
     """A placeholder for the item of an invalid row. Only the item's id is known."""
+
+
+class Entry(NamedTuple):
+    """A row's position and item, the key of its product, and its further options."""
+
+    row: int
+    item: StagedItem
+    product: str
+    reading: OptionReading | None
 
 
 class ItemTable:
@@ -93,7 +111,9 @@ class ItemTable:
         found = self._execute(query, (msgspec.json.encode(ids).decode(),))
         return [item_id for (item_id,) in found]
 
-    def add(self, row: ItemRow, item: StagedItem | None) -> int | None:
+    def add(
+        self, row: ItemRow, item: StagedItem | None, reading: OptionReading | None
+    ) -> int | None:
         """Store an item. If an earlier row has its id, return that row's number."""
         encoded = None if item is None else _encode(item)
         values = (
@@ -104,16 +124,17 @@ class ItemTable:
             # If the file names the group itself, ignore the brand: such a group may
             # have several brands and still be one product.
             "" if row.row.text("group") else row.row.text("brand").casefold(),
+            *(reading and _encode(reading), bool(reading and reading.choices)),
         )
         if self._execute(_INSERT, values).rowcount:
             return None
         self._execute(f"INSERT INTO repeats {_VALUES}", values)
-        query = "SELECT row FROM items WHERE id = ?"
-        return int(self._execute(query, (row.id,)).fetchone()[0])
+        return self.row_of(row.id)
 
     def invalidate(self, row: int) -> None:
         """Mark a row as invalid: discard its item, but keep its id."""
-        self._execute("UPDATE items SET item = NULL WHERE row = ?", (row,))
+        update = "UPDATE items SET item = NULL, reading = NULL WHERE row = ?"
+        self._execute(update, (row,))
         self._execute("DELETE FROM repeats WHERE row = ?", (row,))
 
     def namesakes(self) -> Iterator[int]:
@@ -242,6 +263,22 @@ class ItemTable:
         found = self._execute("SELECT id FROM items WHERE row = ?", (row,)).fetchone()
         return None if found is None else str(found[0])
 
+    def row_of(self, item_id: str) -> int | None:
+        query = "SELECT row FROM items WHERE id = ?"
+        found = self._execute(query, (item_id,)).fetchone()
+        return None if found is None else int(found[0])
+
+    def find_id(self, stem: str) -> str | None:
+        """Return the id that has this :func:`id_stem`, if any row has one."""
+        if self.row_of(stem) is not None:
+            return stem
+        if len(stem) < STEM_CHARACTERS:
+            return None
+        # The stem of a long id ends in a hyphen and a hash.
+        query = "SELECT id FROM items WHERE id BETWEEN ?1 AND ?1 || char(0x10ffff)"
+        found = self._execute(query, (stem.rpartition("-")[0],))
+        return next((each for (each,) in found if id_stem(each) == stem), None)
+
     def find(self, item_id: str) -> StagedItem | None:
         """Return the item with this id, or None if it is missing or invalid."""
         query = "SELECT item FROM items WHERE id = ? AND item IS NOT NULL"
@@ -264,10 +301,45 @@ class ItemTable:
         for row, item_id, data in self._execute(
             "SELECT row, id, item FROM items ORDER BY id"
         ):
-            item = InvalidItem(item_id) if data is None else _decode(data)
-            if item.item != item_id:
-                item = msgspec.structs.replace(item, item=item_id)
-            yield row, item
+            yield row, _to_item(item_id, data)
+
+    def entries(self) -> Iterator[Entry]:
+        """Yield the entry of each row, sorted by id."""
+        return self._entries("ORDER BY id")
+
+    def entry(self, item_id: str) -> Entry:
+        return next(self._entries("WHERE id = ?", item_id))
+
+    def entries_of(self, product: str) -> list[Entry]:
+        return list(self._entries(f"WHERE {_PRODUCT} = ? ORDER BY row", product))
+
+    def _entries(self, clauses: str, *values: str) -> Iterator[Entry]:
+        found = self._execute(f"{_ENTRIES} {clauses}", values)
+        for row, item_id, data, product, reading in found:
+            reading = reading and _decode_reading(reading)
+            yield Entry(row, _to_item(item_id, data), product, reading)
+
+    def index_products(self) -> None:
+        """Prepare the table for finding rows by their product."""
+        self._execute(f"CREATE INDEX IF NOT EXISTS by_product ON items ({_PRODUCT})")
+
+    def products_with_choices(self) -> list[str]:
+        query = f"SELECT DISTINCT {_PRODUCT} FROM items WHERE has_choices"  # noqa: S608
+        return [product for (product,) in self._execute(query)]
+
+    def find_reading(
+        self, item_id: str, group: str | None
+    ) -> tuple[str, OptionReading | None, bool] | None:
+        """Find the row with this id, or else a row of this group that has a reading.
+
+        Return its product's key, its reading, and whether it has the id.
+        """
+        select = f"SELECT {_PRODUCT}, reading, id = ?1 FROM items WHERE"  # noqa: S608
+        found = self._execute(f"{select} id = ?1", (item_id,)).fetchone()
+        if found is None and group:
+            query = f"{select} {_PRODUCT} = 'g' || ?2 AND reading IS NOT NULL"
+            found = self._execute(query, (item_id, group)).fetchone()
+        return found and (found[0], found[1] and _decode_reading(found[1]), found[2])
 
     def has_valid_item(self) -> bool:
         query = "SELECT 1 FROM items WHERE item IS NOT NULL LIMIT 1"
@@ -275,6 +347,11 @@ class ItemTable:
 
     def __len__(self) -> int:
         return int(self._execute("SELECT count(*) FROM items").fetchone()[0])
+
+
+def _to_item(item_id: str, data: bytes | None) -> StagedItem:
+    item = InvalidItem(item_id) if data is None else _decode(data)
+    return item if item.item == item_id else msgspec.structs.replace(item, item=item_id)
 
 
 def _id_with_token(source: str, token: str) -> str:

@@ -140,6 +140,8 @@ class FileReader:
             for position in parsed.table.separate_products():
                 parsed.add_note(_SEPARATED, position)
         parsed.item_count = len(parsed.table)
+        if parsed.has_option_readings:
+            parsed.table.index_products()
 
     def _read_tables(self) -> Iterator[float]:
         self._items.clear()

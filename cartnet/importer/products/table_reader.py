@@ -30,6 +30,7 @@ from cartnet.importer.products.edits import (
 )
 from cartnet.importer.products.errors import TOO_MANY_ITEMS, InvalidCell
 from cartnet.importer.products.list_rows import ListRows
+from cartnet.importer.products.option_readings import OptionReader
 from cartnet.importer.products.parsed_file import COLUMN_OF, ParsedFile
 from cartnet.importer.products.prices.reader import PriceReader
 from cartnet.importer.products.scratch import DiskList
@@ -133,6 +134,7 @@ class TableReader:
         self._rows = DiskList[ProductRow](scratch, "surveyed_rows")
         self._completer = RowCompleter(header, scratch)
         self._prices = PriceReader(self._context, table)
+        self._option_reader = OptionReader(self._context)
         self._unknown_columns = UnknownColumns(
             header, table.options.columns, ignore_tax=table.options.ignore_tax
         )
@@ -319,9 +321,11 @@ class TableReader:
             row.notes.append(_HIDDEN)
         if row.row in self._struck_rows:
             row.notes.append(_STRUCK)
+        reading = None if item is None else self._option_reader.read(item_row, item)
+        parsed.has_option_readings |= reading is not None
         # The table of items knows a row by its position in the whole file.
         row.row = position = self._position(row)
-        first = parsed.table.add(item_row, item)
+        first = parsed.table.add(item_row, item, reading)
         if first is not None and (copy := self._find_copy(item_row, item, first)):
             parsed.table.invalidate(position)
             parsed.add_note(*copy)

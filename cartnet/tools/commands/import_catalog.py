@@ -172,6 +172,11 @@ def add_parser(commands: Subparsers) -> None:
         help="ignore the file's tax rates and tax classes",
     )
     parser.add_argument(
+        "--update-options",
+        action="store_true",
+        help="give existing products the options and variants that new ones would get",
+    )
+    parser.add_argument(
         "--all-cells",
         action="store_true",
         help="import even the unedited cells of a file exported with --for-editing",

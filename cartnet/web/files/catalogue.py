@@ -72,6 +72,7 @@ PARAMETERS: Final = (
     "preview",
     "all_cells",
     "ignore_tax",
+    "update_options",
 )
 _REPEATABLE: Final = frozenset(
     ("sheet", "header_row", "columns", "omit_rows", "correct")
@@ -306,6 +307,7 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
         omit_zero_prices=_parse_flag(query, "omit_zero_prices"),
         all_cells=_parse_flag(query, "all_cells"),
         ignore_tax=_parse_flag(query, "ignore_tax"),
+        update_options=_parse_flag(query, "update_options"),
         preview=_parse_flag(query, "preview"),
     )
     try:

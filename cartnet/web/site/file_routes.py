@@ -210,6 +210,11 @@ FILE_ROUTES: Final = (
                 **_FLAG,
                 "description": "ignore the file's tax rates and tax classes",
             },
+            "update_options": {
+                **_FLAG,
+                "description": "give existing products the options and variants that"
+                " new ones would get",
+            },
             "skip_bad_rows": {
                 **_FLAG,
                 "description": "list the rows that cannot be read in `bad_rows`, and"

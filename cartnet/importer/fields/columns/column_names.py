@@ -92,8 +92,8 @@ overlong name, description, category or option is shortened.
 :column handle: The product's name in the old shop's addresses. Rows with the same
     handle are variants of one product if they have an ``option``. A row without a name
     gets the name of the first row with its handle.
-:column option: A variant's label, such as ``M / Blue``. If you choose several columns,
-    as in ``option=Size+Colour``, each also becomes an option named after its title.
+:column option: A variant's label, such as ``M / Blue``. Each column that you choose,
+    as in ``option=Size+Colour``, also becomes an option named after its title.
 :column options: A variant's named options, such as ``Size: M | Colour: Blue``. A
     backslash escapes a colon, a bar or a backslash.
 :column variant_position: A variant's place in its product. Without it, a new product's
@@ -268,7 +268,7 @@ _ROLES_BY_FIELD: Final[dict[Field, str]] = {
     "group": "product|parent|kind|store|variants|variant sku",
     "option": "option 1|option 2|option 3|variant title|option value|option values"
     "|option list|titled option|choices",
-    "options": "option name|option names",
+    "options": "option name|option names|option link|standard attribute",
     "weight_grams": "weight|weight unit",
     "requires_shipping": "product type|virtual|gift card",
     "net_content": "content unit",
@@ -295,6 +295,7 @@ LIST_ROLES: Final = frozenset(
         *("members", "variant sku", "choices", "name_suffix", "taxes"),
         *("attribute name", "attribute value", "attribute visible", "titled attribute"),
         *("option name", "option value", "option list", "titled option"),
+        *("option link", "standard attribute"),
         *("text label", "text kind", "text length", "text required"),
     )
 )

@@ -39,6 +39,8 @@ SHOPIFY: Final = Platform(
         "backorders": "variant inventory policy, continue selling when out of stock",
         "option name": r"option\d name",
         "option value": r"option\d value",
+        "option link": r"option\d linked to",
+        "standard attribute": r".+ product metafields shopify (color pattern|.*size)",
         "category": "(custom product )?type, (product )?category"
         ", standard(ized)? product type",
         "weight": "variant grams, weight value grams",
@@ -691,8 +693,8 @@ For the manual:
     Yes.
 :platform Square: The item library. Prices for single locations are ignored. A product
     is hidden if Square marks it as hidden, unavailable, archived or not sellable.
-:platform Etsy: ``EtsyListingsDownload.csv``. A listing becomes one item, because its
-    variations have no prices or stock.
+:platform Etsy: ``EtsyListingsDownload.csv``. The file has no prices or stock for
+    variations, so a listing becomes one item unless you ignore its quantity.
 :platform eBay: Active listings and upload templates. Auctions and ended listings are
     left out.
 :platform Lightspeed, Lightspeed (Ecwid): Exports of the X-Series (Vend), R-Series,

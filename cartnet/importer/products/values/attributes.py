@@ -29,10 +29,9 @@ def read_attributes(item: ItemRow, header: Header) -> str:
     if not item.label and "option value" not in row.lists:
         pairs += platform_options(row, header)
     options = {option.name.casefold() for option in item.options}
+    item.attributes = [(n, v) for n, v in pairs if v and n.casefold() not in options]
     return "\n".join(
-        f"{name}: {value}" if name else value
-        for name, value in pairs
-        if value and name.casefold() not in options
+        f"{name}: {value}" if name else value for name, value in item.attributes
     )
 
 

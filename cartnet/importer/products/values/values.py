@@ -129,8 +129,10 @@ def read_fields(item: ItemRow, context: Context) -> dict[str, Any]:
     if item.title is not None:
         # The group itself serves as the heading, so clear any title that the shop has.
         values.setdefault("title", "")
-    if values.get("options") and not item.label:
-        # The shop derives ``option`` from the named options.
+    is_single = header.is_own_export and "group" in row.texts and not item.group
+    if values.get("options") and not (item.label or is_single):
+        # The shop derives a variant's ``option`` from the named options. An exported
+        # product in only one size has none, which keeps the size out of its name.
         values.pop("option", None)
     if not is_valid(values, _ValidItem):
         for name, value in values.items():

@@ -57,6 +57,10 @@ const OFFERED_OPTIONS = {
     "This resets stock and other values to those in the export.",
   ],
   ignore_tax: ["Ignore the file's tax", null],
+  update_options: [
+    "Update the options of existing products",
+    "Variants may be renamed. An item that is split into variants is hidden.",
+  ],
 };
 
 /** The import view. */

@@ -14,6 +14,11 @@ export function optionsOf({ option, options }) {
   return option ? [["", option]] : [];
 }
 
+/** Return whether an item is a product in only one size or colour, which its name does not show. */
+export function hasOnlyFixedOptions({ group, option, options }) {
+  return Boolean(options && !option && !group);
+}
+
 /** Return the values of some options as one text, such as "M / Blue". */
 export function optionText(pairs) {
   return pairs.map(([, value]) => value).join(" / ");
@@ -111,6 +116,9 @@ export function changesTo(item, { title, ...values }) {
     .filter(([name, value]) => !isSame(value, current[name]))
     .map(([name, value]) => ENCODERS[name]?.(value, item) ?? { [name]: value });
   const changes = Object.assign({}, ...parts);
+  // The shop derives a label from any options that it is sent. Only a variant needs one.
+  if (hasOnlyFixedOptions(item) && changes.group) changes.options ??= item.options;
+  else if (hasOnlyFixedOptions(item) && changes.options) changes.option ??= "";
   // Without a title of its own, a product is headed by its group, or else by its name.
   const heading = item.title || (changes.group ?? item.group) || (changes.name ?? item.name);
   return title === undefined || title === heading ? changes : { ...changes, title };

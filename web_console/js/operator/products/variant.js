@@ -14,6 +14,7 @@ import {
   changesTo,
   formValues,
   isSame,
+  hasOnlyFixedOptions,
   nameFor,
   optionsOf,
   optionText,
@@ -166,7 +167,8 @@ export class Variant {
     for (const column of this.product.options.columns)
       this.optionField(column).showValue(stored.get(column.stored));
     const options = optionText(this.options);
-    values.name = nameFor(this.item, values.title, options);
+    const named = hasOnlyFixedOptions(this.item) ? optionText(optionsOf(this.item)) : options;
+    values.name = nameFor(this.item, values.title, named);
     if (this.isNew) this.sku.follow(values.title, options);
     for (const field of this.#fields) field.showValue(values[field.name]);
     this.sku.element.hidden = !this.isNew;

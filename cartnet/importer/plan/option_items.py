@@ -1,0 +1,182 @@
+"""Gives a file's items the options and variants that the survey allows."""
+
+from __future__ import annotations
+
+from heapq import merge
+from itertools import groupby
+from operator import itemgetter
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.plan.findings import Findings
+from cartnet.importer.plan.option_survey import State
+from cartnet.importer.products.choices import ID_SEPARATOR, split_item
+from cartnet.importer.products.item_table import InvalidItem
+from cartnet.importer.products.scratch import create_empty, pack, unpack
+from cartnet.shop.catalogue.commands import StagedItem
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+    from sqlite3 import Connection
+
+    from cartnet.importer.plan.option_survey import OptionSurvey
+    from cartnet.importer.products.item_table import Entry
+    from cartnet.importer.products.parsed_file import ParsedFile
+
+_UPDATE: Final = ("update_options", "true")
+
+_SPLIT: Final = Note(
+    "Choices in one cell became variants, which all have their row's price, for {items}"
+)
+_READABLE: Final = Note(
+    "The file has internal names instead of the values of some options. They were made"
+    " readable, so check the options of {items}"
+)
+_NOT_SPLIT: Final = Note(
+    "The file lists choices that customers cannot make, because products that are"
+    " already in the shop get no variants unless you update their options. That applies"
+    " to {items}",
+    is_warning=True,
+    option=_UPDATE,
+)
+_STOCK_NOT_SPLIT: Final = Note(
+    "The file lists choices that customers cannot make, but the shop counts the stock"
+    " of {items}. Add the variants yourself, or set the stock to 0 and update the"
+    " options",
+    is_warning=True,
+)
+_FORMER_HIDDEN: Final = Note(
+    "The new variants take the place of {items}, which can no longer be ordered. Add"
+    " them to any sale or discount code that names those items",
+    is_warning=True,
+)
+_NOT_UPDATED: Final = Note(
+    "The file has sizes or colours that would improve the filters, but products that"
+    " are already in the shop keep their options unless you update them. That applies"
+    " to {items}",
+    option=_UPDATE,
+)
+_REACHED: Final = Note(
+    "An earlier import has split {items} into variants, which all get the row's values,"
+    " except for its name"
+)
+_STOCK_LEFT_OUT: Final = Note(
+    "The stock of {items} was left out, because the shop has variants in their place."
+    " Enter the stock of each variant",
+    is_warning=True,
+)
+
+
+class OptionItems:
+    """The items to compare with the shop. Several of them may come from one row."""
+
+    def __init__(
+        self, parsed: ParsedFile, survey: OptionSurvey, scratch: Connection
+    ) -> None:
+        self.findings = Findings(parsed)
+        self._parsed = parsed
+        self._survey = survey
+        self._execute = scratch.execute
+        create_empty(scratch, "split_rows", "row INTEGER PRIMARY KEY")
+        create_empty(scratch, "row_items", "id TEXT UNIQUE, row, item BLOB")
+
+    def __iter__(self) -> Iterator[tuple[int, StagedItem]]:
+        """Yield each item with its row's position, sorted by id."""
+        table = self._parsed.table
+        if not (self._parsed.has_option_readings or any(self._survey.former_rows())):
+            yield from table.items()
+            return
+        for product in table.products_with_choices():
+            self._split_product(table.entries_of(product))
+        for item_id, pairs in groupby(self._survey.former_rows(), itemgetter(0)):
+            self._reach_variants(table.entry(item_id), [each for _, each in pairs])
+        stored = self._execute("SELECT row, item FROM row_items ORDER BY id")
+        variants = ((row, unpack(data)) for row, data in stored)
+        yield from merge(self._whole_rows(), variants, key=lambda each: each[1].item)
+
+    def place_in_row(self, item_id: str) -> int:
+        """Return a number that sorts the variants of one row as their choices are."""
+        query = "SELECT rowid FROM row_items WHERE id = ?"
+        found = ID_SEPARATOR in item_id and self._execute(query, (item_id,)).fetchone()
+        return found[0] if found else 0
+
+    def _whole_rows(self) -> Iterator[tuple[int, StagedItem]]:
+        """Yield the items of the rows that are not split."""
+        query = "SELECT 1 FROM split_rows WHERE row = ?"
+        for entry in self._parsed.table.entries():
+            if not self._execute(query, (entry.row,)).fetchone():
+                yield entry.row, self._with_options(entry)
+
+    def _with_options(self, entry: Entry) -> StagedItem:
+        row, item, _, reading = entry
+        if reading is None:
+            return item
+        state = self._survey.state_of(entry)
+        if self._survey.keeps(state):
+            note = _STOCK_NOT_SPLIT if state is State.COUNTED else _NOT_SPLIT
+            self.findings.add(note if reading.choices else _NOT_UPDATED, row)
+            return item
+        read = reading.apply(item)
+        if reading.linked and read.option != item.option and state is not State.READ:
+            self.findings.add(_READABLE, row, read.option or "")
+        return read
+
+    def _split_product(self, entries: list[Entry]) -> None:
+        # In WooCommerce, "Red in any size" may stand beside "Red in XL".
+        taken = {frozenset((each.item.options or {}).items()) for each in entries}
+        for entry in entries:
+            row, item, _, reading = entry
+            state = self._survey.state_of(entry)
+            if reading is None or not reading.choices or self._survey.keeps(state):
+                continue
+            described = replace(item, **reading.descriptions)
+            variants = [*split_item(described, reading.choices, reading.fixed, taken)]
+            if state is not State.SPLIT:
+                self.findings.add(_SPLIT, row, f"{len(variants)} variants")
+            if state is State.UNREAD:
+                self.findings.add(_FORMER_HIDDEN, row)
+                group = variants[0].group if variants else None
+                variants.append(
+                    FormerItem(item.item, group=group, hidden=True, handle="")
+                )
+            self._replace_row(row, variants)
+
+    def _reach_variants(self, entry: Entry, ids: list[str]) -> None:
+        """Apply a row to the variants that an earlier import has made from it."""
+        row, item, _, reading = entry
+        if reading and reading.choices:
+            return  # The row has been split again.
+        if isinstance(item, InvalidItem):
+            self._replace_row(row, map(InvalidItem, ids))
+            return
+        self.findings.add(_REACHED, row)
+        own = (
+            "name",
+            "title",
+            "group",
+            "option",
+            "options",
+            "gtin",
+            "variant_position",
+        )
+        item = replace(item, **dict.fromkeys(own))
+        if item.stock:
+            self.findings.add(_STOCK_LEFT_OUT, row)
+            item = replace(item, stock=None, track_stock=None)
+        self._replace_row(row, (replace(item, item=each) for each in ids))
+
+    def _replace_row(self, row: int, items: Iterable[StagedItem]) -> None:
+        self._execute("INSERT INTO split_rows VALUES (?)", (row,))
+        for item in items:
+            # A variant's own row takes precedence.
+            if self._parsed.table.row_of(item.item) in (None, row):
+                values = item.item, row, pack(item)
+                self._execute(
+                    "INSERT OR IGNORE INTO row_items VALUES (?, ?, ?)", values
+                )
+
+
+class FormerItem(StagedItem, frozen=True):
+    """Hides an item that is split into variants, if the shop has that item."""

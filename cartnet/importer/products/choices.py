@@ -1,0 +1,168 @@
+"""Reads the choices that a row lists in one cell, and makes a variant of each.
+
+For the manual:
+
+Wix, Etsy and eBay can list a product's sizes in one cell, and a WooCommerce variation
+can stand for any size. Each combination then becomes a variant with the row's price,
+and with an id such as ``JUMPER~m-navy``.
+
+- A row with a counted stock stays one item, because the file does not say how many
+  units each variant has. If you ignore the stock column, such a row is split too.
+- A later file that names ``JUMPER`` changes all its variants, except for their names
+  and for a stock above 0.
+- In a sheet of your own, such a cell only causes a warning, as ``38,5`` is one size.
+"""
+
+from __future__ import annotations
+
+import re
+from itertools import product
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.base.limits import (
+    ITEM_ID_CHARACTERS_MAX,
+    ITEM_NAME_CHARACTERS_MAX,
+    LABEL_CHARACTERS_MAX,
+)
+from cartnet.importer.fields.cells.html_text import plain_line
+from cartnet.importer.products.completion import derive_id
+from cartnet.importer.products.linked_options import without_css_colour
+from cartnet.importer.products.options import (
+    has_open_option,
+    option_value,
+    platform_options,
+)
+from cartnet.importer.rows.text import short_hash, shorten, shorten_uniquely
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping, Sequence
+
+    from cartnet.importer.fields.columns.headers import Header
+    from cartnet.importer.fields.product_rows import ProductRow
+    from cartnet.importer.products.completion import ItemRow
+    from cartnet.shop.catalogue.commands import StagedItem
+
+IMPORT_ROW_VARIANTS_MAX: Final = 500
+"""The most variants that an import makes from the choices in one row. A row with more
+combinations stays one item.
+"""
+
+IMPORT_SPLIT_VARIANTS_MAX: Final = 100_000
+"""The most variants that an import makes from the choices in all rows of a file."""
+
+ID_SEPARATOR: Final = "~"
+"""Separates a row's id from a variant's choices. Derived ids never contain it."""
+
+STEM_CHARACTERS: Final = 48
+"""The length to which a row's id is shortened in the ids of its variants."""
+
+_COMMA: Final = re.compile(r"(?<!\\),")
+
+Choices = dict[str, list[str]]
+"""The values that a customer can choose, for each option's name."""
+
+
+def read_choices(item: ItemRow, header: Header) -> Choices:
+    """Return a row's choices, or nothing if it has none or some cannot be read.
+
+    An option that the row has decided is included, with that one value.
+    """
+    row = item.row
+    if header.source == "WooCommerce":
+        is_open = row.kind == "variant" and item.parents and has_open_option(row)
+        pairs = _open_attributes(row, item.parents[0]) if is_open else []
+    elif "choices" in row.lists:
+        names = row.numbered("option name", header)
+        cells = row.numbered("choices", header).items()
+        pairs = [(names.get(number, ""), cell.split(",")) for number, cell in cells]
+    elif header.platform.structure == "position" and row.kind == "item":
+        options = () if item.product.has_choices else platform_options(row, header)
+        pairs = [
+            (name, [without_css_colour(value) for value in cell.split(";")])
+            for name, cell in options
+        ]
+    else:
+        return {}
+    choices = {_label(plain_line(name)): _clean(values) for name, values in pairs}
+    is_complete = len(choices) == len(pairs) and all(choices) and all(choices.values())
+    return choices if is_complete else {}
+
+
+def _open_attributes(
+    variation: ProductRow, parent: ProductRow
+) -> list[tuple[str, list[str]]]:
+    """Return a variation's attributes. An empty one gets all values of its product."""
+    offered = {name.casefold(): cell for name, cell in _attribute_cells(parent)}
+    return [
+        (name, [cell] if cell else _COMMA.split(offered.get(name.casefold(), "")))
+        for name, cell in _attribute_cells(variation)
+    ]
+
+
+def _attribute_cells(row: ProductRow) -> list[tuple[str, str]]:
+    names, cells = row.lists["option name"], row.lists["option value"]
+    return [(name, cell) for name, cell in zip(names, cells, strict=False) if name]
+
+
+def _clean(values: Sequence[str]) -> list[str]:
+    return list(dict.fromkeys(_label(v) for v in map(option_value, values) if v))
+
+
+def _label(text: str) -> str:
+    return shorten(text, LABEL_CHARACTERS_MAX)
+
+
+def id_stem(item_id: str) -> str:
+    """Return the text with which the ids of a row's variants begin."""
+    return shorten_uniquely(item_id, STEM_CHARACTERS)
+
+
+def split_item(
+    item: StagedItem,
+    choices: Choices,
+    fixed: Mapping[str, str],
+    taken: set[frozenset[tuple[str, str]]],
+) -> Iterator[StagedItem]:
+    """Yield a variant of an item for each combination of choices.
+
+    :param fixed: further options that all variants have, and that no label names.
+    :param taken: the combinations that the product already has. The new ones are added.
+    """
+    title = item.title or item.group or item.name or ""
+    # Another product may have the same name, and with it the same group.
+    group = item.group or shorten_uniquely(
+        f"{title} ({item.item})", LABEL_CHARACTERS_MAX
+    )
+    stem = id_stem(item.item) + ID_SEPARATOR
+    open_names = [name for name, values in choices.items() if len(values) > 1]
+    slugs = {name: _slugs(choices[name]) for name in open_names}
+    for values in product(*choices.values()):
+        options, label = dict(zip(choices, values, strict=True)), " / ".join(values)
+        if (combination := frozenset(options.items())) in taken:
+            continue
+        taken.add(combination)
+        suffix = "-".join(slugs[name][options[name]] for name in open_names)
+        yield replace(
+            item,
+            item=stem + shorten_uniquely(suffix, ITEM_ID_CHARACTERS_MAX - len(stem)),
+            name=shorten(f"{title} - {label}", ITEM_NAME_CHARACTERS_MAX),
+            group=group,
+            title=item.title if item.group else title,
+            option=_label(label),
+            options={**options, **fixed},
+            gtin=None,
+        )
+
+
+def _slugs(values: Sequence[str]) -> dict[str, str]:
+    """Return each value's part of an id. "M" and "M+" get different ones."""
+    slugs: dict[str, str] = {}
+    used = {""}
+    for value in values:
+        # Without hyphens of their own, the parts of an id cannot run into each other.
+        slug = derive_id(value).replace("-", "_")
+        slugs[value] = slug + short_hash(value) if slug in used else slug
+        used.add(slug)
+    return slugs

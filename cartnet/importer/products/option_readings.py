@@ -1,0 +1,198 @@
+"""Reads the options that only new products get.
+
+Releases up to 0.11.0 read fewer options from a file. A product that they have imported
+must not be split or renamed when the file is imported again. A row's item therefore
+lacks these options, and they are stored beside it. ``plan/option_survey.py`` decides
+which products get them.
+
+For the manual:
+
+A product that comes in only one size or colour gets it as an option, so that filters
+find it. The value comes from an attribute, from Shopify's standard metafields, or from
+the one column that you choose as ``option``. Of several colours in Shopify's metafield,
+the first is used. The product's id and name stay the same.
+Shopify's linked options hold handles such as ``navy-blue``, which are made readable.
+
+A product that is already in the shop without such options or variants stays as it is,
+and so do its new rows. ``--update-options`` changes that. If it splits an item, that
+item is hidden.
+"""
+
+from __future__ import annotations
+
+import re
+from math import prod
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base.limits import (
+    ITEM_NAME_CHARACTERS_MAX,
+    ITEM_OPTIONS_MAX,
+    LABEL_CHARACTERS_MAX,
+)
+from cartnet.importer.fields.columns.column_names import role_of
+from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.products.choices import (
+    IMPORT_ROW_VARIANTS_MAX,
+    IMPORT_SPLIT_VARIANTS_MAX,
+    Choices,
+    read_choices,
+)
+from cartnet.importer.products.completion import CHOICES_LEFT_OUT
+from cartnet.importer.products.fixed_options import read_fixed_options
+from cartnet.importer.products.linked_options import linked_names, make_readable
+from cartnet.importer.products.options import Option
+from cartnet.importer.products.values.descriptions import description_fields
+from cartnet.importer.rows.text import one_line, quoted, shorten
+from cartnet.shop.api.field_types import Options, is_valid
+from cartnet.shop.search.text import is_size
+
+if TYPE_CHECKING:
+    from cartnet.importer.fields.context import Context
+    from cartnet.importer.fields.product_rows import ProductRow
+    from cartnet.importer.products.completion import ItemRow
+    from cartnet.shop.catalogue.commands import StagedItem
+
+_TOO_MANY: Final = Note(
+    f"An import makes at most {IMPORT_ROW_VARIANTS_MAX} variants with"
+    f" {ITEM_OPTIONS_MAX} options from one row, and {IMPORT_SPLIT_VARIANTS_MAX:,} from"
+    " one file. These rows have too many choices"
+)
+_COUNTED: Final = Note(
+    "The file does not say how many units each size or colour has. To get the variants,"
+    " ignore the stock column, and enter their stock afterwards. These rows have a"
+    " counted stock"
+)
+_LIST_SEPARATOR: Final = re.compile(r";|(?<!\d),|,(?!\d(?![\d,]))")
+"""Matches the separators in ``S, M`` and ``38,39``, but not the comma in ``38,5``."""
+
+
+class OptionReading(msgspec.Struct, omit_defaults=True):
+    """The options that a row gives a new product, beyond those of its item.
+
+    :ivar fixed: the options to add, which change neither the item's name nor its label.
+    :ivar linked: the names of the options whose values are Shopify's handles.
+    :ivar choices: the choices by which the item is split into variants.
+    :ivar descriptions: the variants' description fields, which do not list the choices.
+    """
+
+    fixed: dict[str, str] = {}
+    linked: list[str] = []
+    choices: Choices = {}
+    descriptions: dict[str, str | None] = {}
+
+    def apply(self, item: StagedItem) -> StagedItem:
+        """Return an item with its fixed options, and with readable values."""
+        options = item.options or {}
+        name, label = item.name, item.option or ""
+        if self.linked:
+            options = {
+                option: make_readable(value) if option in self.linked else value
+                for option, value in options.items()
+            }
+            readable = shorten(" / ".join(options.values()), LABEL_CHARACTERS_MAX)
+            if name and name.endswith(f" - {label}"):
+                name = name.removesuffix(label) + readable
+                name = shorten(name, ITEM_NAME_CHARACTERS_MAX)
+            label = readable
+        # The empty label keeps the shop from deriving one, which orders would show.
+        return replace(item, name=name, option=label, options=options | self.fixed)
+
+
+class OptionReader:
+    """Reads the :class:`OptionReading` of each row in a sheet."""
+
+    def __init__(self, context: Context) -> None:
+        self._context = context
+        self._header = header = context.header
+        self._variants_left = IMPORT_SPLIT_VARIANTS_MAX
+        self._list_note: Note | None = None
+        title = one_line(header.title_of("option"))
+        # A title such as "Variant" is no name for a filter.
+        is_named = (
+            "option" in header.positions
+            and header.untitled.isdisjoint(header.positions["option"])
+            and not (header.variants or header.joins_options or role_of(title))
+        )
+        self._column_name = shorten(title, LABEL_CHARACTERS_MAX) if is_named else ""
+
+    def read(self, row: ItemRow, item: StagedItem) -> OptionReading | None:
+        if self._header.is_platform_export:
+            return self._read_export(row, item)
+        if not item.option or self._header.is_own_export:
+            return None
+        self._warn_of_lists(row.row, item)
+        if self._column_name and not item.options:
+            fixed = {self._column_name: item.option}
+            return OptionReading(fixed) if is_valid(fixed, Options) else None
+        return None
+
+    def _read_export(self, row: ItemRow, item: StagedItem) -> OptionReading | None:
+        choices = read_choices(row, self._header)
+        fixed = read_fixed_options(row, self._header, choices or item.options or ())
+        count = prod(map(len, choices.values()))
+        if count > 1 and self._can_split(row, item, count, choices):
+            return self._split(row, choices, fixed)
+        if choices and count == 1:
+            _drop_warning(row.row)
+            fixed |= {name: values[0] for name, values in choices.items()}
+        if item.option and not item.options:
+            return None  # Its options have no names, so the others would not either.
+        options = item.options or {}
+        fixed = {name: value for name, value in fixed.items() if name not in options}
+        if fixed and not is_valid(options | fixed, Options):
+            fixed = {}
+        product = row.parents[0] if row.parents else row.row
+        linked = linked_names(product, options, self._header)
+        return OptionReading(fixed, linked) if fixed or linked else None
+
+    def _can_split(
+        self, row: ItemRow, item: StagedItem, count: int, choices: Choices
+    ) -> bool:
+        """Return whether a row may become ``count`` variants, or else note why not."""
+        cells = "".join(each.text("stock") for each in (row.row, *row.parents[:1]))
+        # A stock of 0 may also come from a word such as "OutOfStock".
+        if item.stock or (item.stock == 0 and any(map(str.isdigit, cells))):
+            row.row.notes.append(_COUNTED)
+            return False
+        limit = min(IMPORT_ROW_VARIANTS_MAX, self._variants_left)
+        if count > limit or not is_valid(dict.fromkeys(choices, "-"), Options):
+            row.row.notes.append(_TOO_MANY)
+            return False
+        self._variants_left -= count
+        return True
+
+    def _split(
+        self, row: ItemRow, choices: Choices, fixed: dict[str, str]
+    ) -> OptionReading:
+        _drop_warning(row.row)
+        variant = replace(row, options=[Option(name, "") for name in choices])
+        texts = description_fields(variant, self._context)
+        if not is_valid(dict.fromkeys(choices, "-") | fixed, Options):
+            fixed = {}
+        descriptions = {name: text or None for name, text in texts.items()}
+        return OptionReading(fixed, choices=choices, descriptions=descriptions)
+
+    def _warn_of_lists(self, row: ProductRow, item: StagedItem) -> None:
+        """Warn of a cell such as ``S, M, L`` in an owner's own sheet."""
+        label = item.option or ""
+        if "," not in label and ";" not in label:
+            return
+        for value in item.options.values() if item.options else (label,):
+            parts = _LIST_SEPARATOR.split(value)
+            # Under a title such as "Variant", "Blue, XL" is one variant's label.
+            is_named = item.options or self._column_name
+            if len(parts) > 1 and (is_named or all(map(is_size, parts))):
+                self._list_note = self._list_note or Note(
+                    f"A cell such as {quoted(value)} was imported as one size or"
+                    " colour. To let customers choose, give each its own row. These"
+                    " items have such a cell",
+                    is_warning=True,
+                )
+                row.notes.append(self._list_note)
+
+
+def _drop_warning(row: ProductRow) -> None:
+    row.notes = [note for note in row.notes if note not in CHOICES_LEFT_OUT]
