@@ -10,6 +10,7 @@ from typing import Final
 from zoneinfo import ZoneInfo
 
 from cartnet.importer.fields.columns import column_names, known_platforms, labels
+from cartnet.importer.products import choices, option_readings
 from cartnet.importer.products.prices import reader as prices
 from cartnet.importer.products.values import descriptions, taxes
 from cartnet.importer.uploads import (
@@ -79,6 +80,8 @@ def _describe_imports() -> Iterator[str]:
     yield _section("## Catalogue", column_names, "FIELDS")
     yield _section("### Prices", prices)
     yield _section("### Descriptions", descriptions)
+    yield _section("### Sizes and colours", option_readings)
+    yield read_passage(choices).to_markdown()
     yield _section("### Tax classes and untaxed products", taxes)
     yield _section("### The product form's labels", labels)
     yield "### The catalogue's export"

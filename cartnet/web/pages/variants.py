@@ -109,7 +109,12 @@ class VariantChoice:
     def options(self) -> list[Option]:
         if len(self._variants) == 1:
             return []
-        return [self._option(position) for position in self._positions]
+        return [self._option(n) for n in self._positions if not self._is_fixed(n)]
+
+    def _is_fixed(self, position: int) -> bool:
+        """Return whether all variants share a value that their labels do not name."""
+        value, *others = self._by_value(self._variants, position)
+        return not others and value not in (self._item.option or value)
 
     def _matching(self, ignored: set[int]) -> list[DisplayItem]:
         """Return the variants that equal the item in all options but ``ignored``."""
