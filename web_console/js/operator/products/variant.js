@@ -13,8 +13,8 @@ import {
 import {
   changesTo,
   formValues,
-  isSame,
   hasOnlyFixedOptions,
+  isSame,
   nameFor,
   optionsOf,
   optionText,
