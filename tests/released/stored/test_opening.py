@@ -16,6 +16,7 @@ from uuid import uuid4
 import pytest
 
 from cartnet.base import versions
+from cartnet.shop.notifications.mails import notice_mail
 from tests.postgres.server import Server
 from tests.released import (
     BEFORE_V7,
@@ -198,6 +199,10 @@ def test_replica_files_keep_their_rows(
                 for column in FILLED_BY_OPENING.get(place[1], ()):
                     if column in row and row[column] is None:
                         del row[column]
+                if place[1] == "owner_notices":  # A slow run lasts until it is mailed.
+                    title = notice_mail._KINDS[row["kind"]].title
+                    if any(title in m.message["Subject"] for m in shop.mail.received):
+                        continue
                 if place[1] == "recent_mails":
                     del row["sent_at"]  # A slow run lasts until a mail's next attempt.
                 if place[1] == "catalogue_reload" and release == BEFORE_V10:
