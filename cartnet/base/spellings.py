@@ -34,7 +34,8 @@ _REWRITES: Final = tuple(
         (r"colour", "color"),
         (r"grey", "gray"),
         (r"(?<=[a-z][tb])re(?=s?\b)", "er"),
-        (r"(?<=[aou])e(?=[a-z])", ""),  # German, as in "Groesse" and "gruen"
+        (r"(?<=[aou])e", ""),  # German, as in "Groesse" and "gruen"
+        (r"\b([2-9])x$", r"\1xl"),
         (r"\bextra[- ]?(?=extra|small|large)", "x"),
         (r"(?<![a-z])(x*)[- ]?(?:(s)mall|(m)edium|(l)arge)\b", r"\1\2\3\4"),
         (r"\b(x*[sml]) ?[- ] ?(?=[0-9]?x*[sml]\b)", r"\1/"),

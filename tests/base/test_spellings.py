@@ -16,10 +16,11 @@ ALIKE = [
     ["2-3 years", "2-3yrs", "2 - 3 Years", "2-3Y", "2 to 3 years", "2/3 ans"],
     ["0-3 months", "0-3M", "0-3 mo."],
     ["Navy-Blue", "Navy blue", "navy_blue"],
-    ["XXL", "2XL", "XX-Large", "2X Large"],
+    ["XXL", "2XL", "XX-Large", "2X Large", "2X"],
     ["XS", "Extra small"],
     ["S/M", "S / M", "S-M", "Small/Medium"],
     ["One size", "Onesize"],
+    ["Blue black", "Blueblack"],
     ["500 ml", "500ml"],
     ["Black & white", "Black and White"],
 ]

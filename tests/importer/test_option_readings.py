@@ -98,12 +98,12 @@ def test_choices_in_one_cell_become_variants(shop):
 
     found = shop.ask("find_items", group="Tee (TEE)")["items"]
     assert [(each["id"], each["name"]) for each in found] == [
-        ("TEE~tall-navy", "Tee - Tall / Navy"),
-        ("TEE~tall-pink", "Tee - Tall / Pink"),
-        ("TEE~short-navy", "Tee - Short / Navy"),
-        ("TEE~short-pink", "Tee - Short / Pink"),
+        ("TEE~~tall-navy", "Tee - Tall / Navy"),
+        ("TEE~~tall-pink", "Tee - Tall / Pink"),
+        ("TEE~~short-navy", "Tee - Short / Navy"),
+        ("TEE~~short-pink", "Tee - Short / Pink"),
     ]
-    variant = shop.items["TEE~tall-pink"]
+    variant = shop.items["TEE~~tall-pink"]
     assert variant.options == {"Size": "Tall", "Ink": "Pink"}
     assert (variant.title, variant.price, variant.description) == ("Tee", 2200, "Soft.")
     assert "without variants" not in texts(report)
@@ -117,6 +117,16 @@ def test_counted_stock_is_never_multiplied(shop, text):
 
     assert len(shop.items) == 1
     assert "imported as one item without variants" in texts(report)
+
+
+@pytest.mark.parametrize(
+    ("listed", "shown"), [("XL;S;M", ["S", "M", "XL"]), ("XL;M;S", ["XL", "M", "S"])]
+)
+def test_only_jumbled_sizes_are_sorted(shop, listed, shown):
+    shop.import_text(wix(listed))
+
+    found = shop.ask("find_items", group="Tee (TEE)")["items"]
+    assert [each["options"]["Size"] for each in found[::2]] == shown
 
 
 def test_sold_out_product_is_split_and_stays_sold_out(shop):
@@ -139,9 +149,9 @@ def test_any_size_leaves_out_the_size_that_has_its_own_row(shop):
     shop.import_text(ANY_SIZE)
 
     assert {i.id: (i.options["Size"], i.price) for i in shop.items.values()} == {
-        "RED~s": ("S", 2000),
+        "RED~~s": ("S", 2000),
         "RED-M": ("M", 2500),
-        "RED~38_5": ("38,5", 2000),
+        "RED~~38-5": ("38,5", 2000),
     }
     assert {each.group for each in shop.items.values()} == {"Polo"}
 
@@ -281,7 +291,7 @@ def test_new_rows_of_a_new_product_are_new(shop):
 
     shop.import_text(ANY_SIZE + BLUE)
 
-    assert options(shop)["BLUE~m"] == {"Colour": "Blue", "Size": "M"}
+    assert options(shop)["BLUE~~m"] == {"Colour": "Blue", "Size": "M"}
 
 
 def test_unsplit_row_beside_a_split_one_is_not_duplicated(shop):
@@ -317,6 +327,7 @@ def test_later_file_reaches_the_variants(shop, sku, was_updated, later):
     assert options(shop) == before
     variants = [shop.items[each] for each in before]
     assert {(each.price, each.track_stock) for each in variants} == {(2500, False)}
+    assert {each.description for each in variants} == {"Soft."}
     assert "stock of 1 item was left out" in texts(report)
 
 
@@ -329,12 +340,77 @@ def test_skipped_row_keeps_its_variants_in_a_replacement(shop):
     assert len(shop.items) == 7
 
 
-def test_item_beside_similar_ids_keeps_its_own_row(shop):
-    shop.import_text("id,name,price,group\nM,Mug,1.00,Mugs\nM~2,Mug,1.00,Mugs\n")
+def test_own_ids_with_a_tilde_are_no_variants(shop):
+    shop.import_text("id,name,price,group,options\nM~2,Mug,1.00,Mugs,Size: 2\n")
 
-    shop.import_text("id,price\nM,3.00\n")
+    shop.import_text("id,name,price\nM,Mat,3.00\n")
 
-    assert [each.price for each in shop.items.values()] == [300, 100]
+    assert {each.id: each.price for each in shop.items.values()} == {
+        "M": 300,
+        "M~2": 100,
+    }
+
+
+def test_options_that_the_owner_has_added_stay(shop):
+    shop.import_as_before(LINKED)
+    own = {"Size": "M", "Color": "Crimson"}
+    shop.ask("change_item", shop.operator, item="CAP", group="Cap", options=own)
+
+    shop.import_text(LINKED)
+
+    assert (shop.items["CAP"].options, shop.items["CAP"].option) == (own, "M / Crimson")
+
+
+def test_updating_does_not_split_the_owners_own_variants(shop):
+    shop.import_as_before(wix())
+    shop.ask("change_item", shop.operator, item="TEE", group="Tee", option="M")
+
+    shop.import_text(wix(), update_options=True)
+
+    assert list(options(shop)) == ["TEE"]
+
+
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [("S", "S;M"), ("S;M", "S"), ("S;M;L", "S;M"), ("A;A+", "A+;A"), ("A+", "A;A+")],
+)
+def test_changed_choices_keep_their_ids_and_leave_no_old_price(shop, first, second):
+    shop.import_text(wix(first))
+    before = options(shop)
+
+    shop.import_text(wix(second, price="30.0"))
+
+    after = options(shop)
+    assert len(after) == 2 * len(second.split(";"))
+    assert all(
+        after[key] == before[key] for key in before if before[key] in after.values()
+    )
+    assert {shop.items[key].price for key in after} == {3000}
+
+
+def test_row_with_fewer_open_options_sets_the_price(shop):
+    parent = ANY_SIZE.partition("2,variation")[0]
+    rows = (
+        "2,variation,ALL,Polo,1,20.00,,1,POLO,Colour,,,Size,,\n"
+        "3,variation,M,Polo - M,1,25.00,,1,POLO,Colour,,,Size,M,\n"
+    )
+
+    shop.import_text(parent + rows)
+
+    prices = {(each.options["Size"], each.price) for each in shop.items.values()}
+    assert prices == {("S", 2000), ("38,5", 2000), ("M", 2500)}
+
+
+def test_any_size_does_not_take_the_place_of_a_missing_row(shop):
+    without_m = ANY_SIZE.partition("3,variation")[0]
+    text = ANY_SIZE + "9,simple,HAT,Hat,1,5.00,,1,,,,,,,\n"
+    shop.import_text(text)
+    before = shop.items
+
+    shop.import_text(text.replace("25.00", "dear"), skip_bad_rows=True)
+    shop.import_text(without_m)
+
+    assert shop.items == before
 
 
 @pytest.mark.parametrize("text", ["SKU,Name,Price\nTEE,Tee,25.00\n", wix(price="25.0")])
@@ -342,7 +418,7 @@ def test_variants_are_found_in_a_large_shop(monkeypatch, text):
     monkeypatch.setattr(comparison, "_SIMILAR_ID_ITEMS", 0)
     ids = [f"{stem}{n:03}" for stem in ("A", "TEE-", "Z") for n in range(300)]
     known = [DescribedItem(each, "Item", 1, 0) for each in ids]
-    known.append(DescribedItem("TEE~s-navy", "Tee", 2200, 0, group="Tee (TEE)"))
+    known.append(DescribedItem("TEE~~s-navy", "Tee", 2200, 0, options={"Size": "S"}))
     known.sort(key=lambda item: item.id)
     plan = read(text)
 
@@ -383,8 +459,8 @@ def test_rate_of_its_own_is_a_warning_only_for_an_existing_item(shop):
 
     new, same, other = (shop.import_text(text.format(rate)) for rate in (7, 7, 19))
 
-    assert "own rate" not in texts(new) + texts(same)
-    assert "becomes the own rate of 1 item" in texts(other)
+    assert "will apply to" not in texts(new) + texts(same)
+    assert "will apply to 1 item" in texts(other)
 
 
 @pytest.mark.parametrize("seed", range(cases(25)))
@@ -397,7 +473,7 @@ def test_any_choices_give_distinct_valid_ids(seed):
     choices = {name: sorted({text(3) for _ in range(7)}) for name in "XYZ"}
     item = StagedItem(f"S{text(62)}S", "Name")
 
-    ids = [each.item for each in split_item(item, choices, {}, set())]
+    ids = [each.item for each in split_item(item, choices, {}, set(), {})]
 
     assert len(set(ids)) == len(ids) > 1
     assert all(is_valid(each, ItemId) for each in ids)

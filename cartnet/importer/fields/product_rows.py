@@ -6,6 +6,7 @@ import re
 import unicodedata
 from collections.abc import Iterable, Iterator, Mapping
 from decimal import Decimal
+from functools import lru_cache
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
@@ -120,10 +121,15 @@ class ProductRow(msgspec.Struct):
     def numbered(self, role: str, header: Header) -> dict[str, str]:
         """Return a role's filled cells by their titles' numbers, as in "Option 2"."""
         cells = self.titled(role, header)
-        return {re.sub(r"\D", "", title): cell for title, cell in cells}
+        return {_number_in(title): cell for title, cell in cells}
 
     def note(self, text: str, *, is_warning: bool = False) -> None:
         self.notes.append(Note(text, is_warning))
+
+
+@lru_cache(maxsize=256)
+def _number_in(title: str) -> str:
+    return re.sub(r"\D", "", title)
 
 
 def as_number(text: str) -> Cell:

@@ -26,12 +26,12 @@ from cartnet.importer.plan.changes import (
 from cartnet.importer.plan.damage import SimilarIds
 from cartnet.importer.plan.items import ItemReview
 from cartnet.importer.plan.newer_fields import FIELD_VERSIONS
-from cartnet.importer.plan.option_items import FormerItem, OptionItems
+from cartnet.importer.plan.option_items import RETIRED, OptionItems, RetiredItem
 from cartnet.importer.plan.option_spellings import OptionSpellings
 from cartnet.importer.plan.price_changes import PriceChanges
 from cartnet.importer.plan.report import Outcome
 from cartnet.importer.plan.variant_order import number_variants
-from cartnet.importer.products.choices import ID_SEPARATOR
+from cartnet.importer.products.choices import stem_of_variant
 from cartnet.importer.products.errors import TOO_MANY_ITEMS
 from cartnet.importer.products.item_table import InvalidItem
 from cartnet.importer.products.parsed_file import IMPORT_BAD_ROWS_SHOWN_MAX, ParsedFile
@@ -235,7 +235,7 @@ class Comparison:
             self._spellings.add(items[item_id].options)
         if self._protected_ids is not None:
             for item_id in unlisted:
-                ids = item_id, item_id.rpartition(ID_SEPARATOR)[0]
+                ids = item_id, stem_of_variant(item_id)
                 for sheet in filter(None, map(self._protected_ids.get, ids)):
                     self.wrongly_removed = self.wrongly_removed or (item_id, sheet)
 
@@ -315,8 +315,9 @@ class Comparison:
             self._compared += 1
             old = existing.get(item.item)
             self._survey.add_row(item.item, old)
-            if isinstance(item, FormerItem):
-                if old is not None and not self.replaces:
+            if isinstance(item, RetiredItem):
+                if old is not None and not (old.hidden or self.replaces):
+                    self._source.findings.add(RETIRED, row, item.item)
                     self._record(row, item.item, old, changed_fields(old, item))
                 continue
             if isinstance(item, InvalidItem):

@@ -61,8 +61,8 @@ _UNTAXED: Final = Note(
     option=("ignore_tax", "true"),
 )
 _OWN_RATE: Final = Note(
-    "The tax rate in brackets becomes the own rate of {items} already in the shop, and"
-    " takes precedence over the rates in Settings",
+    "The tax rate in brackets will apply to {items} already in the shop, instead of the"
+    " rates in Settings",
     is_warning=True,
     option=("ignore_tax", "true"),
 )
@@ -323,7 +323,7 @@ def _keep_options(old: DescribedItem, item: StagedItem) -> StagedItem:
     if any(known[name] not in (v, make_readable(v)) for name, v in given.items()):
         return item
     label = " / ".join(known[name] for name in given)
-    if old.option not in (label, item.option):
+    if (old.option or "") not in (label, item.option):
         return item
     name = item.name
     if name and item.option and name.endswith(item.option):

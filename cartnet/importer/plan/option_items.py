@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 from heapq import merge
-from itertools import groupby
-from operator import itemgetter
 from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
@@ -41,15 +39,14 @@ _NOT_SPLIT: Final = Note(
     is_warning=True,
     option=_UPDATE,
 )
-_STOCK_NOT_SPLIT: Final = Note(
-    "The file lists choices that customers cannot make, but the shop counts the stock"
-    " of {items}. Add the variants yourself, or set the stock to 0 and update the"
-    " options",
+_INDIVISIBLE: Final = Note(
+    "The file lists choices for {items}, but the shop counts the stock or has variants"
+    " of its own. Check that customers can choose, and add any missing variants",
     is_warning=True,
 )
-_FORMER_HIDDEN: Final = Note(
-    "The new variants take the place of {items}, which can no longer be ordered. Add"
-    " them to any sale or discount code that names those items",
+_BESIDE_INVALID_ROW: Final = Note(
+    "The choices of {items} were left out, because another variant of the product has"
+    " an error, and might otherwise get the wrong price",
     is_warning=True,
 )
 _NOT_UPDATED: Final = Note(
@@ -57,6 +54,11 @@ _NOT_UPDATED: Final = Note(
     " are already in the shop keep their options unless you update them. That applies"
     " to {items}",
     option=_UPDATE,
+)
+RETIRED: Final = Note(
+    "Other variants take the place of {items}, which will be hidden. Check your sales"
+    " and discount codes that name them",
+    is_warning=True,
 )
 _REACHED: Final = Note(
     "An earlier import has split {items} into variants, which all get the row's values,"
@@ -85,13 +87,13 @@ class OptionItems:
     def __iter__(self) -> Iterator[tuple[int, StagedItem]]:
         """Yield each item with its row's position, sorted by id."""
         table = self._parsed.table
-        if not (self._parsed.has_option_readings or any(self._survey.former_rows())):
+        if not (self._parsed.has_option_readings or any(self._survey.split_ids())):
             yield from table.items()
             return
         for product in table.products_with_choices():
-            self._split_product(table.entries_of(product))
-        for item_id, pairs in groupby(self._survey.former_rows(), itemgetter(0)):
-            self._reach_variants(table.entry(item_id), [each for _, each in pairs])
+            self._split_product(product)
+        for item_id in self._survey.split_ids():
+            self._reach_variants(table.entry(item_id))
         stored = self._execute("SELECT row, item FROM row_items ORDER BY id")
         variants = ((row, unpack(data)) for row, data in stored)
         yield from merge(self._whole_rows(), variants, key=lambda each: each[1].item)
@@ -115,39 +117,47 @@ class OptionItems:
             return item
         state = self._survey.state_of(entry)
         if self._survey.keeps(state):
-            note = _STOCK_NOT_SPLIT if state is State.COUNTED else _NOT_SPLIT
+            note = _INDIVISIBLE if state is State.INDIVISIBLE else _NOT_SPLIT
             self.findings.add(note if reading.choices else _NOT_UPDATED, row)
             return item
         read = reading.apply(item)
-        if reading.linked and read.option != item.option and state is not State.READ:
+        is_guessed = (read.option or "").lower() != (item.option or "").lower()
+        if is_guessed and state is not State.CURRENT:
             self.findings.add(_READABLE, row, read.option or "")
         return read
 
-    def _split_product(self, entries: list[Entry]) -> None:
-        # In WooCommerce, "Red in any size" may stand beside "Red in XL".
-        taken = {frozenset((each.item.options or {}).items()) for each in entries}
-        for entry in entries:
+    def _split_product(self, product: str) -> None:
+        entries = self._parsed.table.entries_of(product)
+        has_invalid_row = any(isinstance(each.item, InvalidItem) for each in entries)
+        # In WooCommerce, "Red in any size" may stand beside "Red in XL", which wins.
+        taken = self._survey.other_combinations(product)
+        taken |= {frozenset((each.item.options or {}).items()) for each in entries}
+        for entry in sorted(entries, key=_count_open_options):
             row, item, _, reading = entry
             state = self._survey.state_of(entry)
             if reading is None or not reading.choices or self._survey.keeps(state):
                 continue
-            described = replace(item, **reading.descriptions)
-            variants = [*split_item(described, reading.choices, reading.fixed, taken)]
+            existing = self._survey.variants_of(item.item)
+            if has_invalid_row:
+                self.findings.add(_BESIDE_INVALID_ROW, row)
+                self._replace_row(row, map(InvalidItem, (item.item, *existing)))
+                continue
+            item = replace(item, **reading.descriptions)
+            made = [*split_item(item, reading.choices, reading.fixed, taken, existing)]
+            dropped = sorted(existing.keys() - {each.item for each in made})
             if state is not State.SPLIT:
-                self.findings.add(_SPLIT, row, f"{len(variants)} variants")
-            if state is State.UNREAD:
-                self.findings.add(_FORMER_HIDDEN, row)
-                group = variants[0].group if variants else None
-                variants.append(
-                    FormerItem(item.item, group=group, hidden=True, handle="")
-                )
-            self._replace_row(row, variants)
+                self.findings.add(_SPLIT, row, f"{len(made)} variants")
+            if state in (State.OLD, State.SPLIT):
+                dropped.append(item.item)
+            retired = (RetiredItem(each, hidden=True, handle="") for each in dropped)
+            self._replace_row(row, (*made, *retired))
 
-    def _reach_variants(self, entry: Entry, ids: list[str]) -> None:
+    def _reach_variants(self, entry: Entry) -> None:
         """Apply a row to the variants that an earlier import has made from it."""
         row, item, _, reading = entry
         if reading and reading.choices:
             return  # The row has been split again.
+        ids = self._survey.variants_of(item.item)
         if isinstance(item, InvalidItem):
             self._replace_row(row, map(InvalidItem, ids))
             return
@@ -162,6 +172,9 @@ class OptionItems:
             "variant_position",
         )
         item = replace(item, **dict.fromkeys(own))
+        if self._parsed.header.is_platform_export:
+            # The row's description would list the choices again.
+            item = replace(item, description=None, description_markdown=None)
         if item.stock:
             self.findings.add(_STOCK_LEFT_OUT, row)
             item = replace(item, stock=None, track_stock=None)
@@ -178,5 +191,10 @@ class OptionItems:
                 )
 
 
-class FormerItem(StagedItem, frozen=True):
-    """Hides an item that is split into variants, if the shop has that item."""
+class RetiredItem(StagedItem, frozen=True):
+    """Hides an item, if the shop has it, because other variants take its place."""
+
+
+def _count_open_options(entry: Entry) -> int:
+    choices = entry.reading.choices if entry.reading else {}
+    return sum(len(values) > 1 for values in choices.values())

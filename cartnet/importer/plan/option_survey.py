@@ -1,24 +1,28 @@
 """Finds out how the shop has stored the products of a file.
 
-A comparison first assumes that every product gets its ``OptionReading``, and shows the
-survey each item that it reads. If the assumption was wrong, it is repeated.
+A comparison first assumes that all products are new, and shows the survey each item
+that it reads. If that assumption may have changed the result, it is repeated.
 """
 
 from __future__ import annotations
 
 from enum import IntEnum
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
-from cartnet.importer.products.choices import ID_SEPARATOR, id_stem
+from cartnet.importer.products.choices import (
+    ID_SEPARATOR,
+    Combination,
+    id_stem,
+    stem_of_variant,
+)
 from cartnet.importer.products.linked_options import is_handle, make_readable
-from cartnet.importer.products.scratch import create_empty
+from cartnet.importer.products.scratch import create_empty, pack, unpack
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
     from sqlite3 import Connection
 
-    from cartnet.importer.products.item_table import Entry
-    from cartnet.importer.products.option_readings import OptionReading
+    from cartnet.importer.products.item_table import Entry, Match
     from cartnet.importer.products.parsed_file import ParsedFile
     from cartnet.shop.catalogue.results import DescribedItem
 
@@ -28,28 +32,24 @@ _RECORD: Final = (
     "INSERT INTO product_states VALUES (?, ?)"
     " ON CONFLICT DO UPDATE SET state = max(state, excluded.state)"
 )
-_FORMER_ROWS: Final = (
-    "FROM split_variants v JOIN possibly_split p USING (item_id)"
-    " WHERE coalesce(p.item_group, v.item_group) = v.item_group"
-)
 
 
 class State(IntEnum):
     """The state of a file's product in the shop: the highest of its items' states.
 
     :cvar ABSENT: the shop has none of its items.
-    :cvar PLAIN: an item shows no sign of the reading.
-    :cvar READ: an item has the reading's options.
-    :cvar UNREAD: the reading would rename or split an item.
-    :cvar COUNTED: the reading would split an item that has units in stock.
+    :cvar UNCLEAR: an item does not show how it was imported, so it counts as old.
+    :cvar CURRENT: an item has the options that a new one would get.
+    :cvar OLD: an item would be renamed or split if it got those options.
+    :cvar INDIVISIBLE: an item would be split, but has a stock or variants of its own.
     :cvar SPLIT: an earlier import has split one of its rows.
     """
 
     ABSENT = 0
-    PLAIN = 1
-    READ = 2
-    UNREAD = 3
-    COUNTED = 4
+    UNCLEAR = 1
+    CURRENT = 2
+    OLD = 3
+    INDIVISIBLE = 4
     SPLIT = 5
 
 
@@ -59,50 +59,49 @@ class OptionSurvey:
     def __init__(self, parsed: ParsedFile, scratch: Connection) -> None:
         self._parsed = parsed
         self._table = parsed.table
-        self._execute = scratch.execute
+        self._execute = execute = scratch.execute
         self._is_complete = parsed.header.is_own_export
-        self._kept_states: tuple[State, ...] = (State.COUNTED,)
+        self._kept_states: tuple[State, ...] = (State.INDIVISIBLE,)
         if not parsed.options.update_options:
-            self._kept_states += (State.PLAIN, State.UNREAD)
+            self._kept_states += (State.UNCLEAR, State.OLD)
         create_empty(scratch, "product_states", "product TEXT PRIMARY KEY, state")
-        create_empty(scratch, "split_variants", "id PRIMARY KEY, item_id, item_group")
-        create_empty(scratch, "possibly_split", "item_id PRIMARY KEY, item_group, last")
-        self._execute("CREATE INDEX IF NOT EXISTS by_last ON possibly_split (last)")
+        create_empty(scratch, "variants", "id PRIMARY KEY, origin, product, options")
+        create_empty(scratch, "sought_variants", "last_id PRIMARY KEY")
+        execute("CREATE INDEX IF NOT EXISTS by_origin ON variants (origin)")
+        execute("CREATE INDEX IF NOT EXISTS by_parent ON variants (product)")
 
     def add_items(self, items: Sequence[DescribedItem]) -> None:
         """Look at some of the shop's items."""
-        if self._is_complete:
-            return
-        for item in items:
-            origin = self._origin(item) if ID_SEPARATOR in item.id else None
-            if origin:
-                values = item.id, origin, item.group
-                self._execute("REPLACE INTO split_variants VALUES (?, ?, ?)", values)
-            if not self._parsed.has_option_readings:
+        for item in () if self._is_complete else items:
+            origin = self._origin(item)
+            if not (origin or self._parsed.has_option_readings):
                 continue
-            if found := self._table.find_reading(origin or item.id, item.group):
-                product, reading, is_own = found
-                state = State.SPLIT if origin else _state_of(item, reading, is_own)
-                if reading and reading.choices and is_own:
-                    self._execute(_RECORD, (_row_key(origin or item.id), state))
-                state = State.UNREAD if state is State.COUNTED else state
-                self._execute(_RECORD, (product, state))
+            match = self._table.match(origin or item.id, item.group)
+            if match and (origin or self._table.has_readings(match.product)):
+                self._record(item, origin, match)
 
     def _origin(self, item: DescribedItem) -> str | None:
         """Return the id of the file's row from which a variant was made, if any."""
-        stem, _, suffix = item.id.rpartition(ID_SEPARATOR)
-        is_variant = item.group and suffix and suffix == suffix.casefold()
+        stem = stem_of_variant(item.id)
+        is_variant = stem and item.options and self._table.row_of(item.id) is None
         return self._table.find_id(stem) if is_variant else None
 
-    def add_row(self, item_id: str, old: DescribedItem | None) -> None:
-        """Note a row's id, if the shop may have variants in place of that item.
+    def _record(self, item: DescribedItem, origin: str | None, match: Match) -> None:
+        has_choices = match.reading is not None and bool(match.reading.choices)
+        if origin or (has_choices and match.label is None and item.options):
+            values = item.id, origin, match.product, pack(item.options)
+            self._execute("REPLACE INTO variants VALUES (?, ?, ?, ?)", values)
+        state = State.SPLIT if origin else _state_of(item, match)
+        if has_choices and match.label is not None:
+            self._execute(_RECORD, (_row_key(origin or item.id), state))
+        state = State.OLD if state is State.INDIVISIBLE else state
+        self._execute(_RECORD, (match.product, state))
 
-        An item that ``update_options`` has split is hidden, in its variants' group.
-        """
-        if not self._is_complete and (old is None or (old.hidden and old.group)):
+    def add_row(self, item_id: str, old: DescribedItem | None) -> None:
+        """Note a row's id, if the shop may have variants in place of that item."""
+        if not self._is_complete and (old is None or old.hidden):
             last = id_stem(item_id) + ID_SEPARATOR + _LAST_CHARACTER
-            values = item_id, old and old.group, last
-            self._execute("INSERT INTO possibly_split VALUES (?, ?, ?)", values)
+            self._execute("REPLACE INTO sought_variants VALUES (?)", (last,))
 
     def next_cursor(self, unread: str, *, has_new_ids: bool) -> str | None:
         """Return the cursor of the next page that may matter, from ``unread`` on."""
@@ -110,7 +109,7 @@ class OptionSurvey:
             return None
         if has_new_ids and self._parsed.has_option_readings:
             return unread  # The other items of a product can have any id.
-        query = "SELECT min(last) FROM possibly_split WHERE last > ?"
+        query = "SELECT min(last_id) FROM sought_variants WHERE last_id > ?"
         last: str | None = self._execute(query, (unread,)).fetchone()[0]
         return last and max(unread, last.removesuffix(_LAST_CHARACTER))
 
@@ -119,10 +118,8 @@ class OptionSurvey:
         if self._is_complete:
             return False
         self._is_complete = True
-        states = self._execute("SELECT DISTINCT state FROM product_states")
-        surprises = (State.PLAIN, State.UNREAD, State.COUNTED)
-        is_wrong = any(state in surprises for (state,) in states.fetchall())
-        return is_wrong or any(self.former_rows())
+        query = "SELECT 1 FROM product_states WHERE state != ?"
+        return self._execute(query, (State.CURRENT,)).fetchone() is not None
 
     def state_of(self, entry: Entry) -> State:
         """Return the state of a row's own items if it has choices, or its product's."""
@@ -135,30 +132,48 @@ class OptionSurvey:
         return State.ABSENT
 
     def keeps(self, state: State) -> bool:
-        """Return whether a product in this state stays without its reading."""
+        """Return whether a product in this state keeps its old options."""
         return state in self._kept_states
 
-    def former_rows(self) -> Iterator[tuple[str, str]]:
-        """Yield each id that now stands for variants, once with each variant's id."""
-        if self._is_complete:
-            yield from self._execute(f"SELECT item_id, id {_FORMER_ROWS} ORDER BY 1")
+    def split_ids(self) -> Iterator[str]:
+        """Yield the ids of the file's rows that an earlier import has split."""
+        query = "SELECT DISTINCT origin FROM variants WHERE origin IS NOT NULL"
+        return (origin for (origin,) in self._select(query))
+
+    def variants_of(self, item_id: str) -> dict[str, dict[str, str]]:
+        """Return the options of the variants that were made from a row, by their id."""
+        query = "SELECT id, options FROM variants WHERE origin = ?"
+        return {each: unpack(options) for each, options in self._select(query, item_id)}
+
+    def other_combinations(self, product: str) -> set[Combination]:
+        """Return the options of a product's items that no row of the file gives."""
+        query = "SELECT options FROM variants WHERE product = ? AND +origin IS NULL"
+        found = self._select(query, product)
+        return {frozenset(unpack(options).items()) for (options,) in found}
+
+    def _select(self, query: str, *values: str) -> Iterator[tuple[Any, ...]]:
+        return self._execute(query, values) if self._is_complete else iter(())
 
 
 def _row_key(item_id: str) -> str:
     return f"r{item_id}"
 
 
-def _state_of(
-    item: DescribedItem, reading: OptionReading | None, is_own: bool
-) -> State:
-    """Compare an item with the reading of its own row, or of another in its product."""
+def _state_of(item: DescribedItem, match: Match) -> State:
+    """Compare an item with its own row, or with another row of its product."""
+    product, reading, label = match
     if reading is None:
-        return State.PLAIN
-    if reading.choices and is_own:
-        return State.COUNTED if item.track_stock and item.stock else State.UNREAD
+        return State.UNCLEAR
+    if reading.choices and label is not None:
+        has_new_siblings = item.group and product.startswith("i")
+        is_counted = item.track_stock and item.stock
+        return State.INDIVISIBLE if is_counted or has_new_siblings else State.OLD
     options = item.options or {}
     linked = [options[name] for name in reading.linked if name in options]
     if any(value != make_readable(value) for value in linked):
-        return State.UNREAD
-    is_plain = all(map(is_handle, linked)) and options.keys().isdisjoint(reading.fixed)
-    return State.PLAIN if is_plain else State.READ
+        return State.OLD
+    # The owner may have added an option of the same name, but the label then shows it.
+    has_same_label = label in (None, (item.option or "").casefold())
+    has_fixed = has_same_label and not options.keys().isdisjoint(reading.fixed)
+    is_current = has_fixed or not all(map(is_handle, linked))
+    return State.CURRENT if is_current else State.UNCLEAR

@@ -18,7 +18,7 @@ from cartnet.importer.fields.notices import Column, Notice, Sample, abbreviate
 from cartnet.importer.plan.comparison import Query, Summary
 from cartnet.importer.plan.newer_fields import FIELD_VERSIONS
 from cartnet.importer.plan.report import Report
-from cartnet.importer.products.choices import ID_SEPARATOR
+from cartnet.importer.products.choices import stem_of_variant
 from cartnet.importer.products.completion import derive_id
 from cartnet.importer.products.scratch import DiskList, DiskMap
 from cartnet.importer.rows.errors import UnreadableFile
@@ -80,7 +80,7 @@ class SlugImport:
             # The file may lack the variations, and items that shared a SKU have ids
             # that were derived from their names.
             name = derive_id(item.title or item.group) if item.group else item.id
-            ids = item.id, item.id.rpartition(ID_SEPARATOR)[0] if item.group else ""
+            ids = item.id, stem_of_variant(item.id)
             keys = (
                 f"{kind} {each}" for each in ids if each for kind in ("sku", "post")
             )

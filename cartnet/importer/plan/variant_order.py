@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import re
+from functools import lru_cache
 from itertools import groupby
 from operator import itemgetter
 from typing import TYPE_CHECKING, Final
 
+from cartnet.shop.search.size_order import SizeOrder, is_size
 from cartnet.shop.search.text import option_key
 
 if TYPE_CHECKING:
@@ -27,15 +30,27 @@ def number_variants(scratch: Connection) -> bool:
 
     A product gets none if one of its rows has no label there, or if the shop would sort
     it in the same way. Nor does one in alphabetical order, such as L, M, S, because
-    nobody has chosen that order.
+    nobody has chosen that order. The same goes for jumbled sizes, such as XL, S, M.
     """
-    has_positions = False
+    has_positions, sort_key = False, lru_cache(maxsize=1024)(option_key)
     for _, rows in groupby(scratch.execute(_VARIANTS), itemgetter(0)):
         labels = {rowid: label for _, rowid, label in rows}
         listed = list(labels.values())
         if not all(listed) or listed == sorted(listed, key=str.casefold):
             continue
-        if listed != sorted(listed, key=option_key):
+        if listed != sorted(listed, key=sort_key) and not _has_jumbled_sizes(listed):
             scratch.executemany(_SET_POSITION, enumerate(labels, 1))
             has_positions = True
     return has_positions
+
+
+def _has_jumbled_sizes(labels: list[str]) -> bool:
+    """Return whether an option's sizes run neither upwards nor downwards."""
+    parts = (re.split(" / |, ", label) for label in labels)
+    for column in zip(*parts, strict=False):
+        values = list(dict.fromkeys(column))
+        if all(map(is_size, values)):
+            ascending = sorted(values, key=SizeOrder(values).key)
+            if ascending not in (values, values[::-1]):
+                return True
+    return False

@@ -4,19 +4,20 @@ For the manual:
 
 Wix, Etsy and eBay can list a product's sizes in one cell, and a WooCommerce variation
 can stand for any size. Each combination then becomes a variant with the row's price,
-and with an id such as ``JUMPER~m-navy``.
+and with an id such as ``JUMPER~~m-navy``.
 
 - A row with a counted stock stays one item, because the file does not say how many
-  units each variant has. If you ignore the stock column, such a row is split too.
+  units each variant has. Empty its stock cell to have it split too.
 - A later file that names ``JUMPER`` changes all its variants, except for their names
   and for a stock above 0.
+- If a later file lists fewer choices, the other variants are hidden.
 - In a sheet of your own, such a cell only causes a warning, as ``38,5`` is one size.
 """
 
 from __future__ import annotations
 
 import re
-from itertools import product
+from itertools import compress, product
 from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
@@ -50,10 +51,12 @@ combinations stays one item.
 """
 
 IMPORT_SPLIT_VARIANTS_MAX: Final = 100_000
-"""The most variants that an import makes from the choices in all rows of a file."""
+"""The most variants that an import makes from the choices in all rows of a file. A
+variant counts once more for every 1,000 characters of its description.
+"""
 
-ID_SEPARATOR: Final = "~"
-"""Separates a row's id from a variant's choices. Derived ids never contain it."""
+ID_SEPARATOR: Final = "~~"
+"""Separates a row's id from a variant's choices. Real SKUs may have a single tilde."""
 
 STEM_CHARACTERS: Final = 48
 """The length to which a row's id is shortened in the ids of its variants."""
@@ -62,6 +65,9 @@ _COMMA: Final = re.compile(r"(?<!\\),")
 
 Choices = dict[str, list[str]]
 """The values that a customer can choose, for each option's name."""
+
+Combination = frozenset[tuple[str, str]]
+"""The names and values of one variant's options."""
 
 
 def read_choices(item: ItemRow, header: Header) -> Choices:
@@ -119,34 +125,41 @@ def id_stem(item_id: str) -> str:
     return shorten_uniquely(item_id, STEM_CHARACTERS)
 
 
+def stem_of_variant(item_id: str) -> str:
+    """Return the :func:`id_stem` of the row that a variant came from, or nothing."""
+    return item_id.rpartition(ID_SEPARATOR)[0]
+
+
 def split_item(
     item: StagedItem,
     choices: Choices,
     fixed: Mapping[str, str],
-    taken: set[frozenset[tuple[str, str]]],
+    taken: set[Combination],
+    existing: Mapping[str, Mapping[str, str]],
 ) -> Iterator[StagedItem]:
     """Yield a variant of an item for each combination of choices.
 
     :param fixed: further options that all variants have, and that no label names.
-    :param taken: the combinations that the product already has. The new ones are added.
+    :param taken: the combinations that the product has apart from this item. Those of
+        the variants are added.
+    :param existing: the options of the variants that the shop has, by id. A variant
+        keeps its id even if the row's other choices change.
     """
     title = item.title or item.group or item.name or ""
     # Another product may have the same name, and with it the same group.
     group = item.group or shorten_uniquely(
         f"{title} ({item.item})", LABEL_CHARACTERS_MAX
     )
-    stem = id_stem(item.item) + ID_SEPARATOR
-    open_names = [name for name, values in choices.items() if len(values) > 1]
-    slugs = {name: _slugs(choices[name]) for name in open_names}
-    for values in product(*choices.values()):
+    ids = _variant_ids(item.item, choices, existing)
+    for values, variant_id in ids.items():
         options, label = dict(zip(choices, values, strict=True)), " / ".join(values)
-        if (combination := frozenset(options.items())) in taken:
+        combination = frozenset(options.items())
+        if combination in taken or combination.union(fixed.items()) in taken:
             continue
         taken.add(combination)
-        suffix = "-".join(slugs[name][options[name]] for name in open_names)
         yield replace(
             item,
-            item=stem + shorten_uniquely(suffix, ITEM_ID_CHARACTERS_MAX - len(stem)),
+            item=variant_id,
             name=shorten(f"{title} - {label}", ITEM_NAME_CHARACTERS_MAX),
             group=group,
             title=item.title if item.group else title,
@@ -156,13 +169,19 @@ def split_item(
         )
 
 
-def _slugs(values: Sequence[str]) -> dict[str, str]:
-    """Return each value's part of an id. "M" and "M+" get different ones."""
-    slugs: dict[str, str] = {}
-    used = {""}
-    for value in values:
-        # Without hyphens of their own, the parts of an id cannot run into each other.
-        slug = derive_id(value).replace("-", "_")
-        slugs[value] = slug + short_hash(value) if slug in used else slug
-        used.add(slug)
-    return slugs
+def _variant_ids(
+    item_id: str, choices: Choices, existing: Mapping[str, Mapping[str, str]]
+) -> dict[tuple[str, ...], str]:
+    """Return the id for each combination of values, in the order of the choices."""
+    known = {tuple(map(each.get, choices)): key for key, each in existing.items()}
+    ids = {values: known.get(values, "") for values in product(*choices.values())}
+    stem = id_stem(item_id) + ID_SEPARATOR
+    room, used = ITEM_ID_CHARACTERS_MAX - len(stem), {stem, *ids.values()}
+    is_open = [len(values) > 1 for values in choices.values()]
+    for values in [each for each in ids if not ids[each]]:
+        suffix = derive_id(" ".join(compress(values, is_open)))
+        if stem + shorten_uniquely(suffix, room) in used:  # As with "M" and "M+".
+            suffix += f"-{short_hash(repr(values))}"
+        ids[values] = stem + shorten_uniquely(suffix, room)
+        used.add(ids[values])
+    return ids

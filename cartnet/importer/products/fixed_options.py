@@ -39,7 +39,8 @@ def read_fixed_options(
     :param taken: the names of the options in which the product's variants differ.
     """
     fixed: dict[str, str] = {}
-    for name, value in _attributes(item, header):
+    # "Size" takes precedence over "Pack size".
+    for name, value in sorted(_attributes(item, header), key=lambda a: " " in a[0]):
         kind = _kind_of(name)
         is_free = kind and kind not in map(_kind_of, (*taken, *fixed))
         if is_free and _ONE_VALUE.fullmatch(value):
@@ -64,7 +65,7 @@ def _metafields(
         if "color-pattern" in title:
             # An option such as "Style" may be what tells the colours apart.
             colours = [_COPY_NUMBER.sub("", each.strip()) for each in cell.split(";")]
-            own = {derive_id(option.value) for option in item.options}
+            own = {derive_id(each.value) for each in item.options if colours[1:]}
             cell = next((each for each in colours if each in own), colours[0])
         if is_handle(cell):
             yield title.partition("(")[0].strip(), make_readable(cell)

@@ -61,6 +61,10 @@ _PRODUCT: Final = "iif(product != '', 'g' || product, 'i' || id)"
 """SQL for the key that the rows of one product share."""
 
 _ENTRIES: Final = f"SELECT row, id, item, {_PRODUCT}, reading FROM items"  # noqa: S608 (a constant)
+_READING: Final = (
+    f"SELECT {_PRODUCT}, reading, NULL FROM items WHERE {_PRODUCT} = ?"  # noqa: S608
+    " AND (reading IS NULL) = 0 ORDER BY has_choices DESC LIMIT 1"
+)
 
 # The hook encodes the subclasses of str, StoredNumber and CorrectedText.
 _encode = msgspec.msgpack.Encoder(enc_hook=str).encode
@@ -81,6 +85,18 @@ class Entry(NamedTuple):
     reading: OptionReading | None
 
 
+class Match(NamedTuple):
+    """The row that belongs to one of the shop's items.
+
+    :ivar label: the row's label in lower case, or None if the row is only in the
+        item's group.
+    """
+
+    product: str
+    reading: OptionReading | None
+    label: str | None
+
+
 class ItemTable:
     """Holds an item for each row, or only the id if the row is invalid."""
 
@@ -92,6 +108,7 @@ class ItemTable:
         execute(f"CREATE TABLE repeats (row INTEGER PRIMARY KEY, id TEXT, {_COLUMNS})")
         execute("CREATE INDEX copies ON repeats (item, token, ignored_hash)")
         scratch.create_function("derived_id", 1, derive_id)
+        scratch.create_function("id_stem", 1, id_stem, deterministic=True)
         scratch.create_function("id_with_token", 2, _id_with_token)
 
     def clear(self) -> None:
@@ -274,10 +291,10 @@ class ItemTable:
             return stem
         if len(stem) < STEM_CHARACTERS:
             return None
-        # The stem of a long id ends in a hyphen and a hash.
-        query = "SELECT id FROM items WHERE id BETWEEN ?1 AND ?1 || char(0x10ffff)"
-        found = self._execute(query, (stem.rpartition("-")[0],))
-        return next((each for (each,) in found if id_stem(each) == stem), None)
+        self._execute("CREATE INDEX IF NOT EXISTS by_stem ON items (id_stem(id))")
+        query = "SELECT id FROM items WHERE id_stem(id) = ?"
+        found = self._execute(query, (stem,)).fetchone()
+        return None if found is None else str(found[0])
 
     def find(self, item_id: str) -> StagedItem | None:
         """Return the item with this id, or None if it is missing or invalid."""
@@ -321,25 +338,26 @@ class ItemTable:
 
     def index_products(self) -> None:
         """Prepare the table for finding rows by their product."""
-        self._execute(f"CREATE INDEX IF NOT EXISTS by_product ON items ({_PRODUCT})")
+        columns = f"{_PRODUCT}, reading IS NULL, has_choices DESC"
+        self._execute(f"CREATE INDEX IF NOT EXISTS by_product ON items ({columns})")
 
     def products_with_choices(self) -> list[str]:
         query = f"SELECT DISTINCT {_PRODUCT} FROM items WHERE has_choices"  # noqa: S608
         return [product for (product,) in self._execute(query)]
 
-    def find_reading(
-        self, item_id: str, group: str | None
-    ) -> tuple[str, OptionReading | None, bool] | None:
-        """Find the row with this id, or else a row of this group that has a reading.
-
-        Return its product's key, its reading, and whether it has the id.
-        """
-        select = f"SELECT {_PRODUCT}, reading, id = ?1 FROM items WHERE"  # noqa: S608
-        found = self._execute(f"{select} id = ?1", (item_id,)).fetchone()
+    def match(self, item_id: str, group: str | None) -> Match | None:
+        """Find the row with this id, or else a row of this group that has a reading."""
+        query = f"SELECT {_PRODUCT}, reading, label FROM items WHERE id = ?"  # noqa: S608
+        found = self._execute(query, (item_id,)).fetchone()
         if found is None and group:
-            query = f"{select} {_PRODUCT} = 'g' || ?2 AND reading IS NOT NULL"
-            found = self._execute(query, (item_id, group)).fetchone()
-        return found and (found[0], found[1] and _decode_reading(found[1]), found[2])
+            found = self._execute(_READING, (f"g{group}",)).fetchone()
+        if found is None:
+            return None
+        product, reading, label = found
+        return Match(product, reading and _decode_reading(reading), label)
+
+    def has_readings(self, product: str) -> bool:
+        return self._execute(_READING, (product,)).fetchone() is not None
 
     def has_valid_item(self) -> bool:
         query = "SELECT 1 FROM items WHERE item IS NOT NULL LIMIT 1"

@@ -8,6 +8,7 @@ CSS before a value, as in ``black:Ebony``.
 from __future__ import annotations
 
 import re
+from functools import lru_cache
 from typing import TYPE_CHECKING, Final
 
 from cartnet.importer.fields.cells.html_text import plain_line
@@ -54,6 +55,7 @@ def is_handle(text: str) -> bool:
     return text == text.lower() and _HANDLE.fullmatch(text) is not None
 
 
+@lru_cache(maxsize=1024)
 def make_readable(text: str) -> str:
     """Return the text that a handle probably stands for. Other texts are unchanged."""
     if not is_handle(text):

@@ -61,9 +61,10 @@ _TOO_MANY: Final = Note(
     " one file. These rows have too many choices"
 )
 _COUNTED: Final = Note(
-    "The file does not say how many units each size or colour has. To get the variants,"
-    " ignore the stock column, and enter their stock afterwards. These rows have a"
-    " counted stock"
+    "Customers can order these products without choosing a size or colour, because the"
+    " file counts only their total stock. To get variants, empty their stock cells"
+    " before the first import, and enter each variant's stock afterwards",
+    is_warning=True,
 )
 _LIST_SEPARATOR: Final = re.compile(r";|(?<!\d),|,(?!\d(?![\d,]))")
 """Matches the separators in ``S, M`` and ``38,39``, but not the comma in ``38,5``."""
@@ -84,7 +85,7 @@ class OptionReading(msgspec.Struct, omit_defaults=True):
     descriptions: dict[str, str | None] = {}
 
     def apply(self, item: StagedItem) -> StagedItem:
-        """Return an item with its fixed options, and with readable values."""
+        """Add the fixed options, and make handles readable, also in the item's name."""
         options = item.options or {}
         name, label = item.name, item.option or ""
         if self.linked:
@@ -157,11 +158,13 @@ class OptionReader:
         if item.stock or (item.stock == 0 and any(map(str.isdigit, cells))):
             row.row.notes.append(_COUNTED)
             return False
-        limit = min(IMPORT_ROW_VARIANTS_MAX, self._variants_left)
-        if count > limit or not is_valid(dict.fromkeys(choices, "-"), Options):
+        length = len(item.description or "") + len(item.description_markdown or "")
+        weight = count * (1 + length // 1_000)
+        is_too_many = count > IMPORT_ROW_VARIANTS_MAX or weight > self._variants_left
+        if is_too_many or not is_valid(dict.fromkeys(choices, "-"), Options):
             row.row.notes.append(_TOO_MANY)
             return False
-        self._variants_left -= count
+        self._variants_left -= weight
         return True
 
     def _split(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from functools import lru_cache
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.importer.fields.cells.html_text import plain_line
@@ -92,6 +93,7 @@ def option_values(row: ProductRow, header: Header) -> list[str]:
     return [each for each in labels if each and each.casefold() not in _PLACEHOLDERS]
 
 
+@lru_cache(maxsize=256)
 def option_value(text: str) -> str:
     return _SWATCH.sub("", plain_line(text)).replace("\\,", ",").strip()
 

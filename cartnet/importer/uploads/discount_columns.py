@@ -167,7 +167,7 @@ def is_bookkeeping(title: str) -> bool:
     return _BOOKKEEPING.fullmatch(_to_name(title)) is not None
 
 
-def is_unmapped(title: str) -> bool:
+def is_database_title(title: str) -> bool:
     """Return whether a title is understood, although ``column_of`` gives no column."""
     kinds = _BOOKKEEPING, _IRRELEVANT, _ENABLING, _DISABLING, _RESTRICTING
     return any(kind.fullmatch(_to_name(title)) for kind in kinds)
@@ -219,6 +219,8 @@ def _relate_columns(cells: Cells, names: list[str]) -> None:
         cells["amount"] = cells.pop("value")
     if set(names) & set(_MARK_TITLES.split()) and cells["used"] in ("", "0"):
         cells["used as"] = "mark"  # A counter beside it does not make a code reusable.
+    if "amountoff" in names and (cells["database"] or "timesredeemed" in names):
+        cells["counts cents"] = "yes"  # These are Stripe's titles.
     if cells["database"] and "validuntil" in names:
         cells["excludes last day"] = "yes"  # Programs compare with the day's midnight.
 
@@ -231,7 +233,7 @@ def _read_list_cell(cells: Cells, title: str, text: str) -> str:
     name = _to_name(title)
     flag = _POSTGRESQL_FLAGS.get(text, text)
     says_no = flag.lower() in ("", "0", "false", "no", "n")
-    if is_bookkeeping(title) or _DATABASE_STYLE.fullmatch(title):
+    if text and (is_bookkeeping(title) or _DATABASE_STYLE.fullmatch(title)):
         cells["database"] = "yes"
     if name.endswith(("cents", "minor", "minorunits", "paise")):
         cells["counts cents"] = "yes"
@@ -241,7 +243,9 @@ def _read_list_cell(cells: Cells, title: str, text: str) -> str:
         cells["inactive"] = "yes"
     if _RESTRICTING.fullmatch(name) and not says_no:
         return text
-    if is_unmapped(title):
+    if name == "id" and re.search(r"[@\s]", text):
+        return text  # It may name the only customer who can use the code.
+    if is_database_title(title):
         return ""
     return flag if column_of(title) in _FLAG_COLUMNS else text
 

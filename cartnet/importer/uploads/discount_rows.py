@@ -20,7 +20,7 @@ or if it could become more generous than it was. These codes are skipped too:
   hidden or struck-out rows, totals, and used codes if there is no column
   ``Usage limit``.
 - From a database's export, also: codes with a usage limit if no column counts their
-  uses, and amounts if a title says that the file counts cents. Minimums need the same
+  uses, and amounts that may be in cents, such as ``500``. Minimums need the same
   confirmation as a platform's.
 """
 

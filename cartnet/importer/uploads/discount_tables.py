@@ -34,7 +34,7 @@ from cartnet.importer.uploads.discount_columns import (
     column_of,
     find_platform,
     is_bookkeeping,
-    is_unmapped,
+    is_database_title,
 )
 from cartnet.importer.uploads.discount_terms import Cells
 
@@ -181,7 +181,7 @@ class TableReader:
         for at, (column, text) in enumerate(zip(self._columns, row, strict=False)):
             is_term = _is_data(text) or yes_or_no(text) is not None
             keeps_meaning = column in ("code", *_WORDS, column_of(text))
-            if is_unmapped(self._titles[at]):
+            if is_database_title(self._titles[at]):
                 keeps_meaning = text == self._titles[at]
             if not text or is_term or keeps_meaning:
                 continue

@@ -90,6 +90,9 @@ def _parse_percent(text: str) -> str | None:
 
 def _parse_money(cells: Cells, column: str, shop: Settings) -> int | None:
     text = cells[column] or "0"
+    is_large_integer = re.fullmatch("[0-9]{3,}", text)
+    if column == "amount" and cells["database"] and shop.decimals and is_large_integer:
+        raise Skipped("The amount may be in cents. Write it as in 12.50 or 1250.00.")
     unit = re.sub(r"[\d\s.,']", "", text)
     with suppress(ValueError):
         number = parse_number(text, shop.decimals)

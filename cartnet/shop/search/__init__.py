@@ -8,6 +8,7 @@ Read in this order::
     calls.py         the API calls and their arguments
     results.py       their responses
     text.py          normalises text, and builds sort keys
+    size_order.py    sorts sizes for display, including ages and fractions
     cursors.py       positions in a list of results
     schema.py        the index's tables, and the interfaces of its engines
     options.py       stores, matches and lists options, such as size and colour

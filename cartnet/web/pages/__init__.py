@@ -17,7 +17,6 @@ Read in this order::
     unit_prices.py       the price per kilogram, litre or other unit
     placeholders.py      patterns for products without a picture
     templates.py         the Jinja2 environment
-    size_order.py        sorts sizes, children's ages and fractions
     option_filters.py    the filters by size or colour, and swatches
     listings.py          the home, category and search pages
     menu.py              leaves links to empty categories out of the menu

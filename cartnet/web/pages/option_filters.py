@@ -9,8 +9,8 @@ from cartnet.base.folded_text import fold_option
 from cartnet.base.i18n import _
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.search.calls import OPTION_FILTERS_MAX, OptionFilter
+from cartnet.shop.search.size_order import SizeOrder
 from cartnet.shop.settings.option_aliases import resolve_aliases
-from cartnet.web.pages.size_order import SizeOrder
 from cartnet.web.pages.urls import OPTIONS_SEPARATOR
 
 if TYPE_CHECKING:

@@ -12,13 +12,14 @@ same option names and each with its own values. Otherwise the variants form one 
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 from math import prod
 from typing import TYPE_CHECKING
 
 from cartnet.base.folded_text import fold_option
 from cartnet.base.i18n import _
-from cartnet.web.pages.size_order import SizeOrder, is_size
+from cartnet.shop.search.size_order import SizeOrder, is_size
 from cartnet.web.pages.urls import item_url
 
 if TYPE_CHECKING:
@@ -114,7 +115,9 @@ class VariantChoice:
     def _is_fixed(self, position: int) -> bool:
         """Return whether all variants share a value that their labels do not name."""
         value, *others = self._by_value(self._variants, position)
-        return not others and value not in (self._item.option or value)
+        labels = re.split(" / |, ", self._item.option or "")
+        is_named = value in labels or any(sign in value for sign in (" / ", ", "))
+        return not (others or is_named)
 
     def _matching(self, ignored: set[int]) -> list[DisplayItem]:
         """Return the variants that equal the item in all options but ``ignored``."""

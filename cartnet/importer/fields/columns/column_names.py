@@ -97,8 +97,8 @@ overlong name, description, category or option is shortened.
 :column options: A variant's named options, such as ``Size: M | Colour: Blue``. A
     backslash escapes a colon, a bar or a backslash.
 :column variant_position: A variant's place in its product. Without it, a new product's
-    variants keep the order of their rows, unless that order is alphabetical or the file
-    is cartnet's export.
+    variants keep the order of their rows, unless that order is alphabetical or jumbles
+    the sizes, or the file is cartnet's export.
 :column tax_class: The class that selects the tax rate, such as ``standard``.
 :column tax: The item's own tax rate as a percentage, which overrides ``tax_class``.
 :column weight_grams: The weight of one unit.

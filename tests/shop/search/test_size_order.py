@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.web.pages.size_order import SizeOrder, is_size
+from cartnet.shop.search.size_order import SizeOrder, is_size
 
 
 @pytest.mark.parametrize(
@@ -25,6 +25,7 @@ from cartnet.web.pages.size_order import SizeOrder, is_size
         "29/32; 30/30; 30/32; 31/32",
         "50 cm; 1m; 150 cm; 6 m",
         "XS; S; M; XXL; 3XL",
+        "Xtra Small; Small; Extra large; 2 Extra Large; 3 Extra large",
     ],
 )
 def test_sizes_sort_from_small_to_large(sizes: str) -> None:
@@ -37,3 +38,9 @@ def test_sizes_sort_from_small_to_large(sizes: str) -> None:
 def test_ages_and_fractions_are_sizes() -> None:
     assert all(map(is_size, ["Newborn", "0-3 months", "2T", "38½", "7 1/4", "XL"]))
     assert not any(map(is_size, ["Premium", "Red / 2T", "3 mosaics"]))
+
+
+@pytest.mark.parametrize("sizes", ["6; 8; 10; 12Y; 14Y", "1-2m; 50cm; 5m"])
+def test_neighbours_decide_what_is_an_age(sizes: str) -> None:
+    values = sizes.split("; ")
+    assert sorted(values, key=SizeOrder(values).key, reverse=True) == values[::-1]

@@ -26,6 +26,9 @@ _AGE: Final = re.compile(
     rf"(?P<high>{_NUMBER})\+? ?"
     rf"(?:(?P<years>{YEAR_WORDS}|(?<![0-9]{{2}})t)|{MONTH_WORDS}|(?P<m>m)))\b\.?"
 )
+_EXTRA: Final = re.compile(r"\b(?:([2-9]) )?e?xtra[- ](?=small|large)")
+_YEARS: Final = re.compile("1?[0-9]")
+_SHORT_LENGTH: Final = re.compile(r"[0-9] ?[cm]m\b")
 _FRACTION: Final = re.compile(
     r"(?<![0-9.,/])(?:([0-9]{1,4})[- ]+)?([0-9]{1,3})/([0-9]{1,3})(?![0-9/])"
 )
@@ -41,9 +44,16 @@ class SizeOrder:
 
     def __init__(self, values: Iterable[str]) -> None:
         texts = [fold_fractions(value) for value in values]
-        ages = (age for text in texts for age in _AGE.finditer(text))
-        # Without other ages, "6 m" is a length.
-        self._has_ages = any(age["low"] or not age["m"] for age in ages)
+        ages = [age for text in texts for age in _AGE.finditer(text)]
+        # Without other ages, "6 m" is a length, and so is "1-2 m" beside "50 cm".
+        has_lengths = any(map(_SHORT_LENGTH.search, texts))
+        self._has_ages = any(
+            not age["m"] or (age["low"] and not has_lengths) for age in ages
+        )
+        # In "8, 10, 12Y", all numbers are years.
+        self._has_bare_years = any(age["years"] for age in ages) and all(
+            _YEARS.fullmatch(text) or _AGE.fullmatch(text) for text in texts
+        )
         pairs = (
             pair for text in texts for pair in _FRACTION.finditer(_AGE.sub("", text))
         )
@@ -53,6 +63,8 @@ class SizeOrder:
     def key(self, value: str) -> str:
         """Return the sort key of a value."""
         text, keys, start = self._with_decimals(value), [], 0
+        if self._has_bare_years and _YEARS.fullmatch(text):
+            text += "y"
         for age in _AGE.finditer(text) if self._has_ages else ():
             keys += [option_key(text[start : age.start()]), _age_key(age)]
             start = age.end()
@@ -65,7 +77,8 @@ class SizeOrder:
                 return pair[0]
             return f"{int(pair[1] or 0) + int(pair[2]) / int(pair[3]):.4f}"
 
-        return _BEFORE_UNIT.sub(" ", _FRACTION.sub(to_decimal, fold_fractions(value)))
+        text = _EXTRA.sub(r"\1x", fold_fractions(value))
+        return _BEFORE_UNIT.sub(" ", _FRACTION.sub(to_decimal, text))
 
 
 def is_size(value: str) -> bool:
