@@ -220,6 +220,9 @@ PictureShape = Annotated[
     Literal["square", "portrait", "landscape"],
     Meta(description="square, portrait or landscape"),
 ]
+Typeface = Annotated[
+    Literal["sans", "serif", "rounded"], Meta(description="sans, serif or rounded")
+]
 AccountHolder = Annotated[
     str,
     Meta(

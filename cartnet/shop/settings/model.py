@@ -81,6 +81,7 @@ from cartnet.shop.settings.field_types import (
     Text,
     TimeZone,
     TrackingUrl,
+    Typeface,
     Url,
     VatId,
     at_most,
@@ -506,6 +507,9 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar option_aliases: The names or values of options that count as one in filters
         and swatches, and in ``options`` and ``option_values`` of ``find_items``. Items,
         orders and exports keep their spelling.
+    :ivar typeface: The storefront's typeface: ``sans``, ``serif`` or ``rounded``. Each
+        uses fonts that the customer's device already has. Null looks like ``sans``. A
+        theme's own fonts take precedence.
     """
 
     version: int = 0
@@ -596,6 +600,9 @@ class Settings(msgspec.Struct, frozen=True):
     option_aliases: Annotated[
         tuple[OptionAlias, ...], Accepts(Aliases), Since(versions.V13)
     ] = ()
+    typeface: Annotated[
+        str | None, Accepts(Typeface), Public(), Since(versions.V13)
+    ] = None
 
     @property
     def seller(self) -> Seller:
