@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 import pytest
@@ -28,6 +29,11 @@ from tests.system.clusters import temporary_cluster
 from tests.system.surroundings import ShopFolders
 
 YELLOW = "rgb(255, 204, 0)"
+SERIF = re.compile("^ui-serif")
+ADD_THEME_FONT = """() => {
+  const sheet = [...document.styleSheets].at(-1);
+  sheet.insertRule(":root { --font: Themed }", sheet.cssRules.length);
+}"""
 LINE_COUNT = """(element) => {
   element.style.hyphens = "none";
   const range = new Range();
@@ -159,7 +165,7 @@ def test_filters_and_mail_texts(browsers: Browsers, shop: ShopHelper) -> None:
         press(field(page, "Filter by"), "Enter")
     expect(page.get_by_text("has the option “Sise”.")).to_be_visible()
     click(page, "Add swatch")
-    fill(page, {"Name of the colour": "Navy"})
+    fill(page, {"Name of the colour": "Navy", "Colour": ""})
     click(page, "Save")
     expect_error(field(page, "Colour"), "Choose a colour.")
     fill(page, {"Colour": "008"})
@@ -203,3 +209,39 @@ def test_longest_mail_text_on_a_phone(browsers: Browsers, shop: ShopHelper) -> N
     expect(close).to_be_in_viewport(ratio=1)
     close.click()
     expect(page.get_by_text("up to 1,000 characters")).to_be_visible()
+
+
+def test_typeface(browsers: Browsers, shop: ShopHelper) -> None:
+    page = open_page(browsers, shop, "settings?show=brand")
+    sans, serif = (
+        page.get_by_role("radio", name=name, exact=True)
+        for name in ("Sans serif", "Serif")
+    )
+    preview = page.locator(".brand-preview .primary").first
+    expect(sans).to_be_checked()
+    for name in ("serif", "rounded"):
+        label = page.locator(f"label[data-typeface={name}]")
+        expect(label).to_have_css("font-family", re.compile(f"^ui-{name}"))
+
+    # Sending the setting would shut out older releases.
+    serif.check()
+    sans.check()
+    fill(page, {"Accent colour": "#225544"})
+    with page.expect_request(lambda request: request.method == "PATCH") as sent:
+        save(page)
+    assert "typeface" not in str(sent.value.post_data)
+
+    serif.check()
+    expect(preview).to_have_css("font-family", SERIF)
+    expect(page.locator("body")).not_to_have_css("font-family", SERIF)
+    assert violations(page) == []
+    save(page)
+    assert saved(shop)["typeface"] == "serif"
+    page.reload()
+    expect(serif).to_be_checked()
+
+    visitor = browsers.page()
+    visitor.goto("/")
+    expect(visitor.locator("body")).to_have_css("font-family", SERIF)
+    visitor.evaluate(ADD_THEME_FONT)
+    expect(visitor.locator("body")).to_have_css("font-family", "Themed")

@@ -24,7 +24,8 @@ export class BrandPreview {
   element = h("div", { class: "brand-preview" }, this.#panes);
 
   /** @param {Partial<Api.Settings>} settings */
-  show({ name, logo, accent, headline, home_picture: picture, footer }) {
+  show({ name, logo, accent, headline, home_picture: picture, footer, typeface }) {
+    this.element.dataset.typeface = typeface ?? "sans";
     const content = JSON.stringify([name, logo, headline, picture, footer]);
     if (content !== this.#shown.content)
       for (const pane of this.#panes)

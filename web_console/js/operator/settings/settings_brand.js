@@ -8,6 +8,7 @@ import { pictureUrl } from "../items/item_api.js";
 import { DropZone } from "../widgets/drop_zone.js";
 import { fieldRow, reportEdit, SelectField } from "../widgets/fields.js";
 import { TextField } from "../widgets/form_dialog.js";
+import { TypefaceField } from "../widgets/typeface_field.js";
 import { upload } from "../widgets/upload.js";
 import { capitalise } from "../widgets/words.js";
 import { BrandPreview } from "./brand_preview.js";
@@ -27,11 +28,12 @@ export function brandSection({ draft }) {
   const shape = new SelectField("picture_shape", "Shape of product pictures", PICTURE_SHAPES, {
     hint: "Choose the shape that most of your pictures have. Lists and the product's page crop the others to fit.",
   });
+  const typeface = new TypefaceField();
   const preview = new BrandPreview();
   return {
     description: "Give the shop your own look. Emails use the logo and the colour too.",
-    fields: [logo, accent, shape],
-    content: [fieldRow(logo, accent), fieldRow(shape), preview.element],
+    fields: [logo, accent, shape, typeface],
+    content: [fieldRow(logo, accent), fieldRow(shape), typeface.element, preview.element],
     update: () => preview.show(draft),
   };
 }

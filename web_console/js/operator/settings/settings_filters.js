@@ -2,8 +2,11 @@
 // The section of the Settings view for the storefront's filters and colour swatches.
 
 import { FILTER_OPTIONS_MAX, SWATCHES_MAX } from "../../../generated/constants.js";
+import { announce } from "../../lib/announce.js";
 import { api } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
+import { colourOfName } from "../items/colour_names.js";
+import { SwatchProposals } from "../items/swatch_proposals.js";
 import { OpenChipsField } from "../widgets/chips_field.js";
 import { FieldGroup, FieldList, fieldRow } from "../widgets/fields.js";
 import { TextField } from "../widgets/form_dialog.js";
@@ -16,7 +19,8 @@ const SWATCH_HINT =
   "A swatch is a dot beside a colour's name, in filters and on the product's page.";
 const collator = new Intl.Collator("en", { sensitivity: "base" });
 
-export function filtersSection() {
+/** @param {{ draft: Partial<Api.Settings> }} context */
+export function filtersSection({ draft }) {
   const options = new FilterOptionsField();
   const warning = h("p", { class: "small", role: "status" });
   options.element.append(warning);
@@ -25,7 +29,12 @@ export function filtersSection() {
   const swatches = new FieldList("swatches", {
     addLabel: "Add swatch",
     removeLabel: "Remove swatch",
-    createRow: swatchRow,
+    createRow: (/** @type {Element} */ remove) => new SwatchRow(remove, draft),
+  });
+  const proposals = new SwatchProposals((added) => {
+    swatches.add(added);
+    swatches.rows.at(-added.length).picker.focus(); // The clicked button is gone.
+    announce("Added. Save to update the shop.");
   });
   /** @type {string[] | null} The options of the products in stock, if all of them are known. */
   let used = null;
@@ -45,6 +54,7 @@ export function filtersSection() {
     if (loaded && saved.version !== loaded.version) load(saved);
     loaded = saved;
     swatches.buttons.hidden = swatches.rows.length >= SWATCHES_MAX;
+    proposals.show(known, draft);
     warn();
   }
 
@@ -67,6 +77,7 @@ export function filtersSection() {
     const values = [...new Set(known.flatMap((option) => option.values))];
     const choices = values.map((value) => h("option", { value }));
     setChildren(suggestions, choices);
+    proposals.show(known, draft);
     warn();
   }
 
@@ -76,6 +87,7 @@ export function filtersSection() {
     content: [
       options.element,
       h("div", { class: "field" }, h("span", { class: "label" }, "Swatches"), swatchHint),
+      proposals.element,
       swatches.element,
       suggestions,
       aliases.element,
@@ -114,13 +126,33 @@ class FilterOptionsField extends OpenChipsField {
   }
 }
 
-function swatchRow(/** @type {Element} */ remove) {
-  const fields = [
-    new TextField("value", "Name of the colour", {
+/** The fields of one swatch. Its colour follows the typed name until staff choose one. */
+class SwatchRow extends FieldGroup {
+  /** @type {string | undefined} */
+  #proposed;
+
+  /** @param {Element} remove @param {Partial<Api.Settings>} draft */
+  constructor(remove, draft) {
+    const name = new TextField("value", "Name of the colour", {
       missing: "Enter the name that your products use, such as Navy.",
       list: VALUES_LIST,
-    }),
-    new ColourField("colour", "Colour", { missing: "Choose a colour.", placeholder: null }),
-  ];
-  return new FieldGroup(fields, h("div", { class: "removable" }, fieldRow(...fields), remove));
+    });
+    const colour = new ColourField("colour", "Colour", {
+      missing: "Choose a colour.",
+      placeholder: null,
+    });
+    super([name, colour], h("div", { class: "removable" }, fieldRow(name, colour), remove));
+    this.picker = colour.picker;
+    name.input.addEventListener("input", () => {
+      if (colour.value !== undefined && colour.value !== this.#proposed) return;
+      this.#proposed = colourOfName(name.value ?? "", draft.language ?? "en");
+      colour.showValue(this.#proposed);
+    });
+  }
+
+  /** @param {Partial<Api.Swatch>} swatch */
+  showValue(swatch) {
+    this.#proposed = undefined; // A saved colour stays when its name is edited.
+    super.showValue(swatch);
+  }
 }

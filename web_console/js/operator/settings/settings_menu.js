@@ -27,7 +27,7 @@ import { withdrawalSection } from "./settings_withdrawal.js";
 const GROUPS = {
   Shop: {
     details: ["Shop details", detailsSection, "store name, company"],
-    brand: ["Brand", brandSection, "colors, theme, favicon, images, photos"],
+    brand: ["Brand", brandSection, "colors, theme, favicon, images, photos, fonts"],
     home: ["Home page", homeSection],
     menu: ["Menu", menuSection, "navigation, header"],
     filters: ["Filters", filtersSection, "sizes, colors, facets"],
