@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Mapping
 from contextlib import closing
 from http.client import HTTPConnection
@@ -128,7 +127,7 @@ def open_guest_checkout(page: Page, cart: Mapping[str, int]) -> Page:
         line = {"item": item, "quantity": quantity}
         assert api.post("/api/v1/cart/items", data=line).ok
     page.goto("/#/checkout")
-    page.get_by_label(re.compile("Email address|E-Mail-Adresse")).fill(EMAIL)
+    page.locator("#contact-email").fill(EMAIL)
     expect(page.locator("#confirm")).to_be_enabled()
     return page
 

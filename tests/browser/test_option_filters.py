@@ -95,7 +95,7 @@ def test_filters_work_without_scripts(browsers: Browsers):
     page.goto("/search?q=Hemd&options=Farbe:Schwarz")
     page.locator("summary", has_text="Größe").click()
     page.get_by_role("checkbox", name="XL").check()
-    page.locator("button[form=filters]").click()
+    page.locator("#filters [type=submit]").click()
     expect(page.locator("#items .item")).to_have_attribute("data-item", "XL-S")
     expect(page.locator("#summary")).to_be_visible()
     page.get_by_role("link", name="Filter zurücksetzen").click()
@@ -117,7 +117,7 @@ def test_card_moves_on_from_a_sold_out_variant(browsers: Browsers, shop: ShopHel
 
     expect(card).to_contain_text("25,00")
     links = [link.get_attribute("href") for link in card.get_by_role("link").all()]
-    assert links == ["/items/XL-D?choose&keep=Farbe"] * 2
+    assert links == ["/items/XL-D?choose&keep=Farbe"]
     shown = "image => image.decode().then(() => image.currentSrc)"
     assert pictures["XL-D"] in card.locator("img").evaluate(shown)
 

@@ -128,6 +128,8 @@ class FindItemsArgs(Arguments, frozen=True):
     :ivar option_names: Limits ``option_values`` to these options, and lists them
         however rare they are. A replica of release 0.11.0 ignores it.
     :ivar aliases: The setting ``option_aliases``, which a balancer fills in.
+    :ivar with_variant_options: Adds ``variant_options`` to each product with variants.
+        A replica of release 0.11.0 ignores it.
     """
 
     text: SearchText | None = None
@@ -154,6 +156,7 @@ class FindItemsArgs(Arguments, frozen=True):
     with_options: Annotated[Flag, Omittable(versions.V12)] = False
     option_names: Annotated[FilterNames, Omittable(versions.V13)] = ()
     aliases: Annotated[Trusted[tuple[OptionAlias, ...]], Omittable(versions.V13)] = ()
+    with_variant_options: Annotated[Flag, Omittable(versions.V13)] = False
 
     def __post_init__(self) -> None:
         if not self.all and (self.hidden or self.max_stock is not None):

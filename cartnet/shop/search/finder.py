@@ -7,6 +7,8 @@ results.
 
 from __future__ import annotations
 
+from itertools import groupby
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import msgspec
@@ -46,6 +48,9 @@ _TESTED_MAX: Final = 2_000
 
 _FEW_REDUCED: Final = 20_000
 """The most reduced items that a search tests one by one against its option filters."""
+
+_LISTED_OPTIONS_VARIANTS: Final = 250
+"""The most variants of a product for which a search lists ``variant_options``."""
 
 
 class Hit(msgspec.Struct):
@@ -634,6 +639,8 @@ class _Finder:
                 }
                 if variants <= VARIANT_IDS_MAX:
                     small.append(product)
+        if self._args.with_variant_options:
+            self._list_options(groups, included)
         if self._args.options:
             self._describe_matches({n: hit for n, hit in groups.items() if hit.group})
             return
@@ -643,6 +650,17 @@ class _Finder:
             products=small,
         )
         _add_variant_ids(groups, rows)
+
+    def _list_options(self, groups: dict[int, Hit], included: str) -> None:
+        sizes = {n: hit.group.get("variants", 0) for n, hit in groups.items()}
+        rows = self._rows(
+            "SELECT product, option_labels FROM search_items WHERE product IN :products"
+            f" AND {included} AND options <> '' ORDER BY product, option_key, id",
+            products=[n for n in sizes if 0 < sizes[n] <= _LISTED_OPTIONS_VARIANTS],
+        )
+        for product, variants in groupby(rows, itemgetter(0)):
+            values = options.list_values(labels for _, labels in variants)
+            groups[product].group["variant_options"] = values
 
     def _describe_matches(self, groups: dict[int, Hit]) -> None:
         """Narrow the details of products with several variants to those that match."""

@@ -104,6 +104,15 @@ def encode_options(options: Mapping[str, str]) -> tuple[str, str]:
     return (f"\n{lines}", msgspec.json.encode(labels).decode()) if lines else ("", "")
 
 
+def list_values(labels: Iterable[str]) -> dict[str, tuple[str, ...]]:
+    """Return each option's distinct values, given columns ``option_labels``."""
+    values: dict[str, dict[str, None]] = defaultdict(dict)
+    for each in labels:
+        for name, value in _decode_labels(each).items():
+            values[name][value] = None
+    return {name: tuple(found) for name, found in values.items()}
+
+
 def choose_similar(options: str, variants: Mapping[str, str]) -> str:
     """Return the id of the variant that probably looks most like one with ``options``.
 

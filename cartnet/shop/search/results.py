@@ -20,12 +20,15 @@ class Product(Item, frozen=True, omit_defaults=True):
     :ivar price_max: The highest price among the variants.
     :ivar group_stock: The sum of the variants' stock.
     :ivar variant_ids: The variants' ids, sorted, unless there are more than 100.
+    :ivar variant_options: With ``with_variant_options``, the values of each option
+        among all its variants, in their order, unless there are more than 250 variants.
     """
 
     variants: int | None = None
     price_max: int | None = None
     group_stock: int | None = None
     variant_ids: tuple[str, ...] | None = None
+    variant_options: dict[str, tuple[str, ...]] | None = None
 
 
 class OptionValues(msgspec.Struct, frozen=True):

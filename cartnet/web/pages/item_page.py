@@ -73,7 +73,7 @@ async def item_page(visit: Visit, item_id: str) -> Page | str:
     if item.gallery and visit.base_url:
         preview["og:image"] = picture_url(item.gallery[0], visit.base_url)
     paragraphs = map(str.strip, _PARAGRAPH_BREAK.split(item.description or ""))
-    related = await related_products(visit.catalogue, item)
+    related = await related_products(visit.catalogue, item, visit.shop)
     markdown = item.description_markdown
     return Page(
         "item.html",

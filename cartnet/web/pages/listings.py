@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Final, cast
+from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from msgspec.structs import replace
 
@@ -60,6 +60,14 @@ class _Found(DisplayItems, frozen=True):
     featured: bool = False
     option_values: tuple[OptionValues, ...] = ()
     option_values_capped: bool = False
+
+
+class _Chip(NamedTuple):
+    """A filter that is on, with its checkbox's value and the list's URL without it."""
+
+    label: str
+    value: str
+    url: str
 
 
 def breadcrumbs(levels: Sequence[str]) -> list[Link]:
@@ -221,7 +229,11 @@ def _in_menu_order(visit: Visit, categories: Sequence[Category]) -> list[Categor
 
 async def _home_offers(visit: Visit) -> list[DisplayItem]:
     search = FIND_ITEMS(
-        reduced=True, in_stock=True, sort="featured", limit=HOME_OFFERS_MAX
+        reduced=True,
+        in_stock=True,
+        sort="featured",
+        with_variant_options=bool(visit.shop.swatches),
+        limit=HOME_OFFERS_MAX,
     )
     found = await visit.catalogue.read_optional(search.decoded_as(DisplayItems))
     # The search index may not know yet that a sale has ended.
@@ -290,6 +302,7 @@ async def _find(
         options=options,
         with_options=bool(visit.shop.filter_options),
         option_names=visit.shop.filter_options,
+        with_variant_options=bool(visit.shop.swatches),
         after=visit.query.get("after") or None,
         limit=PRODUCTS_PER_PAGE,
     )
@@ -335,12 +348,27 @@ def _listing_values(
         "filters": filters,
         "selection": selection,
         "option_filters": selection.checkboxes(found.option_values),
+        "chips": _chips(path, query, selection),
         "swatches": Swatches(visit.shop),
         "clear_url": with_query(path, q=text, **filters),
         "found": found,
         "first_url": visit.query.get("after") and with_query(path, **query),
         "next_url": found.next and with_query(path, **query, after=found.next),
     }
+
+
+def _chips(
+    path: str, query: Mapping[str, str], selection: OptionSelection
+) -> list[_Chip]:
+    chips = []
+    for ticked in () if selection.error else selection.ticked:
+        others = OPTIONS_SEPARATOR.join(t for t in selection.ticked if t != ticked)
+        url = with_query(path, **{**query, "options": others})
+        chips.append(_Chip(ticked.partition(":")[2], ticked, url))
+    if "in_stock" in query:
+        url = with_query(path, **{**query, "in_stock": ""})
+        chips.append(_Chip(_("Available"), "1", url))
+    return chips
 
 
 def _list_url(visit: Visit, levels: Sequence[str]) -> str:
@@ -357,7 +385,8 @@ async def _category_links(
     """Return links to a category's subcategories, or else to its siblings.
 
     The home page links to the top level, whichever category it shows. The second result
-    is the linked categories themselves.
+    is the linked categories themselves. Top-level categories get no link if the menu
+    has one.
     """
 
     async def children(parent: Sequence[str]) -> Sequence[Category]:
@@ -384,6 +413,13 @@ async def _category_links(
     shown = [each.name for each in listed[:CATEGORY_LINKS_MAX]]
     if len(parent) < len(levels) and levels[len(parent)] not in shown:
         shown.insert(0, levels[len(parent)])
+    if not parent:
+        in_menu = {each.path for each in visit.shop.menu}
+        others = [name for name in shown if category_url([name]) not in in_menu]
+        is_in_menu = bool(levels) and not is_home and levels[0] not in others
+        shown = [] if is_in_menu else others
+        if not shown and (is_in_menu or len(listed) <= CATEGORY_LINKS_MAX):
+            return [], listed
     links = [link(_("All"), *parent), *(link(name, *parent, name) for name in shown)]
     if len(listed) > CATEGORY_LINKS_MAX:
         index = with_query("/categories", parent=CATEGORY_SEPARATOR.join(parent))

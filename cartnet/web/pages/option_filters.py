@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from functools import lru_cache
+from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple
 
 from cartnet.base.folded_text import fold_option
@@ -18,6 +19,7 @@ if TYPE_CHECKING:
 
     from cartnet.shop.search.results import OptionValues
     from cartnet.shop.settings.model import OptionAlias, Settings, Swatch
+    from cartnet.web.pages.catalogue import DisplayItem
 
 
 class Swatches:
@@ -31,6 +33,18 @@ class Swatches:
 
     def colour_of(self, value: str) -> str | None:
         return self._colours.get(fold_option(value)) if self._colours else None
+
+    def colours_of(self, product: DisplayItem) -> dict[str, str]:
+        """Return a product's values that have a colour, with one for each colour."""
+        if not self._colours:
+            return {}
+        options = product.variant_options or {}
+        values = chain(*options.values()) if options else product.options.values()
+        first: dict[str, str] = {}
+        for value in values:
+            if colour := self.colour_of(value):
+                first.setdefault(colour, value)
+        return {value: colour for colour, value in first.items()}
 
 
 @lru_cache(maxsize=4)

@@ -10,6 +10,7 @@ from cartnet.shop.search.calls import FIND_ITEMS
 from cartnet.web.pages.catalogue import DisplayItems
 
 if TYPE_CHECKING:
+    from cartnet.shop.settings.model import Settings
     from cartnet.web.pages.catalogue import CatalogueReader, DisplayItem
 
 RELATED_PRODUCTS_MAX: Final = 4
@@ -19,7 +20,7 @@ _CANDIDATES_MAX: Final = 12
 
 
 async def related_products(
-    catalogue: CatalogueReader, item: DisplayItem
+    catalogue: CatalogueReader, item: DisplayItem, shop: Settings
 ) -> list[DisplayItem]:
     """Return other products in stock from an item's category, or none in an outage.
 
@@ -29,7 +30,12 @@ async def related_products(
     category = category_path(item.category or "")
     if not category:
         return []
-    search = FIND_ITEMS(category=category, in_stock=True, limit=_CANDIDATES_MAX)
+    search = FIND_ITEMS(
+        category=category,
+        in_stock=True,
+        with_variant_options=bool(shop.swatches),
+        limit=_CANDIDATES_MAX,
+    )
     found = await catalogue.read_extra(search.decoded_as(DisplayItems))
     if found is None:
         return []

@@ -21,6 +21,7 @@ from cartnet.shop.addresses.countries import address_form, country_codes
 from cartnet.shop.catalogue.view import LOW_STOCK_MAX
 from cartnet.shop.pages.routes import render_markdown
 from cartnet.web.pages.catalogue import DisplayItem
+from cartnet.web.pages.option_filters import Swatches
 from cartnet.web.pages.placeholders import placeholder
 from cartnet.web.pages.script_constants import CONSTANTS
 from cartnet.web.pages.static_files import STATIC
@@ -135,6 +136,7 @@ class Templates:
         """Render a page in the current language, on a date such as ``2026-12-31``."""
         language = i18n.current_language()
         currency = Currency(shop.currency, shop.decimals)
+        swatches = Swatches(shop)
 
         def shown_stock(stock: int) -> int:
             """Return ``stock``, or ``STOCK_MAX`` (untracked) if pages do not show it.
@@ -147,7 +149,14 @@ class Templates:
         def card(item: DisplayItem, lazy: bool, level: int = 2) -> str:
             stock = shown_stock(item.group_stock or item.stock)
             day = today if item.preorder_date else ""
-            shown = replace(item, stock=stock, group_stock=None, shown_on=day)
+            shown = replace(
+                item,
+                stock=stock,
+                group_stock=None,
+                shown_on=day,
+                colours=swatches.colours_of(item),
+                variant_options=None,
+            )
             encoded = msgspec.json.encode(shown)
             return self._card(encoded, currency, language, lazy, level)
 

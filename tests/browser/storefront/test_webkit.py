@@ -1,9 +1,10 @@
-"""A purchase in WebKitGTK, in a network namespace that has only loopback."""
+"""Shopping in WebKitGTK, in a network namespace that has only loopback."""
 
 from __future__ import annotations
 
 import io
 import shutil
+from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
 
@@ -12,6 +13,7 @@ from PIL import Image
 
 from tests.browser.browsers import UNREPLICATED, ShopHelper
 from tests.browser.shops import BERLIN, EMAIL, GERMANY, change_settings
+from tests.browser.storefront.clothes import set_up_clothes
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.machines import isolated
@@ -44,13 +46,18 @@ def add_lamp(shop: ShopHelper) -> None:
     shop.put_item("LAMP", "Desk lamp", 6850, 50, picture=name)
 
 
-def buy(shop: ShopHelper, browser) -> None:
-    def find(selector: str):
-        def visible():
-            found = browser.find_elements("css selector", selector)
-            return next((each for each in found if each.is_displayed()), None)
+def find_visible(browser, selector: str):
+    def visible():
+        found = browser.find_elements("css selector", selector)
+        return next((each for each in found if each.is_displayed()), None)
 
-        return eventually(visible, f"{selector} is visible")
+    return eventually(visible, f"{selector} is visible")
+
+
+def buy(shop: ShopHelper, browser) -> None:
+    change_settings(shop, GERMANY)
+    add_lamp(shop)
+    find = partial(find_visible, browser)
 
     def check_picture(parent: str) -> None:
         """Check that the lamp's tall picture has the size of its square frame."""
@@ -89,7 +96,29 @@ def buy(shop: ShopHelper, browser) -> None:
     assert browser.execute_script("return errors") == []
 
 
-def test_guest_buys(tmp_path: Path) -> None:
+def filter_on_a_phone(shop: ShopHelper, browser) -> None:
+    set_up_clothes(shop)
+    find = partial(find_visible, browser)
+
+    def wait_for(script: str) -> None:
+        eventually(lambda: browser.execute_script(f"return {script}"), script)
+
+    browser.set_window_size(390, 844)
+    browser.get(f"http://127.0.0.1:{shop.cluster.console_port}/categories/Women")
+    browser.execute_script(RECORD_ERRORS)
+    wait_for("document.querySelector('#connection')?.dataset.state === 'live'")
+    find("#open-filters").click()
+    find("dialog label:has([value='Size:M'])").click()
+    wait_for("document.querySelector('#items .item').textContent.includes('59.00')")
+    find(".drawer-foot .primary").click()
+    wait_for("document.activeElement.id === 'open-filters'")
+    find(".filter-chip").click()
+    wait_for("document.querySelector('#items .item').textContent.includes('49.00')")
+    assert browser.execute_script("return errors") == []
+
+
+@pytest.mark.parametrize("story", [buy, filter_on_a_phone])
+def test_guest_shops(tmp_path: Path, story) -> None:
     from tests.browser.webkit import open_webkit
 
     def run() -> None:
@@ -99,10 +128,7 @@ def test_guest_buys(tmp_path: Path) -> None:
             cluster.start_all()
             cluster.wait_until_upgraded()
             with cluster.operator() as operator, open_webkit(tmp_path) as browser:
-                shop = ShopHelper(cluster, operator)
-                change_settings(shop, GERMANY)
-                add_lamp(shop)
-                buy(shop, browser)
+                story(ShopHelper(cluster, operator), browser)
 
     with isolated() as machine:
         machine.call(run)

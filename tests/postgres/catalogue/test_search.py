@@ -155,6 +155,14 @@ class DatabaseIndexTests(ModelCase):
             page["option_values"], [{"name": "Colour", "values": ["Grey"]}]
         )
 
+    async def test_a_product_lists_its_variants_options(self) -> None:
+        searcher = await self.start()
+        for size in "MS":
+            await searcher.put(size, "Cap", group="Cap", options={"Size": size})
+        await searcher.settle()
+        page = await searcher.ask("find_items", with_variant_options=True)
+        self.assertEqual(page["items"][0]["variant_options"], {"Size": ["S", "M"]})
+
     async def test_options_that_an_older_process_left_out_are_restored(self) -> None:
         self.patch(indexer, "_REPAIR_PAUSE_SECONDS_PER_ITEM", 1_000)
         searcher = await self.start()

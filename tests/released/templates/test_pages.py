@@ -53,9 +53,13 @@ SETTINGS = {
     "withdrawal": True,
     "closed": True,
     "announcement": "Back on Monday",
+    "typeface": "serif",
     "tax": "19",
     "filter_options": ("Size", "Colour"),
-    "swatches": (Swatch("Red", "#cc0000"),),
+    "swatches": (
+        Swatch("Red", "#cc0000"),
+        *(Swatch(f"Grey {n}", f"#{n}0{n}0{n}0") for n in range(6)),
+    ),
 }
 """Settings that turn on every part of the pages."""
 
@@ -88,6 +92,7 @@ ITEMS: dict[str, dict[str, Any]] = {
     "M-Red": shirt("M", "Red", price=1_500),
     "M-Blue": shirt("M", "Blue", price=1_500),
     "L-Red": shirt("L", "Red", stock=0),
+    **{f"sock-{n}": shirt("M", f"Grey {n}", group="Sock") for n in range(6)},
 }
 
 PAGES = (

@@ -88,6 +88,20 @@ def test_a_variant_borrows_the_picture_of_its_own_colour(market):
     assert (card["picture"], card["variant_ids"]) == ("red.png", ["Shirt-Red-M"])
 
 
+def test_a_product_lists_its_options_up_to_a_limit(market, monkeypatch):
+    monkeypatch.setattr(finder, "_LISTED_OPTIONS_VARIANTS", 3)
+    for item in ("Shirt-Red-M", "Shirt-Red-S", "Shirt-Blue-S"):
+        put(market, item)
+    for size in "1234":
+        put(market, f"Sock-Red-{size}")
+
+    shirt, sock = find(market, "Colour:Red", with_variant_options=True)["items"]
+
+    assert shirt["variant_options"] == {"Colour": ["Blue", "Red"], "Size": ["S", "M"]}
+    assert "variant_options" not in sock
+    assert "variant_options" not in find(market)["items"][0]
+
+
 def test_unusual_filters(market):
     expanding = "\N{SQUARE KIROMEETORU}" * 40
     put(market, f"Shirt-{expanding}-M")

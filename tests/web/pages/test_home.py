@@ -132,6 +132,19 @@ class SectionTests(HomeTestCase):
 
 
 class MenuTests(HomeTestCase):
+    def test_lists_do_not_repeat_the_categories_of_the_menu(self) -> None:
+        self.put("wine", category="Drink > Wine")
+        self.put("tea", category="Drink > Tea")
+        before = self.page("/products").texts(CHIPS)
+
+        self.change(menu=[{"label": "Drinks", "path": "/categories/Drink"}])
+
+        before.remove("Drink")
+        self.assertEqual(self.page("/products").texts(CHIPS), before)
+        self.assertEqual(
+            self.page("/categories/Drink").texts(CHIPS)[1:], ["Tea", "Wine"]
+        )
+
     def test_every_page_has_the_menu_as_text(self) -> None:
         paths = ['/search?q="><b>', "/offers"]
         self.change(menu=[{"label": MARKUP, "path": path} for path in paths])

@@ -42,12 +42,11 @@ class LanguageTests(PagesTestCase):
     def test_accessible_names_contain_the_visible_labels(self) -> None:
         """People who use voice control say what they see (WCAG 2.5.3)."""
         self.put("lamp")
-        for size in "SL":
-            self.put_variant(size, "Red")
+        self.put("cup", text_field={"label": "Name", "max_length": 9})
         for language in ("en", "de", "fr", "es"):
             self.choose(language)
-            page = self.page("/")
-            for path in ("li/form/button", "li/div/a"):
+            page = self.page("/?in_stock=1")
+            for path in ("li/form/button", "li/div/a", "a[@class='filter-chip']"):
                 [label], [name] = page.texts(path), page.values(path, "aria-label")
                 self.assertIn(label.lower(), name.lower())
 

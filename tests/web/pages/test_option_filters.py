@@ -16,6 +16,8 @@ from tests.web.pages.shop_fixture import PagesTestCase
 
 BOXES = "input[@name='options']"
 TICKED = f"{BOXES}[@checked]"
+CHIPS = "a[@class='filter-chip']"
+DOTS = "p[@class='item-colours']"
 
 
 class OptionFilterTests(PagesTestCase):
@@ -30,6 +32,10 @@ class OptionFilterTests(PagesTestCase):
     def set(self, **settings: Any) -> None:
         cache = self.console.settings
         cache.current = replace(cache.current, **settings)
+
+    def colours_to_choose(self, url: str) -> list[str]:
+        choice = "fieldset/label" if url == "/" else "a[@class='option']"
+        return self.page(url).values(f"{choice}/svg[@class='swatch']/circle", "fill")
 
     def test_one_variant_in_stock_must_have_all_ticked_values(self):
         for url in ("/?", "/categories/Tops?", "/search?q=shirt&"):
@@ -57,15 +63,44 @@ class OptionFilterTests(PagesTestCase):
             names = item.texts("a[@class='option'][@aria-current]/span[@dir]")
             self.assertCountEqual(names, chosen)
 
-    def test_a_card_counts_the_matching_variants(self):
-        for url, text, label in (
-            ("/", "4 options", "Choose Shirt: 4 options"),
-            ("/?options=Size:M", "2 options", "Choose Shirt: 2 options"),
-            ("/?options=Size:S", "View", "View: Shirt"),
+    def test_a_chip_removes_only_its_own_filter(self):
+        self.patch(listings, "PRODUCTS_PER_PAGE", 1)
+        self.put("Apron", options={"Size": "M", "Colour": "Red"})
+        first = self.page("/?options=Size:M&options=Colour:Red&in_stock=1&sort=price")
+        page = self.page(first.link("Show more"))
+        self.assertEqual(page.texts(CHIPS), ["Red", "M", "Available"])
+        self.assertEqual(
+            [parse_query(url[2:].encode()) for url in page.values(CHIPS, "href")],
+            [
+                parse_query(b"sort=price&" + rest)
+                for rest in (
+                    b"options=Size:M&in_stock=1",
+                    b"options=Colour:Red&in_stock=1",
+                    b"options=Size:M&options=Colour:Red",
+                )
+            ],
+        )
+
+    def test_a_card_shows_the_colours_of_all_its_visible_variants(self):
+        self.put_variant("L", "Pink", hidden=True)
+        self.put("Apron", options={"Colour": "Red"}, category="Tops")
+        self.assertEqual(self.page("/").values(DOTS, "aria-label"), [])
+        colours = {"Blue": "#0000cc", "Red": "#cc0000", "Pink": "#ffccdd"}
+        self.set(swatches=tuple(Swatch(*each) for each in colours.items()))
+        for url, labels in (
+            ("/", ["Red", "Blue, Red"]),
+            ("/?options=Colour:Green", ["Blue, Red"]),
+            ("/items/Apron", ["Blue, Red"]),
         ):
-            page, button = self.page(url), "div[@class='item-buy']/a"
-            self.assertEqual(page.texts(button), [text])
-            self.assertEqual(page.values(button, "aria-label"), [label])
+            self.assertEqual(self.page(url).values(DOTS, "aria-label"), labels)
+
+    def test_a_card_has_at_most_five_dots(self):
+        for n in range(7):
+            self.put_variant("L", f"c{n}")
+        self.set(swatches=tuple(Swatch(f"c{n}", f"#00000{n}") for n in range(7)))
+        page = self.page("/")
+        self.assertEqual(len(page.values(f"{DOTS}/svg/circle", "fill")), 5)
+        self.assertEqual(page.texts(DOTS), ["+2"])
 
     def test_the_next_page_keeps_the_selection(self):
         self.put("Apron", options={"Size": "L"})
@@ -140,8 +175,7 @@ class OptionFilterTests(PagesTestCase):
         self.merge_colours()
         self.set(swatches=(Swatch("Crimson", "#cc0000"),))
         for url in ("/", "/items/S-Blue", "/items/Teal"):
-            colours = self.page(url).values("svg[@class='swatch']/circle", "fill")
-            self.assertEqual(colours, ["#cc0000"])
+            self.assertEqual(self.colours_to_choose(url), ["#cc0000"])
 
     def test_a_chosen_filter_is_shown_among_many_commoner_options(self):
         for n in range(2 * OPTION_NAMES_MAX):
@@ -164,5 +198,4 @@ class OptionFilterTests(PagesTestCase):
     def test_swatches_ignore_case(self):
         self.set(swatches=(Swatch("RED", "#cc0000"),))
         for url in ("/", "/items/S-Blue"):
-            colours = self.page(url).values("svg[@class='swatch']/circle", "fill")
-            self.assertEqual(colours, ["#cc0000"])
+            self.assertEqual(self.colours_to_choose(url), ["#cc0000"])

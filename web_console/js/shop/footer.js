@@ -23,6 +23,7 @@ export function footer({ socket, settings }, container) {
   const withdraw = container.querySelector(".footer-withdraw");
   setChildren(
     container.querySelector(".footer-tools"),
+    h("a", { class: "orders-link", href: "/#/orders" }, gettext("Your orders")),
     connectionBadge(socket, { labels: STATE_LABELS, isOptional: true }),
     themeSwitch(),
   );

@@ -21,12 +21,17 @@ export function thumbnail(inventory, id) {
   return { element, update };
 }
 
+/** Return the address of a linked picture, or of an uploaded one at this width. */
+export function pictureUrl(picture, width) {
+  const isUploaded = !picture.includes("://");
+  return isUploaded ? `/pictures/${encodeURIComponent(picture)}?width=${width}` : picture;
+}
+
 /** Create the image of a picture. If it fails to load, the placeholder for `seed` replaces it. */
 export function image(picture, seed, width = THUMBNAIL_WIDTHS.small) {
-  const isUploaded = !picture.includes("://");
   return h("img", {
     class: "picture",
-    src: isUploaded ? `/pictures/${encodeURIComponent(picture)}?width=${width}` : picture,
+    src: pictureUrl(picture, width),
     alt: "",
     loading: "lazy",
     decoding: "async",

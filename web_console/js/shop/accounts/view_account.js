@@ -23,7 +23,12 @@ export function accountView(shop) {
   const element = h(
     "div",
     { class: "narrow-view" },
-    h("div", { class: "page-head" }, heading(gettext("Account"))),
+    h(
+      "div",
+      { class: "page-head" },
+      heading(gettext("Account")),
+      h("a", { class: "orders-link", href: "/#/orders" }, gettext("Your orders")),
+    ),
     body,
   );
   let drawnSignature;

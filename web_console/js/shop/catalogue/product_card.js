@@ -2,13 +2,13 @@
 
 import { THUMBNAIL_WIDTHS } from "../../../generated/constants.js";
 import { announce } from "../../lib/announce.js";
-import { setAttribute, setText } from "../../lib/dom.js";
+import { h, setAttribute, setText } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
 import { interpolate, ngettext } from "../../lib/i18n.js";
 import { cartForm } from "../cart/cart_form.js";
 import { findOffer, showLiveValues } from "../items/live_values.js";
 import { showPreorderDate } from "../items/preorders.js";
-import { image } from "../picture.js";
+import { image, pictureUrl } from "../picture.js";
 import { itemUrl } from "../router.js";
 import { itemIds } from "../server_page.js";
 
@@ -22,7 +22,17 @@ export function productCard(shop, element) {
   const form = element.querySelector("form");
   const buying = form && cartForm(shop, form, id, () => link.textContent);
   showPreorderDate(element, element.dataset.preorder);
+  const frame = element.querySelector(".item-picture");
   let shownId = id;
+
+  // Only a mouse can reveal the second photo, so no other device loads it.
+  element.addEventListener("pointerenter", ({ pointerType }) => {
+    const second = frame?.dataset.second;
+    if (pointerType !== "mouse" || !second || frame.querySelector(".second-picture")) return;
+    const src = pictureUrl(second, THUMBNAIL_WIDTHS.medium);
+    const onload = ({ target }) => setAttribute(target, "data-loaded", true);
+    frame.append(h("img", { class: "second-picture", src, alt: "", onload }));
+  });
 
   /** Give the card the title, links and picture of a variant. */
   function showVariant(item) {
@@ -32,13 +42,16 @@ export function productCard(shop, element) {
     for (const each of element.querySelectorAll(".item-name a, .item-buy a"))
       each.href = itemUrl(item.id) + each.search;
     const picture = element.querySelector(".item-picture :is(.picture, .tile)");
-    if (item.picture) picture?.replaceWith(image(item.picture, group, THUMBNAIL_WIDTHS.medium));
+    if (!item.picture || !picture) return;
+    picture.replaceWith(image(item.picture, group, THUMBNAIL_WIDTHS.medium));
+    setAttribute(frame, "data-second", item.pictures?.[1]);
+    frame.querySelector(".second-picture")?.remove();
   }
 
   return {
     element,
     ids,
-    focus: () => element.querySelector(".item-buy .button").focus(),
+    focus: () => (element.querySelector(".item-buy .button") ?? link).focus(),
     /** @param lines the cart's display lines */
     update(lines) {
       const cartQuantity = lines

@@ -15,6 +15,7 @@ import { showLiveValues } from "../items/live_values.js";
 import { showPreorderDate } from "../items/preorders.js";
 import { isPlainClick, replaceUrl } from "../router.js";
 import { fetchPage, itemIds, RETRY_MS, replaceContent } from "../server_page.js";
+import { buyBar } from "./buy_bar.js";
 import { productCard } from "./product_card.js";
 
 // Everyone who has the page open sees a change at the same moment, so spread out their requests.
@@ -25,6 +26,7 @@ export function itemView(shop, page) {
   const { cart, inventory, settings } = shop;
   const element = page.content;
   const $ = (selector) => element.querySelector(selector);
+  const bar = buyBar(element);
   let buying = null;
   let earlyBox = null;
   let cards = [];
@@ -90,6 +92,7 @@ export function itemView(shop, page) {
         { count: formatInteger(cartQuantity) },
       ),
     );
+    bar.update();
 
     const now = signature();
     if (now === null) return;
@@ -243,6 +246,7 @@ export function itemView(shop, page) {
       element.ariaBusy = null;
       clearTimeout(refreshTimer);
       refreshTimer = null;
+      bar.remove();
       for (const unsubscribe of subscriptions.splice(0)) unsubscribe();
     },
   };

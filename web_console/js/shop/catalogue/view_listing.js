@@ -8,6 +8,7 @@ import { toast } from "../../lib/toast.js";
 import { unavailableState } from "../components.js";
 import { isPlainClick, pushUrl, replaceUrl, searchedText, withQuery } from "../router.js";
 import { fetchPage, RETRY_MS, replaceContent } from "../server_page.js";
+import { listControls } from "./list_controls.js";
 import { productCard } from "./product_card.js";
 
 const FORM_EVENTS = ["input", "submit"];
@@ -20,6 +21,7 @@ export function listingView(shop, page) {
   const element = page.content;
   const $ = (selector) => element.querySelector(selector);
   const search = document.getElementById("search"); // In the header.
+  const controls = listControls(element);
   let cards = [];
   let request = 0; // Numbers the requests for a page, so that only the newest takes effect.
   let subscriptions = [];
@@ -105,8 +107,9 @@ export function listingView(shop, page) {
     const filter = document.activeElement.closest("#filters [name]");
     const kept = filter ? [`#filters [name=${filter.name}]`] : [];
     // Filters do not change which values are offered, so the checkboxes can stay as they are.
-    if (isSameList) kept.push("#filter-groups");
+    if (isSameList) kept.unshift("#list-controls", "#filter-groups");
     replaceContent(element, next.content, kept);
+    controls.update();
     view.page = { ...next, content: element };
     shop.showTitle();
     adoptCards();
@@ -174,6 +177,7 @@ export function listingView(shop, page) {
     leave() {
       request += 1;
       element.ariaBusy = null;
+      controls.close();
       for (const type of FORM_EVENTS) search.form.removeEventListener(type, onSearch);
       for (const unsubscribe of subscriptions.splice(0)) unsubscribe();
       removeEventListener("scroll", onScroll);

@@ -1,0 +1,150 @@
+"""A clothes shop on a phone: photos first, the drawer of filters, and the buy bar."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Browser, Page, expect
+
+import cartnet
+from tests.browser.accessibility import expect_to_fit
+from tests.browser.browsers import (
+    UNREPLICATED,
+    Browsers,
+    ShopHelper,
+    open_browsers,
+    violations,
+)
+from tests.browser.keyboard import keyboard_problems, press
+from tests.browser.layout_shifts import PAINT, SUM_SHIFTS
+from tests.browser.storefront.clothes import set_up_clothes
+from tests.released import BEFORE_V13, source
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.surroundings import ShopFolders
+
+WIDTH, HEIGHT = 390, 844
+FILTERED = "/categories/Women?options=Size:M&options=Colour:Sand"
+
+
+def fill(cluster: ProcessCluster) -> str:
+    cluster.start_all()
+    cluster.wait_until_upgraded()
+    with cluster.operator() as operator:
+        return set_up_clothes(ShopHelper(cluster, operator))
+
+
+@pytest.fixture(scope="module")
+def clothes(shop_folders: ShopFolders) -> Iterator[tuple[ProcessCluster, str]]:
+    folder = shop_folders.mktemp("clothes") / "cluster"
+    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
+        yield cluster, fill(cluster)
+
+
+@pytest.fixture
+def browsers(chromium: Browser, clothes) -> Iterator[Browsers]:
+    with open_browsers(chromium, clothes[0]) as browsers:
+        yield browsers
+
+
+def visit(browsers: Browsers, url: str, width: int = WIDTH) -> Page:
+    page = browsers.page(width=width, height=HEIGHT)
+    page.add_init_script(SUM_SHIFTS)
+    page.goto(url)
+    expect(page.locator("#connection")).to_have_attribute("data-state", "live")
+    return page
+
+
+@pytest.mark.parametrize("url", ["/categories/Women", FILTERED])
+def test_photos_begin_in_the_top_third(browsers: Browsers, url: str):
+    page = visit(browsers, url)
+    assert page.locator(".item-picture").first.bounding_box()["y"] <= HEIGHT / 3
+
+
+@pytest.mark.parametrize("width", [WIDTH, 1280])
+def test_nothing_shifts_while_a_page_loads(browsers: Browsers, width: int):
+    for url in ("/", FILTERED, "/items/Coat-M-Navy"):
+        page = visit(browsers, url, width)
+        page.evaluate(PAINT)
+        assert page.evaluate("shift") == 0, url
+
+
+def test_drawer_works_by_keyboard_on_the_smallest_phone(browsers: Browsers):
+    page = visit(browsers, "/categories/Women", 320)
+    opener, drawer = page.locator("#open-filters"), page.get_by_role("dialog")
+    press(opener, "Enter")
+    box = drawer.get_by_role("checkbox", name="M", exact=True)
+    press(box, "Space")
+    expect(page.locator("#items .item").first).to_contain_text("59.00")
+    expect(box).to_be_focused()
+    expect(drawer.get_by_role("button", name="Show 4 products")).to_be_visible()
+    expect_to_fit(page)
+    assert violations(page) == []
+    assert keyboard_problems(page) == []
+
+    page.keyboard.press("Escape")
+    expect(opener).to_be_focused()
+    press(page.get_by_role("link", name="Remove the filter M"), "Enter")
+    expect(page.locator("#items .item").first).to_contain_text("49.00")
+    expect(opener).to_be_focused()
+    page.go_back()
+    expect(page.locator(".filter-chip")).to_have_text(["M"])
+
+
+def test_only_a_mouse_loads_the_second_photo(browsers: Browsers, clothes):
+    page = visit(browsers, "/")
+    card = page.locator("#items .item").first
+    card.dispatch_event("pointerenter", {"pointerType": "touch"})
+    loaded = "performance.getEntriesByType('resource').map((each) => each.name).join()"
+    assert clothes[1] not in page.evaluate(loaded)
+    expect(card.locator("img")).to_have_count(1)
+
+    card.hover()
+
+    expect(card.locator(f"img[src*='{clothes[1]}']")).to_have_css("opacity", "1")
+
+
+def test_buying_stays_within_reach(browsers: Browsers):
+    page = visit(browsers, "/items/Coat-M-Navy")
+    page.locator("#related").scroll_into_view_if_needed()
+    bar = page.locator(".buy-bar")
+    expect(bar).to_contain_text("59.00")
+    assert violations(page) == []
+
+    bar.locator("button").click()
+
+    expect(page.locator("#cart-link .count")).to_have_text("1")
+    expect(page.locator("#cart-link")).to_be_in_viewport()
+    page.locator("#cart-link").click()
+    expect(bar).to_have_count(0)
+
+
+@pytest.mark.parametrize("edited", ["*.html", "base.html", "components.html"])
+def test_filter_and_buy_with_older_templates(chromium, tmp_path: Path, edited: str):
+    installed = tmp_path / "installed"
+    for folder in ("cartnet", "twisted", "web_console"):
+        shutil.copytree(Path(cartnet.__file__).parents[1] / folder, installed / folder)
+    for template in (source(BEFORE_V13) / "web_console/templates").glob(edited):
+        shutil.copy(template, installed / "web_console/templates")
+    with temporary_cluster(tmp_path / "shop", UNREPLICATED, console=True) as cluster:
+        cluster.environment = {"PYTHONPATH": str(installed)}
+        fill(cluster)
+        with open_browsers(chromium, cluster) as browsers:
+            page = visit(browsers, "/categories/Women")
+            assert page.locator("#brand svg, .item.card").count(), "nothing is older"
+            has_drawer = edited != "*.html"
+            page.locator(
+                "#open-filters" if has_drawer else "#filter-groups summary"
+            ).first.click()
+            page.get_by_role("checkbox", name="M", exact=True).check()
+            card = page.locator("#items .item").first
+            expect(card).to_contain_text("59.00")
+            expect_to_fit(page)
+            page.keyboard.press("Escape")
+            card.locator(".item-name a").click()
+            page.locator(".option", has_text="Sand").click()
+            page.locator("#buy [type=submit]").click()
+            page.locator("#cart-link .count").click()
+            expect(page.locator("[data-route=cart] #cart")).to_contain_text("Sand")
