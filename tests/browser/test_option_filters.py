@@ -68,14 +68,15 @@ def test_ticking_keeps_the_focus_and_back_keeps_the_selection(browsers: Browsers
     page = browsers.page()
     page.goto("/")
     expect(page.locator("#connection")).to_have_text("Aktuell")
-    for name in ("Größe", "Farbe"):
-        press(page.locator("summary", has_text=name), "Enter")
+    press(page.locator("summary", has_text="Größe"), "Enter")
     box, cards = page.get_by_role("checkbox", name="XL"), page.locator("#items .item")
     press(box, "Space")
     expect(cards).to_have_count(1)
     expect(cards).to_contain_text("25,00")
     expect(box).to_be_focused()
+    press(page.locator("summary", has_text="Farbe"), "Enter")
     expect(page.get_by_role("checkbox", name="Weiß")).to_be_visible()
+    expect(box).to_be_hidden()
     check_accessibility(page)
 
     cards.click(position={"x": 24, "y": 24})  # The link covers the whole card.
@@ -83,7 +84,7 @@ def test_ticking_keeps_the_focus_and_back_keeps_the_selection(browsers: Browsers
     expect(page.locator(".option .swatch")).to_have_count(len(COLOURS))
     assert violations(page) == []
     page.go_back()
-    expect(box).to_be_checked()
+    expect(page.locator("[value='Größe:XL']")).to_be_checked()
 
     page.locator("#search").fill("Hemd")
     expect(cards).to_contain_text("20,00")

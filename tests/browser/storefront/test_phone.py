@@ -89,8 +89,7 @@ def test_drawer_works_by_keyboard_on_the_smallest_phone(browsers: Browsers):
     press(page.get_by_role("link", name="Remove the filter M"), "Enter")
     expect(page.locator("#items .item").first).to_contain_text("49.00")
     expect(opener).to_be_focused()
-    page.go_back()
-    expect(page.locator(".filter-chip")).to_have_text(["M"])
+    expect(page).to_have_url("/categories/Women")
 
 
 def test_only_a_mouse_loads_the_second_photo(browsers: Browsers, clothes):

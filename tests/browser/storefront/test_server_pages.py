@@ -59,7 +59,7 @@ def test_browsing_without_scripts(browsers: Browsers, shop: ShopHelper) -> None:
     page.get_by_role("button", name="Apply").click()
     expect(page.locator(".item-name")).to_have_text(["Linen shirt", "Linen cloth"])
     expect(page.get_by_role("button", name="Add")).to_have_count(0)
-    page.get_by_role("link", name="Choose Linen shirt").click()
+    page.get_by_role("link", name="Linen shirt", exact=True).click()
     page.get_by_role("group", name="Colour").get_by_role("link", name="Red").click()
     page.get_by_role("group", name="Size").get_by_role("link", name="M").click()
     expect(page).to_have_url(f"{browsers.url}/items/M-Red")

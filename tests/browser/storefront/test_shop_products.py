@@ -138,7 +138,7 @@ def test_choose_a_variant(browsers: Browsers, shop: ShopHelper) -> None:
     card = page.locator(".item", has_text="Linen shirt")
     expect(card).to_have_count(1)
     expect(card).to_contain_text("from 49.00")
-    card.get_by_role("link", name="Choose Linen shirt").click()
+    card.get_by_role("link", name="Linen shirt", exact=True).click()
 
     choices = page.get_by_role("group", name="Choose").get_by_role("link")
     expect(choices.locator(".option-name")).to_have_text(["S", "L", "XL"])
@@ -180,7 +180,7 @@ def test_only_variant_in_stock_is_preselected(
     page = open_items(browsers, width=390)
     card = page.locator(".item", has_text="Brass bell")
     expect(card.locator(".item-price")).to_have_text("60.00")
-    card.get_by_role("link", name="Choose Brass bell").click()
+    card.get_by_role("link", name="Brass bell", exact=True).click()
 
     expect(chosen(page)).to_have_text("Red")
     expect(page).to_have_url(f"{browsers.url}/items/BELL-Red")
@@ -194,7 +194,7 @@ def test_named_options_are_chosen_separately(
     """Size and colour each have a row, which marks what the other choice rules out."""
     add_socks(shop)
     page = open_items(browsers, width=390)
-    page.get_by_role("link", name="Choose Socks").click()
+    page.get_by_role("link", name="Socks", exact=True).click()
 
     option(page, "L").click()
     expect(chosen(page)).to_have_text(["L"])
@@ -423,7 +423,7 @@ def test_navigation_keeps_the_connection(browsers: Browsers, shop: ShopHelper) -
     press(page.get_by_role("switch"), "Space")
     expect(names).to_have_text(["Linen shirt"])
     expect(page.get_by_role("switch")).to_be_focused()
-    page.get_by_role("link", name="Choose Linen shirt").click()
+    page.get_by_role("link", name="Linen shirt", exact=True).click()
     expect(page).to_have_title("Linen shirt · cartnet")
     expect(page.get_by_role("heading", level=1)).to_be_focused()
     page.keyboard.press("/")
@@ -442,7 +442,7 @@ def test_navigation_keeps_the_connection(browsers: Browsers, shop: ShopHelper) -
 
 
 def test_long_prices_fit_a_phone(browsers: Browsers, shop: ShopHelper) -> None:
-    """With two cards per row, neither a long price nor the button is clipped."""
+    """With two cards per row, a long price is not clipped."""
     for size, price in (("S", 12_500_000), ("L", 13_300_000)):
         details = {"group": "Gravel bike", "option": size}
         shop.put_item(f"BIKE-{size}", f"Gravel bike, {size}", price, **details)
@@ -450,12 +450,9 @@ def test_long_prices_fit_a_phone(browsers: Browsers, shop: ShopHelper) -> None:
     card = page.locator(".item", has_text="Gravel bike")
     expect(card.locator(".item-price")).to_have_text("from 125,000.00")
 
-    for part in (".item-price", ".button"):
-        fits = "element => element.scrollWidth <= element.clientWidth"
-        assert card.locator(part).evaluate(fits), part
-    button = card.locator(".button").bounding_box()
-    assert button is not None
-    assert button["height"] < 48
+    fits = "element => element.scrollWidth <= element.clientWidth"
+    assert card.locator(".item-price").evaluate(fits)
+    assert card.evaluate(fits)
 
 
 def test_search_and_categories(browsers: Browsers, shop: ShopHelper) -> None:

@@ -124,8 +124,7 @@ def test_documented_variables_take_effect(browsers: Browsers, shop: ShopHelper) 
     MAIN["shop"](page := browsers.page(), shop)
     page.locator("#cart .button.primary:visible").hover()
     unused = page.evaluate(UNUSED_VARIABLES, [*unused, "--unknown"])
-    page.locator(".item .button:not([aria-disabled=true])").first.hover()
-    page.mouse.down()
+    page.goto("/?in_stock=1")  # Its chip has the strongest background.
     assert page.evaluate(UNUSED_VARIABLES, unused) == ["--unknown"]
 
 

@@ -68,14 +68,14 @@ class OptionFilterTests(PagesTestCase):
         self.put("Apron", options={"Size": "M", "Colour": "Red"})
         first = self.page("/?options=Size:M&options=Colour:Red&in_stock=1&sort=price")
         page = self.page(first.link("Show more"))
-        self.assertEqual(page.texts(CHIPS), ["Red", "M", "Available"])
+        self.assertEqual(page.texts(CHIPS), ["M", "Red", "Available"])
         self.assertEqual(
             [parse_query(url[2:].encode()) for url in page.values(CHIPS, "href")],
             [
                 parse_query(b"sort=price&" + rest)
                 for rest in (
-                    b"options=Size:M&in_stock=1",
                     b"options=Colour:Red&in_stock=1",
+                    b"options=Size:M&in_stock=1",
                     b"options=Size:M&options=Colour:Red",
                 )
             ],
