@@ -659,7 +659,7 @@ class _Finder:
             products=[n for n in sizes if 0 < sizes[n] <= _LISTED_OPTIONS_VARIANTS],
         )
         for product, variants in groupby(rows, itemgetter(0)):
-            values = options.list_values(labels for _, labels in variants)
+            values = options.list_values(map(itemgetter(1), variants))
             groups[product].group["variant_options"] = values
 
     def _describe_matches(self, groups: dict[int, Hit]) -> None:
@@ -708,6 +708,5 @@ def _estimate_needed(tested: int, found: int, wanted: int) -> int:
 
 
 def _add_variant_ids(groups: dict[int, Hit], rows: list[tuple[int, str]]) -> None:
-    for product, item in sorted(rows):
-        group = groups[product].group
-        group["variant_ids"] = (*group.get("variant_ids", ()), item)
+    for product, variants in groupby(sorted(rows), itemgetter(0)):
+        groups[product].group["variant_ids"] = tuple(map(itemgetter(1), variants))

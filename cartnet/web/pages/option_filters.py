@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from functools import lru_cache
+from functools import cache, lru_cache
 from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -30,9 +30,10 @@ class Swatches:
 
     def __init__(self, shop: Settings) -> None:
         self._colours = _colours(shop.swatches, shop.option_aliases)
+        self._fold = cache(fold_option)  # A list's cards repeat the same few values.
 
     def colour_of(self, value: str) -> str | None:
-        return self._colours.get(fold_option(value)) if self._colours else None
+        return self._colours.get(self._fold(value)) if self._colours else None
 
     def colours_of(self, product: DisplayItem) -> dict[str, str]:
         """Return a product's values that have a colour, with one for each colour."""
