@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import Browser, Page, expect
+from playwright.sync_api import Browser, Page, Route, expect
 
 import cartnet
 from tests.browser.accessibility import expect_to_fit
@@ -92,6 +92,48 @@ def test_drawer_works_by_keyboard_on_the_smallest_phone(browsers: Browsers):
     expect(page).to_have_url("/categories/Women")
 
 
+def test_late_search_results_close_the_drawer(browsers: Browsers):
+    page = visit(browsers, "/categories/Women")
+    held: list[Route] = []
+    page.route("**/search?*", lambda route: held.append(route))
+    with page.expect_request("**/search?*"):
+        page.locator("#search").fill("coat")
+    page.locator("#open-filters").click()
+    page.get_by_role("checkbox", name="M", exact=True).focus()
+
+    held[0].continue_()
+
+    expect(page.locator("#items .item")).to_have_count(1)
+    expect(page.locator("dialog")).to_have_count(0)
+    expect(page.locator("#open-filters")).to_be_focused()
+
+
+def test_chip_removes_a_filter_that_the_address_spells_differently(browsers: Browsers):
+    page = visit(browsers, "/categories/Women?options=size:m")
+    page.locator(".filter-chip").click()
+    expect(page).to_have_url("/categories/Women")
+
+
+def test_click_beside_the_list_closes_a_dropdown(browsers: Browsers):
+    page = visit(browsers, "/categories/Women", 1280)
+    page.locator("#filters summary").first.click()
+    page.mouse.click(5, 500)
+    expect(page.locator("#filters details[open]")).to_have_count(0)
+
+
+def test_every_dropdown_opens_within_the_window(browsers: Browsers):
+    page = visit(browsers, "/categories/Women", 768)
+    page.locator("#filter-groups").evaluate(
+        """(groups) => {
+          for (let n = 0; n < 6; n++) groups.append(groups.children[0].cloneNode(true));
+        }"""
+    )
+    for dropdown in page.locator("#filters details").all():
+        press(dropdown.locator("summary"), "Enter")
+        box = dropdown.locator(".filter-values").bounding_box()
+        assert 0 <= box["x"] <= 768 - box["width"]
+
+
 def test_only_a_mouse_loads_the_second_photo(browsers: Browsers, clothes):
     page = visit(browsers, "/")
     card = page.locator("#items .item").first
@@ -118,6 +160,14 @@ def test_buying_stays_within_reach(browsers: Browsers):
     expect(page.locator("#cart-link")).to_be_in_viewport()
     page.locator("#cart-link").click()
     expect(bar).to_have_count(0)
+
+
+def test_buy_bar_gives_way_to_the_banner(browsers: Browsers):
+    page = visit(browsers, "/items/Coat-M-Navy")
+    page.locator("#related").scroll_into_view_if_needed()
+    expect(page.locator(".buy-bar")).to_be_visible()
+    page.evaluate("document.getElementById('banner').innerHTML = '<p>Offline</p>'")
+    assert page.locator(".buy-bar").is_hidden()
 
 
 @pytest.mark.parametrize("edited", ["*.html", "base.html", "components.html"])

@@ -11,14 +11,16 @@ export function listControls(list) {
   const all = (/** @type {string} */ selector) =>
     /** @type {HTMLInputElement[]} */ ([...list.querySelectorAll(selector)]);
   const showButton = h("button", { class: "button primary", "aria-live": "polite" });
-  /** @type {HTMLDialogElement | null} */
-  let drawer = null;
+  /** @type {(() => void) | null} */
+  let closeDrawer = null;
 
   /** Close the dropdowns, except one that contains `target`. In the drawer, all can be open. */
   function closeDropdowns(/** @type {EventTarget | null} */ target = null) {
     for (const each of all("#list-controls > form details[open]"))
       if (!each.contains(/** @type {Node | null} */ (target))) each.removeAttribute("open");
   }
+
+  const onAnyClick = (/** @type {Event} */ event) => closeDropdowns(event.target);
 
   /** @param {HTMLInputElement[]} boxes */
   function untick(boxes) {
@@ -50,26 +52,30 @@ export function listControls(list) {
       )
     );
     dialog.addEventListener("click", ({ target }) => target === dialog && close());
-    dialog.addEventListener("close", () => {
-      drawer = null;
+    // The event "close" comes later, when the list's content may have been replaced.
+    dialog.addEventListener("close", () => dialog.isConnected && close());
+    closeDrawer = () => {
+      closeDrawer = null;
+      dialog.close();
       opener.after(form);
       dialog.remove();
-      closeDropdowns();
       // Safari does not focus a button that is tapped, so it has nothing to return the focus to.
       if (document.activeElement === document.body) opener.focus({ preventScroll: true });
-    });
+    };
     for (const each of form.querySelectorAll("details")) each.open = true;
     opener.after(dialog);
-    drawer = dialog;
     update();
     dialog.showModal();
   }
 
-  function removeFilter(/** @type {HTMLElement} */ chip) {
+  function removeFilter(/** @type {HTMLElement} */ chip, /** @type {Event} */ click) {
+    const boxes = all("#filters [type=checkbox]").filter((box) => box.value === chip.dataset.value);
+    if (boxes.length === 0) return; // The address spells the value differently, so follow the link.
+    click.preventDefault();
     // The chip will disappear, and must not take the focus with it.
     const controls = all("#open-filters, #filters summary, #filters select");
     controls.find((each) => each.offsetParent)?.focus({ preventScroll: true });
-    untick(all("#filters [type=checkbox]").filter((box) => box.value === chip.dataset.value));
+    untick(boxes);
   }
 
   /** Show the number of results in the drawer, which covers them. */
@@ -80,21 +86,31 @@ export function listControls(list) {
   }
 
   function close() {
-    drawer?.close();
+    closeDrawer?.();
     closeDropdowns();
+  }
+
+  function enter() {
+    addEventListener("click", onAnyClick);
+  }
+
+  function leave() {
+    removeEventListener("click", onAnyClick);
+    close();
   }
 
   showButton.addEventListener("click", close);
   list.addEventListener("click", (event) => {
     const target = /** @type {HTMLElement} */ (event.target);
     const control = /** @type {HTMLElement | null} */ (
-      target.closest("#open-filters, .filter-chip")
+      target.closest("#open-filters, .filter-chip, #filters summary")
     );
-    closeDropdowns(target);
-    if (control === null || !isPlainClick(event)) return;
-    event.preventDefault();
+    if (control === null) return;
     if (control.id === "open-filters") openDrawer(control);
-    else removeFilter(control);
+    else if (control.matches("summary")) {
+      const room = list.getBoundingClientRect().right - control.getBoundingClientRect().left;
+      control.parentElement?.style.setProperty("--room", `${room}px`);
+    } else if (isPlainClick(event)) removeFilter(control, event);
   });
   list.addEventListener("focusout", ({ relatedTarget }) => {
     // Safari gives the focus to <main> when a checkbox or its label is clicked.
@@ -106,5 +122,5 @@ export function listControls(list) {
     all("#list-controls > form details[open] summary")[0]?.focus();
     closeDropdowns();
   });
-  return { update, close };
+  return { update, close, enter, leave };
 }

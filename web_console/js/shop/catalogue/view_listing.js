@@ -104,10 +104,12 @@ export function listingView(shop, page) {
     const startsSearch =
       new URL(next.url).pathname === "/search" && location.pathname !== "/search";
     (startsSearch ? pushUrl : replaceUrl)(next.url);
+    if (!isSameList && $(".drawer")) controls.close(); // It holds the previous list's form.
     const filter = document.activeElement.closest("#filters [name]");
     const kept = filter ? [`#filters [name=${filter.name}]`] : [];
     // Filters do not change which values are offered, so the checkboxes can stay as they are.
     if (isSameList) kept.unshift("#list-controls", "#filter-groups");
+    else if (document.activeElement.id === "open-filters") kept.push("#open-filters");
     replaceContent(element, next.content, kept);
     controls.update();
     view.page = { ...next, content: element };
@@ -167,6 +169,7 @@ export function listingView(shop, page) {
     enter() {
       subscriptions = [cart, shop.session].map((store) => store.subscribe(drawSoon));
       addEventListener("scroll", onScroll);
+      controls.enter();
       for (const type of FORM_EVENTS) search.form.addEventListener(type, onSearch);
       // The customer may have typed while this script or this page was loading.
       if (search.value.trim() !== searchedText().trim()) showResults(true, 0);
@@ -177,7 +180,7 @@ export function listingView(shop, page) {
     leave() {
       request += 1;
       element.ariaBusy = null;
-      controls.close();
+      controls.leave();
       for (const type of FORM_EVENTS) search.form.removeEventListener(type, onSearch);
       for (const unsubscribe of subscriptions.splice(0)) unsubscribe();
       removeEventListener("scroll", onScroll);
