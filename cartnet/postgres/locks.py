@@ -94,6 +94,9 @@ _LOCK_WITHDRAWALS: Final = (
     f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetW')})"
 )
 _LOCK_REDIRECTS: Final = f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetA')})"
+_LOCK_PRODUCT_REVIEWS: Final = (
+    f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetY')})"
+)
 _LOCK_FOLLOW_UPS: Final = f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetF')})"
 
 _BY_SESSION = "username = (SELECT username FROM sessions WHERE session = ?)"
@@ -201,6 +204,8 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
             cursor.execute(_LOCK_WITHDRAWALS)
         case Lock.REDIRECTS:
             cursor.execute(_LOCK_REDIRECTS)
+        case Lock.PRODUCT_REVIEWS:
+            cursor.execute(_LOCK_PRODUCT_REVIEWS)
         case _:
             assert_never(rows)
 

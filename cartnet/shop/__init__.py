@@ -53,6 +53,7 @@ Managing orders and customers::
     restores/       the review of unpaid and unshipped orders after a restore
     customers/      changes to an account that also concern its orders
     buyers/         the email addresses that have ordered, and what they spent
+    product_reviews/  buyers' reviews, and products' ratings
 
 Mail and other software::
 

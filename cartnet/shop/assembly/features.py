@@ -110,6 +110,11 @@ from cartnet.shop.product_ids import calls as product_ids_calls
 from cartnet.shop.product_ids import machine as product_ids_machine
 from cartnet.shop.product_ids.handlers import ProductIdHandlers
 from cartnet.shop.product_ids.job import ProductIndexJob
+from cartnet.shop.product_reviews import calls as product_reviews_calls
+from cartnet.shop.product_reviews import machine as product_reviews_machine
+from cartnet.shop.product_reviews.erasure_job import ReviewErasureJob
+from cartnet.shop.product_reviews.handlers import ProductReviewHandlers
+from cartnet.shop.product_reviews.routes import ProductReviewRoutes
 from cartnet.shop.redirects import calls as redirects_calls
 from cartnet.shop.redirects import machine as redirects_machine
 from cartnet.shop.redirects.handlers import RedirectHandlers
@@ -394,6 +399,14 @@ FEATURES: Final = (
         jobs=[make_withdrawals_job],
     ),
     Feature("orders", holds_calls.CALLS, jobs=[HoldsJob]),
+    Feature(
+        "catalogue",
+        product_reviews_calls.CALLS,
+        inventory=product_reviews_machine.INVENTORY,
+        in_inventory=lambda i: ProductReviewHandlers(i.dispatcher),
+        in_router=lambda r: ProductReviewRoutes(r.routes, r.settings),
+        jobs=[ReviewErasureJob],
+    ),
     Feature(
         "accounts",
         customers_calls.CALLS,

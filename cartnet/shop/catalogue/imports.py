@@ -83,12 +83,15 @@ def apply(
         return outcome
     outcome = msgspec.structs.replace(outcome, revision=index)
     given = {item.item for item in items}
-    if command.replace:
-        for each in view.page(tables, "", SMALL_CATALOGUE_ITEMS_MAX):
-            if each.item not in given:
-                catalogue.remove(tables, index, each.item)
+    present = (
+        view.page(tables, "", SMALL_CATALOGUE_ITEMS_MAX) if command.replace else []
+    )
+    removed = [each for each in present if each.item not in given]
+    for each in removed:
+        catalogue.remove(tables, index, each.item)
     for item in items:
         catalogue.put(tables, index, item, skip_size_check=True)
+    catalogue.end_groups(tables, index, removed)
     for part in staged:
         tables.remove(part)
     done = _encode(outcome).decode()

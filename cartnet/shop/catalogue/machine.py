@@ -49,6 +49,7 @@ from cartnet.shop.catalogue.rules import find
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
     DescriptionRow,
+    EndedGroupRow,
     ImportedItemRow,
     ImportJobRow,
     ItemRow,
@@ -164,9 +165,11 @@ def _change_catalogue(
         case ChangeItems():
             return bulk_changes.apply(tables, index, command)
         case RemoveItem():
-            if find(tables, command.item) is None:
+            removed = view.get_many(tables, [command.item])
+            if not removed:
                 return ITEM_UNKNOWN
             catalogue.remove(tables, index, command.item)
+            catalogue.end_groups(tables, index, removed)
         case ChangeStock():
             item = find(tables, command.item)
             if item is None:
@@ -242,6 +245,7 @@ INVENTORY: Final = Part(
         ImportedItemRow,
         SalesRow,
         RenamedCategoryRow,
+        EndedGroupRow,
     ),
     rules=(_apply_once, _import, _rename, _continue_import, _set_stock),
     opening_rules=(_initialise,),

@@ -8,11 +8,13 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 from msgspec.structs import asdict, replace
 
+from cartnet.base import versions
 from cartnet.base.limits import (
     REVISIONS_BEHIND_MAX,
     SMALL_CATALOGUE_ITEMS_MAX,
     STOCK_MAX,
 )
+from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import fields, price_history, sale_prices, size, view
 from cartnet.shop.catalogue.commands import StagedItem
@@ -26,7 +28,12 @@ from cartnet.shop.catalogue.results import (
     ScannedItem,
 )
 from cartnet.shop.catalogue.sale_periods import SalePeriods
-from cartnet.shop.catalogue.tables import DescriptionRow, ImportedItemRow, ItemRow
+from cartnet.shop.catalogue.tables import (
+    DescriptionRow,
+    EndedGroupRow,
+    ImportedItemRow,
+    ItemRow,
+)
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
 if TYPE_CHECKING:
@@ -305,6 +312,15 @@ def remove(tables: Tables, index: int, item: str) -> None:
     old = _existing_row(tables, item)
     write(tables, old, fields.removed(old, index))
     set_description(tables, item, None)
+
+
+def end_groups(tables: Tables, index: int, removed: Iterable[ItemRow]) -> None:
+    """Record which groups a command has emptied by removing these items."""
+    if group.version(tables) < versions.V13:
+        return
+    for name in sorted({row.item_group for row in removed if row.item_group}):
+        if not view.has_group(tables, name):
+            tables.put(EndedGroupRow(name, index))
 
 
 def is_demo_item(item: Item) -> bool:

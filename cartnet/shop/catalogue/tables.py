@@ -6,6 +6,7 @@ from typing import Annotated, Final, Literal
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.replication.objects.layout import Since, stored
 
 _ITEM_ROWS_CACHED_MAX: Final = 50_000
@@ -43,6 +44,10 @@ ImportState = Literal["staging", "merging", "done", "cancelled"]
         " WHERE extra_categories IS NOT NULL",
         "items_with_position ON items (removed) WHERE position IS NOT NULL",
         f"items_with_selling_fields ON items (removed) WHERE {HAS_SELLING_FIELDS}",
+        (
+            "items_by_group ON items (item_group) WHERE item_group IS NOT NULL",
+            Since(versions.V13),
+        ),
     ),
     kept=True,
     cached_max=_ITEM_ROWS_CACHED_MAX,
@@ -122,6 +127,17 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
         """The name of the app that has set the present tax class, if any."""
         app, _, tax_class = (self.tax_class_origin or "").partition(":")
         return app if tax_class == self.tax_class else None
+
+
+@stored("ended_groups", "item_group")
+class EndedGroupRow(msgspec.Struct, frozen=True, gc=False):
+    """The latest removal of a group's last item.
+
+    A later product with the group's name does not inherit those items' reviews.
+    """
+
+    item_group: str
+    revision: int
 
 
 @stored(

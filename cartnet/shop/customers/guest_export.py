@@ -17,6 +17,7 @@ from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.base.timeouts import gather
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.field_types import CONTACT_CHARACTERS_MAX
+from cartnet.shop.api.sender import send
 from cartnet.shop.books.calls import GET_DOCUMENT, GetDocumentArgs
 from cartnet.shop.customers.calls import ExportGuestArgs, ExportOrderArgs
 from cartnet.shop.customers.guest_data import is_guest_with, is_same_address
@@ -26,6 +27,7 @@ from cartnet.shop.orders.calls import FIND_ORDERS, GET_ORDER, FindOrders, GetOrd
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.search.criteria import OrderPosition
 from cartnet.shop.orders.views import for_customer
+from cartnet.shop.product_reviews.calls import LIST_ORDER_REVIEWS
 from cartnet.shop.withdrawals.calls import (
     HASH_DIGITS,
     LIST_WITHDRAWALS,
@@ -36,6 +38,7 @@ from cartnet.shop.withdrawals.calls import (
 if TYPE_CHECKING:
     from cartnet.shop.api.call import Call
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.product_reviews.results import OwnProductReview
     from cartnet.shop.routing.routes import Routes
     from cartnet.shop.withdrawals.results import Withdrawal
 
@@ -63,7 +66,12 @@ class GuestExport:
         if isinstance(self._args, ExportOrderArgs):
             order = await self._fetch(GET_ORDER, GetOrderArgs(self._args.order))
             documents = tuple(await self._read_documents(order))
-            page = GuestData((for_customer(order),), _ALL_WITHDRAWALS, documents)
+            page = GuestData(
+                (for_customer(order),),
+                _ALL_WITHDRAWALS,
+                documents,
+                product_reviews=await self._read_reviews(order),
+            )
         else:
             page = await self._read_orders(self._args.email, before)
         if page.next != _ALL_WITHDRAWALS:
@@ -84,18 +92,39 @@ class GuestExport:
             found = await self._fetch(FIND_ORDERS, FindOrders(text=text, before=before))
         orders: list[Order] = []
         documents: list[Document] = []
+        reviews: list[OwnProductReview] = []
         cursor, bytes_left = found.next or _ALL_WITHDRAWALS, ORDERS_PAGE_BYTES_MAX
         for order in found.orders:
             if not is_guest_with(order.user, order.contact, email):
                 continue
             of_order = await self._read_documents(order)
-            bytes_left -= _size([order, of_order])
+            written = await self._read_reviews(order)
+            bytes_left -= _size([order, of_order, written])
             if orders and bytes_left < 0:
                 cursor = str(OrderPosition.of(orders[-1]))
                 break
             orders.append(for_customer(order))
             documents += of_order
-        return GuestData(tuple(orders), cursor, tuple(documents))
+            reviews += written
+        return GuestData(
+            tuple(orders), cursor, tuple(documents), product_reviews=tuple(reviews)
+        )
+
+    async def _read_reviews(self, order: Order) -> tuple[OwnProductReview, ...]:
+        if order.first_shipped_at() is None:
+            return ()
+        try:
+            found = await send(
+                self._routes.forwarder.inventory.call,
+                LIST_ORDER_REVIEWS(order.id),
+                resend=True,
+                deadline=self._context.deadline,
+            )
+        except ApiError as error:
+            if not error.needs_upgrade:
+                raise
+            return ()
+        return found.reviews
 
     async def _read_documents(self, order: Order) -> list[Document]:
         return await gather(

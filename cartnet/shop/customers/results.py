@@ -6,6 +6,7 @@ import msgspec
 
 from cartnet.shop.documents.results import Document
 from cartnet.shop.orders.results import Orders
+from cartnet.shop.product_reviews.results import OwnProductReview
 from cartnet.shop.withdrawals.results import Withdrawal
 
 
@@ -14,10 +15,12 @@ class GuestData(Orders, frozen=True):
 
     :ivar documents: The invoices and credit notes of this page's orders.
     :ivar withdrawals: Statements of withdrawal from the guest's address.
+    :ivar product_reviews: The reviews that this page's orders have written.
     """
 
     documents: tuple[Document, ...] = ()
     withdrawals: tuple[Withdrawal, ...] = ()
+    product_reviews: tuple[OwnProductReview, ...] = ()
 
 
 class ErasedOrders(msgspec.Struct, frozen=True):

@@ -93,3 +93,6 @@ class Lock(IntEnum):
 
     REDIRECTS = auto()
     """Lock all redirects."""
+
+    PRODUCT_REVIEWS = auto()
+    """Lock all product reviews, and the items' totals of ratings."""

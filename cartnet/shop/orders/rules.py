@@ -40,6 +40,7 @@ from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.pricing.order_prices import encode_breakdown
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.refunds import rules as refunds
+from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
@@ -186,6 +187,12 @@ def by_id(tables: Tables, order: str) -> OrderRow | None:
     index = parse_log_index(order)
     found = None if index is None else tables.get(OrderRow, index)
     return found if found is not None and found.order_id == order else None
+
+
+def find_anonymised(tables: Tables, ids: Sequence[str]) -> tuple[str, ...]:
+    """Return those of some order ids whose customers have been erased here."""
+    rows = filter(None, (by_id(tables, order) for order in ids))
+    return tuple(row.order_id for row in rows if row.username == GUEST_PREFIX)
 
 
 def order_at_event(tables: Tables, event: OrderEventRow) -> Order:

@@ -220,6 +220,9 @@ PictureShape = Annotated[
     Literal["square", "portrait", "landscape"],
     Meta(description="square, portrait or landscape"),
 ]
+ReviewRequestDays = Annotated[
+    int, Meta(ge=1, le=60, description="an integer from 1 to 60")
+]
 Typeface = Annotated[
     Literal["sans", "serif", "rounded"], Meta(description="sans, serif or rounded")
 ]

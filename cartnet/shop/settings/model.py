@@ -34,6 +34,7 @@ from cartnet.shop.addresses.calls import AddressText, Country
 from cartnet.shop.api.field_types import (
     Category,
     Flag,
+    Note,
     Positive,
     Price,
     Quantity,
@@ -71,6 +72,7 @@ from cartnet.shop.settings.field_types import (
     PictureShape,
     Rate,
     Regions,
+    ReviewRequestDays,
     ShippingMethodId,
     ShippingMethodIds,
     ShopPath,
@@ -510,6 +512,13 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar typeface: The storefront's typeface: ``sans``, ``serif`` or ``rounded``. Each
         uses fonts that the customer's device already has. Null looks like ``sans``. A
         theme's own fonts take precedence.
+    :ivar product_reviews: Whether buyers can review products, and pages show the
+        published reviews.
+    :ivar marketing_consent_text: The wording of a box at the checkout, with which a
+        customer agrees to marketing emails. Null shows no box.
+    :ivar review_request_days: The days after an order's first shipment at which a
+        customer who has agreed to marketing emails is asked for a review. It needs
+        ``product_reviews``. Null sends no requests.
     """
 
     version: int = 0
@@ -602,6 +611,15 @@ class Settings(msgspec.Struct, frozen=True):
     ] = ()
     typeface: Annotated[
         str | None, Accepts(Typeface), Public(), Since(versions.V13)
+    ] = None
+    product_reviews: Annotated[bool, Accepts(Flag), Public(), Since(versions.V13)] = (
+        False
+    )
+    marketing_consent_text: Annotated[
+        str | None, Accepts(Note), Public(), Since(versions.V13)
+    ] = None
+    review_request_days: Annotated[
+        int | None, Accepts(ReviewRequestDays), Since(versions.V13)
     ] = None
 
     @property

@@ -83,7 +83,7 @@ class DisplayItem(Product, frozen=True):
     sale_period: SalePeriod | None = None  # Only the product feed reads it.
     shown_on: str = ""  # Today's date, which only a pre-order's card has.
     keep: str = ""  # The options that a list's filters have fixed; see variants.py.
-    colours: dict[str, str] = {}  # A card's dots: the colour of each option's value.
+    colours: dict[str, str] = msgspec.field(default_factory=dict)  # A card's dots.
 
     @property
     def heading(self) -> str:

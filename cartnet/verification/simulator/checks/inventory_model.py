@@ -235,6 +235,10 @@ class InventoryModel(LogModel):
                 pass
             case "record_app_use" | "warn_of_token_expiry":
                 pass
+            case (
+                "store_product_review" | "change_product_review" | "erase_order_reviews"
+            ):
+                pass  # Reviews have checks of their own.
             case "number_documents" | "reconcile_ledger":
                 pass  # The ledger has checks of its own.
             case "start_invoice_series":

@@ -1,0 +1,52 @@
+"""The background job that erases the reviews of erased customers."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from typing_extensions import override
+
+from cartnet.base import versions
+from cartnet.base.timeouts import pause, with_timeout
+from cartnet.shop.api.errors import timed_out
+from cartnet.shop.jobs.base import ShardJob
+from cartnet.shop.product_reviews.calls import FIND_ANONYMISED_ORDERS
+from cartnet.shop.product_reviews.commands import EraseOrderReviews
+from cartnet.shop.product_reviews.queries import list_reviewing_orders
+
+if TYPE_CHECKING:
+    from cartnet.replication.client.interfaces import Client
+
+PASS_SECONDS: Final = 3_000.0
+"""The pause between two passes, which leaves time to erase a review within an hour."""
+
+_ORDERS_PER_CALL: Final = 256
+
+
+class ReviewErasureJob(ShardJob):
+    """Asks each shard which orders with reviews it has anonymised, and erases those.
+
+    Each pass starts afresh, so it also finds a review that was stored during its
+    author's erasure, or that a restore has brought back.
+    """
+
+    action = "erase the reviews of the erased customers"
+
+    @override
+    async def serve(self, shard: Client) -> bool:
+        if self._store.version < versions.V13:
+            return False
+        after = ""
+        while orders := await self._store.read(
+            partial(list_reviewing_orders, after=after, limit=_ORDERS_PER_CALL)
+        ):
+            found = await self.send(shard, FIND_ANONYMISED_ORDERS(tuple(orders)))
+            if found.orders:
+                erasing = self._store.propose(EraseOrderReviews(found.orders))
+                await with_timeout(
+                    self._clock, self._request_timeout, erasing, timed_out
+                )
+            after = orders[-1]
+        await pause(self._clock, PASS_SECONDS)
+        return True

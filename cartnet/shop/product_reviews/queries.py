@@ -1,0 +1,227 @@
+"""Reads product reviews and ratings from the inventory's tables."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from hashlib import sha256
+from typing import TYPE_CHECKING, Final, cast
+
+import msgspec
+from msgspec.structs import asdict
+
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.product_reviews.products import (
+    Product,
+    among,
+    find_reviewed_items,
+    name_of,
+    product_of,
+)
+from cartnet.shop.product_reviews.results import (
+    FoundProductReviews,
+    OrderedProduct,
+    OrderedProducts,
+    OrderReviews,
+    OwnProductReview,
+    ProductRating,
+    ProductRatings,
+    ProductReview,
+    ProductReviews,
+    ReviewStatus,
+    StaffProductReview,
+)
+from cartnet.shop.product_reviews.tables import ProductReviewRow
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.replication.objects.tables import Tables
+
+REVIEWS_PER_PAGE: Final = 10
+STAFF_REVIEWS_PER_PAGE: Final = 20
+
+ITEM_UNKNOWN: Final = CommandRejected("not_found", "There is no item with this id.")
+
+_LISTED_STATUSES: Final = ("pending", "published", "hidden")
+
+
+def digest_of(*identity: object) -> str:
+    """Return the key of the review that some values identify."""
+    return sha256(msgspec.json.encode(identity)).hexdigest()[:32]
+
+
+# --- For everybody -------------------------------------------------------------------
+
+
+def get_ratings(tables: Tables, ids: Sequence[str]) -> ProductRatings:
+    items = [item for item in view.get_many(tables, ids) if not item.hidden]
+    reviewed = find_reviewed_items(tables, items)
+    ratings = {}
+    for item in items:
+        totals = reviewed.get(product_of(item), ())
+        if count := sum(each.reviews for each in totals):
+            stars = sum(each.stars for each in totals)
+            ratings[item.item] = ProductRating(count, round(stars / count, 2))
+    return ProductRatings(ratings)
+
+
+def list_published(tables: Tables, item_id: str, after: str | None) -> ProductReviews:
+    item = view.get(tables, item_id)
+    if item is None or item.removed or item.hidden:
+        ITEM_UNKNOWN.raise_()
+    items = _reviewed_ids(tables, item)
+    rows, cursor = _page(tables, ("published",), items, after, REVIEWS_PER_PAGE)
+    return ProductReviews(tuple(map(_to_public, rows)), cursor)
+
+
+def _reviewed_ids(tables: Tables, item: ItemRow) -> list[str]:
+    found = find_reviewed_items(tables, [item]).get(product_of(item), ())
+    return [each.item for each in found]
+
+
+def _page(
+    tables: Tables,
+    statuses: Sequence[str],
+    items: Sequence[str] | None,
+    after: str | None,
+    limit: int,
+) -> tuple[list[ProductReviewRow], str | None]:
+    """Return a page of reviews, newest first, and the cursor of the next page.
+
+    :param items: The ids of the reviewed items, or None for all.
+    """
+    conditions = ["status = ?"]
+    parameters: list[object] = []
+    if items is not None:
+        condition, ids = among("item", items)
+        conditions.append(condition)
+        parameters += ids
+    if after is not None:
+        created_at, _, review = after.partition("-")
+        conditions.append("(created_at, review) < (?, ?)")
+        parameters += [int(created_at), review]
+    query = f"{' AND '.join(conditions)} ORDER BY created_at DESC, review DESC LIMIT ?"
+    rows = [
+        row
+        for status in statuses  # The indexes are sorted within each status.
+        for row in tables.select(
+            ProductReviewRow, query, status, *parameters, limit + 1
+        )
+    ]
+    rows.sort(key=lambda row: (row.created_at, row.review), reverse=True)
+    if len(rows) <= limit:
+        return rows, None
+    return rows[:limit], f"{rows[limit - 1].created_at}-{rows[limit - 1].review}"
+
+
+def _to_public(row: ProductReviewRow) -> ProductReview:
+    return ProductReview(
+        row.review,
+        row.rating,
+        row.name,
+        row.text,
+        row.option,
+        row.created_at,
+        row.reply,
+        bool(row.imported),
+    )
+
+
+# --- For authors ---------------------------------------------------------------------
+
+
+def to_own(row: ProductReviewRow) -> OwnProductReview:
+    return OwnProductReview(
+        **asdict(_to_public(row)),
+        item=row.item,
+        status=cast("ReviewStatus", row.status),
+        reason=row.reason,
+    )
+
+
+def find_own(
+    tables: Tables, order: str, ordered: Sequence[str], item: ItemRow
+) -> ProductReviewRow | None:
+    """Return an order's review of any variant of an item's product, even if erased.
+
+    :param ordered: The ids of the order's items.
+    """
+    return _review_of(tables, order, _by_product(tables, ordered)[product_of(item)])
+
+
+def list_ordered(tables: Tables, order: str, ordered: Sequence[str]) -> OrderedProducts:
+    """Return the products of an order's items, each with its review."""
+    products = []
+    for variants in _by_product(tables, ordered).values():
+        row, first = _review_of(tables, order, variants), variants[0]
+        review = None if row is None else to_own(row)
+        products.append(OrderedProduct(first.item, name_of(first), review))
+    return OrderedProducts(tuple(products))
+
+
+def _by_product(tables: Tables, ids: Sequence[str]) -> dict[Product, list[ItemRow]]:
+    tables.load(ItemRow, ids)
+    products = defaultdict(list)
+    for item in filter(None, (view.get(tables, each) for each in ids)):
+        products[product_of(item)].append(item)
+    return products
+
+
+def _review_of(
+    tables: Tables, order: str, variants: Sequence[ItemRow]
+) -> ProductReviewRow | None:
+    rows = (tables.get(ProductReviewRow, digest_of(order, v.item)) for v in variants)
+    return next(filter(None, rows), None)
+
+
+def select_of_orders(tables: Tables, orders: Sequence[str]) -> list[ProductReviewRow]:
+    """Return the reviews that some orders have written, except the erased ones."""
+    condition, ids = among("order_id", orders)
+    return tables.select(ProductReviewRow, f"{condition} ORDER BY digest", *ids)
+
+
+def list_of_order(tables: Tables, order: str) -> OrderReviews:
+    return OrderReviews(tuple(map(to_own, select_of_orders(tables, [order]))))
+
+
+def list_reviewing_orders(tables: Tables, after: str, limit: int) -> list[str]:
+    """Return the ids of up to ``limit`` orders that have reviews, sorted."""
+    tables.flush()
+    tables.cursor.execute(
+        "SELECT DISTINCT order_id FROM product_reviews WHERE order_id > ?"
+        " ORDER BY order_id LIMIT ?",
+        (after, limit),
+    )
+    return [order for (order,) in tables.cursor.fetchall()]
+
+
+# --- For staff -----------------------------------------------------------------------
+
+
+def find(
+    tables: Tables, status: str | None, item_id: str | None, after: str | None
+) -> FoundProductReviews:
+    items = None
+    if item_id is not None:
+        item = view.get(tables, item_id)
+        items = _reviewed_ids(tables, item) if item else ITEM_UNKNOWN.raise_()
+    statuses = (status,) if status else _LISTED_STATUSES
+    rows, cursor = _page(tables, statuses, items, after, STAFF_REVIEWS_PER_PAGE)
+    tables.load(ItemRow, [row.item for row in rows])
+    reviews = tuple(_to_staff(tables, row) for row in rows)
+    tables.cursor.execute(
+        "SELECT count(*) FROM product_reviews WHERE status = 'pending'"
+    )
+    return FoundProductReviews(reviews, cursor, tables.cursor.fetchone()[0])
+
+
+def _to_staff(tables: Tables, row: ProductReviewRow) -> StaffProductReview:
+    item = view.get(tables, row.item)
+    return StaffProductReview(
+        **asdict(to_own(row)),
+        product=name_of(item) if item else row.item,
+        decided_by=row.decided_by,
+        order=row.order_id,
+    )

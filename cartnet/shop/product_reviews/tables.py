@@ -1,0 +1,54 @@
+"""Tables for product reviews."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.replication.objects.layout import stored
+
+
+@stored(
+    "product_reviews",
+    "digest",
+    indexes=(
+        "product_reviews_by_id ON product_reviews (review)",
+        "product_reviews_by_item ON product_reviews"
+        " (item, status, created_at, review COLLATE BINARY)",
+        "product_reviews_by_status ON product_reviews"
+        " (status, created_at, review COLLATE BINARY)",
+        "product_reviews_by_order ON product_reviews (order_id COLLATE BINARY)"
+        " WHERE order_id IS NOT NULL",
+    ),
+)
+class ProductReviewRow(msgspec.Struct, frozen=True, gc=False):
+    """A review. An erased one keeps its row without content, so nothing revives it.
+
+    :ivar digest: The hash of its order and item, or of an uploaded review's content.
+    :ivar review: Its public id. ``digest`` cannot be public, because order ids are few
+        enough to be guessed from it.
+    :ivar imported: 1 if it was uploaded from the previous shop.
+    """
+
+    digest: str
+    review: str
+    status: str
+    item: str = ""
+    created_at: int = 0
+    rating: int = 0
+    name: str | None = None
+    text: str | None = None
+    option: str | None = None
+    order_id: str | None = None
+    imported: int = 0
+    reply: str | None = None
+    reason: str | None = None
+    decided_by: str | None = None
+
+
+@stored("item_ratings", "item")
+class ItemRatingRow(msgspec.Struct, frozen=True, gc=False):
+    """The totals of an item's published reviews. Every reviewed item has a row."""
+
+    item: str
+    reviews: int = 0
+    stars: int = 0
