@@ -19,7 +19,7 @@ from cartnet.shop.search.calls import (
 )
 from cartnet.shop.search.results import OptionValues
 from cartnet.web.pages.catalogue import DisplayItem, DisplayItems
-from cartnet.web.pages.option_filters import OptionSelection, Swatches
+from cartnet.web.pages.option_filters import Checkbox, OptionSelection, Swatches
 from cartnet.web.pages.prices import list_price_note
 from cartnet.web.pages.structured_data import breadcrumb_list
 from cartnet.web.pages.templates import Link, Page
@@ -333,6 +333,7 @@ def _listing_values(
     is_refused = found is None or bool(selection.error)
     found = found or _Found([])
     query = {"q": text, **filters, "options": OPTIONS_SEPARATOR.join(selection.ticked)}
+    checkboxes = selection.checkboxes(found.option_values)
     return {
         "has_hero": False,
         "home_html": None,
@@ -347,8 +348,8 @@ def _listing_values(
         "price_note": list_price_note(visit.shop, found.items),
         "filters": filters,
         "selection": selection,
-        "option_filters": selection.checkboxes(found.option_values),
-        "chips": _chips(path, query, selection),
+        "option_filters": checkboxes,
+        "chips": _chips(path, query, {} if selection.error else checkboxes),
         "swatches": Swatches(visit.shop),
         "clear_url": with_query(path, q=text, **filters),
         "found": found,
@@ -358,13 +359,19 @@ def _listing_values(
 
 
 def _chips(
-    path: str, query: Mapping[str, str], selection: OptionSelection
+    path: str, query: Mapping[str, str], checkboxes: Mapping[str, list[Checkbox]]
 ) -> list[_Chip]:
+    labels = {
+        f"{name}:{box.value}": box.value
+        for name, boxes in checkboxes.items()
+        for box in boxes
+        if box.is_ticked
+    }
     chips = []
-    for ticked in () if selection.error else selection.ticked:
-        others = OPTIONS_SEPARATOR.join(t for t in selection.ticked if t != ticked)
+    for ticked, label in labels.items():
+        others = OPTIONS_SEPARATOR.join(each for each in labels if each != ticked)
         url = with_query(path, **{**query, "options": others})
-        chips.append(_Chip(ticked.partition(":")[2], ticked, url))
+        chips.append(_Chip(label, ticked, url))
     if "in_stock" in query:
         url = with_query(path, **{**query, "in_stock": ""})
         chips.append(_Chip(_("Available"), "1", url))

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from functools import cache, lru_cache
-from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple
 
 from cartnet.base.folded_text import fold_option
@@ -36,16 +35,17 @@ class Swatches:
         return self._colours.get(self._fold(value)) if self._colours else None
 
     def colours_of(self, product: DisplayItem) -> dict[str, str]:
-        """Return a product's values that have a colour, with one for each colour."""
-        if not self._colours:
-            return {}
-        options = product.variant_options or {}
-        values = chain(*options.values()) if options else product.options.values()
-        first: dict[str, str] = {}
-        for value in values:
-            if colour := self.colour_of(value):
-                first.setdefault(colour, value)
-        return {value: colour for colour, value in first.items()}
+        """Return the colour of each value of a product's first option that has any.
+
+        A value without a swatch has the colour ``""``.
+        """
+        own = {name: (value,) for name, value in product.options.items()}
+        for values in (
+            (product.variant_options or own).values() if self._colours else ()
+        ):
+            if any(map(self.colour_of, values)):
+                return {value: self.colour_of(value) or "" for value in values}
+        return {}
 
 
 @lru_cache(maxsize=4)

@@ -66,7 +66,7 @@ class OptionFilterTests(PagesTestCase):
     def test_a_chip_removes_only_its_own_filter(self):
         self.patch(listings, "PRODUCTS_PER_PAGE", 1)
         self.put("Apron", options={"Size": "M", "Colour": "Red"})
-        first = self.page("/?options=Size:M&options=Colour:Red&in_stock=1&sort=price")
+        first = self.page("/?options=size:m&options=Colour:Red&in_stock=1&sort=price")
         page = self.page(first.link("Show more"))
         self.assertEqual(page.texts(CHIPS), ["M", "Red", "Available"])
         self.assertEqual(
@@ -76,7 +76,7 @@ class OptionFilterTests(PagesTestCase):
                 for rest in (
                     b"options=Colour:Red&in_stock=1",
                     b"options=Size:M&in_stock=1",
-                    b"options=Size:M&options=Colour:Red",
+                    b"options=Size:m&options=Colour:Red",
                 )
             ],
         )
@@ -88,11 +88,13 @@ class OptionFilterTests(PagesTestCase):
         colours = {"Blue": "#0000cc", "Red": "#cc0000", "Pink": "#ffccdd"}
         self.set(swatches=tuple(Swatch(*each) for each in colours.items()))
         for url, labels in (
-            ("/", ["Red", "Blue, Red"]),
-            ("/?options=Colour:Green", ["Blue, Red"]),
-            ("/items/Apron", ["Blue, Red"]),
+            ("/", ["Red", "Blue, Green, Red"]),
+            ("/?options=Colour:Green", ["Blue, Green, Red"]),
+            ("/items/Apron", ["Blue, Green, Red"]),
         ):
-            self.assertEqual(self.page(url).values(DOTS, "aria-label"), labels)
+            page = self.page(url)
+            self.assertEqual(page.values(DOTS, "aria-label"), labels)
+            self.assertEqual(page.texts(DOTS)[-1], "+1")  # Green has no swatch.
 
     def test_a_card_has_at_most_five_dots(self):
         for n in range(7):
@@ -100,7 +102,7 @@ class OptionFilterTests(PagesTestCase):
         self.set(swatches=tuple(Swatch(f"c{n}", f"#00000{n}") for n in range(7)))
         page = self.page("/")
         self.assertEqual(len(page.values(f"{DOTS}/svg/circle", "fill")), 5)
-        self.assertEqual(page.texts(DOTS), ["+2"])
+        self.assertEqual(page.texts(DOTS), ["+5"])
 
     def test_the_next_page_keeps_the_selection(self):
         self.put("Apron", options={"Size": "L"})
