@@ -91,6 +91,9 @@ class CheckoutArgs(QuoteArgs, frozen=True):
     :ivar trial: The secret from ``create_trial_link``. Without a valid one, a closed
         shop answers ``conflict`` with the reason ``shop_closed``. Once it has opened,
         use a new idempotency key.
+    :ivar marketing_consent: The wording of the box that the customer ticked to agree to
+        marketing emails: the shop's ``marketing_consent_text``. Omit it if the box was
+        not ticked. It is ignored without ``contact.email``.
     """
 
     expected_total: Total | None = None
@@ -101,6 +104,9 @@ class CheckoutArgs(QuoteArgs, frozen=True):
     vat_id: VatId | None = None
     trial: Annotated[SingleLine, Needs(versions.V13, "trial")] | None = None
     client: Annotated[Trusted[Total], Omittable(versions.V9)] | None = None
+    marketing_consent: (
+        Annotated[Note, Needs(versions.V13, "marketing_consent")] | None
+    ) = None
 
     def __post_init__(self) -> None:
         check_email("contact.email", self.contact.email if self.contact else None)

@@ -133,6 +133,10 @@ class CheckoutHandlers:
         """Build ``BeginCheckout``, normalising the customer's address and choices."""
         session, args = self._dispatcher.session_hash(context), context.args
         recipient = contact_arguments.merge(contacts.NO_CONTACT, args, label_version)
+        if args.marketing_consent is not None and args.has_email:
+            # The wording is not compared with the setting, because a retry must send
+            # the same arguments even if the setting has been edited since.
+            recipient = replace(recipient, marketing_consent=args.marketing_consent)
         has_contact = args.contact is not None or recipient != contacts.NO_CONTACT
         choice = choice_from(args, args.payment_method)
         if args.trial is not None:

@@ -68,8 +68,10 @@ ORDERS_PER_PAGE_DEFAULT: Final = 100
 InternalNote = Annotated[Note, Needs(versions.V7, "the internal note")]
 
 _Removable = Literal["email", "phone", "note", "billing_address", "vat_id"]
+_RemovableConsent = Annotated[Literal["marketing_consent"], Since(versions.V13)]
 _Removals = Annotated[
-    tuple[_Removable, ...], at_most(len(get_args(_Removable)), "field names")
+    tuple[_Removable | _RemovableConsent, ...],
+    at_most(len(get_args(_Removable)) + 1, "field names"),
 ]
 _States = Annotated[tuple[Literal["shipped", "paid"], ...], at_most(2, "states")]
 _Metadata = Annotated[tuple[tuple[SingleLine, Note], ...], at_most(50, "pairs")]
@@ -312,10 +314,10 @@ class CorrectOrderArgs(Arguments, frozen=True):
     """The arguments of ``correct_order``.
 
     :ivar contact: Omitted fields keep their values. Changing the email address gives
-        the order a new private link.
+        the order a new private link, and removes its marketing consent.
     :ivar address: Changing the country or region fails with ``conflict``.
     :ivar remove: The details to delete: any of ``email``, ``phone``, ``note``,
-        ``billing_address`` and ``vat_id``.
+        ``billing_address``, ``vat_id`` and ``marketing_consent``.
     :ivar lines: Replaces all personal texts of these lines, unless the order is shipped
         or cancelled. The texts are not compared with the items' ``text_field``.
     """

@@ -69,6 +69,7 @@ def correct(stored: StoredContact, args: CorrectOrderArgs) -> StoredContact:
     """Return an order's contact with a correction applied.
 
     The contact's name and its postal address are kept consistent with each other.
+    Marketing consent was given for one email address, so it ends if that changes.
 
     :raises ApiError: ``bad_request`` with the detail ``field``.
     """
@@ -76,6 +77,8 @@ def correct(stored: StoredContact, args: CorrectOrderArgs) -> StoredContact:
     if removed.billing_address is None:
         removed = replace(removed, billing_label=None)
     corrected = merge(removed, args)
+    if corrected.email != stored.email:
+        corrected = replace(corrected, marketing_consent=None)
     if args.address is not None or stored.postal_address is None:
         return corrected
     if corrected.address != stored.address:

@@ -28,12 +28,15 @@ class StoredContact(Contact, frozen=True, omit_defaults=True):
     when the account is deleted.
 
     :ivar billing_label: ``billing_address`` as text, without the name.
+    :ivar marketing_consent: The wording that the customer ticked at the checkout. It is
+        not a field of ``Contact``, because a copy of an order repeats those.
     """
 
     postal_address: PostalAddress | None = None
     billing_address: PostalAddress | None = None
     billing_label: str | None = None
     vat_id: str | None = None
+    marketing_consent: str | None = None
 
 
 NO_CONTACT: Final = StoredContact()

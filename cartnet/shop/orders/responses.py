@@ -101,6 +101,7 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
         meta_keys=() if meta == stored_meta else tuple(stored_meta),
         held_by=names_of(order.holders),
         staff_entry=decode_entry(order.staff_entry) if order.staff_entry else None,
+        marketing_consent=contact.marketing_consent,
     )
     if (breakdown := decode_breakdown(order.breakdown)) is not None:
         response = _with_breakdown(response, breakdown)

@@ -321,6 +321,9 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
         ``find_orders`` and order events have it, and only for staff. It is also absent
         until the order's shard has been upgraded to release 0.12.0. In an event, the
         kinds ``exchange``, ``withdrawal`` and ``restored`` are as they are now.
+    :ivar marketing_consent: The wording with which the customer agreed to marketing
+        emails at the checkout. Its absence does not withdraw an earlier order's
+        consent.
     """
 
     id: str
@@ -371,6 +374,7 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     replaced_by: int | None = None
     exchange_problem: ExchangeProblem | None = None
     shipping_holds: tuple[ShippingHold, ...] | None = None
+    marketing_consent: str | None = None
 
     def paid_at(self) -> int | None:
         """Return the time at which its payment was recorded, if it has been."""

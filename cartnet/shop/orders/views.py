@@ -93,6 +93,7 @@ def for_payments(order: Order) -> Order:
         billing_address=None,
         billing_label=None,
         vat_id=None,
+        marketing_consent=None,
         payment_action=None,  # A voucher can show the customer's name and address.
         meta=None,
         meta_keys=(),
