@@ -64,6 +64,7 @@ NEWER_CALLS = {
     "orders/invoicing.py": 4,
     "pages/rules.py": 2,
     "pricing/declines.py": 1,
+    "product_reviews/rules.py": 2,
     "redirects/rules.py": 2,
     "refunds/moves.py": 1,
     "refunds/rules.py": 10,

@@ -53,9 +53,7 @@ ReviewText = Annotated[
         description=f"text of at most {REVIEW_TEXT_CHARACTERS_MAX} characters",
     ),
 ]
-ReviewId = Annotated[
-    str, Meta(pattern=r"\A[0-9-]{1,32}\Z", description="a review's id")
-]
+ReviewId = Annotated[str, Meta(pattern=r"\A[!-~]{1,32}\Z", description="a review's id")]
 ReviewsCursor = Annotated[
     str,
     Meta(
@@ -213,7 +211,6 @@ FIND_PRODUCT_REVIEWS: Final = Call(
     is_large=True,
     group="inventory",
     query=lambda tables, a: queries.find(tables, a.status, a.item, a.after),
-    since=versions.V13,
 )
 
 CHANGE_PRODUCT_REVIEW: Final = Call(
@@ -270,7 +267,6 @@ LIST_ORDERED_PRODUCTS: Final = Call(
     is_large=True,
     group="inventory",
     query=lambda tables, args: queries.list_ordered(tables, args.order, args.items),
-    since=versions.V13,
 )
 
 LIST_ORDER_REVIEWS: Final = Call(
@@ -281,7 +277,6 @@ LIST_ORDER_REVIEWS: Final = Call(
     is_large=True,
     group="inventory",
     query=lambda tables, args: queries.list_of_order(tables, args.order),
-    since=versions.V13,
 )
 
 FIND_ANONYMISED_ORDERS: Final = Call(

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.base.timeouts import pause, with_timeout
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.jobs.base import ShardJob
@@ -35,18 +33,14 @@ class ReviewErasureJob(ShardJob):
 
     @override
     async def serve(self, shard: Client) -> bool:
-        if self._store.version < versions.V13:
-            return False
-        after = ""
-        while orders := await self._store.read(
-            partial(list_reviewing_orders, after=after, limit=_ORDERS_PER_CALL)
-        ):
-            found = await self.send(shard, FIND_ANONYMISED_ORDERS(tuple(orders)))
+        orders = await self._store.read(list_reviewing_orders)
+        for start in range(0, len(orders), _ORDERS_PER_CALL):
+            some = tuple(orders[start : start + _ORDERS_PER_CALL])
+            found = await self.send(shard, FIND_ANONYMISED_ORDERS(some))
             if found.orders:
                 erasing = self._store.propose(EraseOrderReviews(found.orders))
                 await with_timeout(
                     self._clock, self._request_timeout, erasing, timed_out
                 )
-            after = orders[-1]
         await pause(self._clock, PASS_SECONDS)
         return True

@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Final, cast
 import msgspec
 from msgspec.structs import asdict
 
+from cartnet.base import versions
+from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.tables import ItemRow
@@ -45,6 +47,15 @@ STAFF_REVIEWS_PER_PAGE: Final = 20
 ITEM_UNKNOWN: Final = CommandRejected("not_found", "There is no item with this id.")
 
 _LISTED_STATUSES: Final = ("pending", "published", "hidden")
+
+
+def _has_tables(tables: Tables) -> bool:
+    """Return whether the inventory has been upgraded far enough to store reviews.
+
+    Until then, exports and lists find none. Refusing them would make them wait until
+    their deadline.
+    """
+    return group.version(tables) >= versions.V13
 
 
 def digest_of(*identity: object) -> str:
@@ -100,8 +111,8 @@ def _page(
         parameters += ids
     if after is not None:
         created_at, _, review = after.partition("-")
-        conditions.append("(created_at, review) < (?, ?)")
-        parameters += [int(created_at), review]
+        conditions.append("created_at <= ? AND (created_at < ? OR review < ?)")
+        parameters += [int(created_at), int(created_at), review]
     query = f"{' AND '.join(conditions)} ORDER BY created_at DESC, review DESC LIMIT ?"
     rows = [
         row
@@ -153,6 +164,8 @@ def find_own(
 
 def list_ordered(tables: Tables, order: str, ordered: Sequence[str]) -> OrderedProducts:
     """Return the products of an order's items, each with its review."""
+    if not _has_tables(tables):
+        return OrderedProducts(())
     products = []
     for variants in _by_product(tables, ordered).values():
         row, first = _review_of(tables, order, variants), variants[0]
@@ -183,16 +196,17 @@ def select_of_orders(tables: Tables, orders: Sequence[str]) -> list[ProductRevie
 
 
 def list_of_order(tables: Tables, order: str) -> OrderReviews:
-    return OrderReviews(tuple(map(to_own, select_of_orders(tables, [order]))))
+    rows = select_of_orders(tables, [order]) if _has_tables(tables) else []
+    return OrderReviews(tuple(map(to_own, rows)))
 
 
-def list_reviewing_orders(tables: Tables, after: str, limit: int) -> list[str]:
-    """Return the ids of up to ``limit`` orders that have reviews, sorted."""
+def list_reviewing_orders(tables: Tables) -> list[str]:
+    """Return the ids of all orders that have reviews."""
+    if not _has_tables(tables):
+        return []
     tables.flush()
     tables.cursor.execute(
-        "SELECT DISTINCT order_id FROM product_reviews WHERE order_id > ?"
-        " ORDER BY order_id LIMIT ?",
-        (after, limit),
+        "SELECT DISTINCT order_id FROM product_reviews WHERE order_id IS NOT NULL"
     )
     return [order for (order,) in tables.cursor.fetchall()]
 
@@ -203,6 +217,8 @@ def list_reviewing_orders(tables: Tables, after: str, limit: int) -> list[str]:
 def find(
     tables: Tables, status: str | None, item_id: str | None, after: str | None
 ) -> FoundProductReviews:
+    if not _has_tables(tables):
+        return FoundProductReviews((), None, 0)
     items = None
     if item_id is not None:
         item = view.get(tables, item_id)

@@ -16,7 +16,7 @@ from cartnet.replication.objects.layout import stored
         " (item, status, created_at, review COLLATE BINARY)",
         "product_reviews_by_status ON product_reviews"
         " (status, created_at, review COLLATE BINARY)",
-        "product_reviews_by_order ON product_reviews (order_id COLLATE BINARY)"
+        "product_reviews_by_order ON product_reviews (order_id)"
         " WHERE order_id IS NOT NULL",
     ),
 )

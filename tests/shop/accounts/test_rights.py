@@ -31,6 +31,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "put_redirects": {"redirects": [{"source": "/a", "target": "/"}]},
     "stage_tax_rates": {"batch": "a", "rates": [{"country": "US", "rate": "7"}]},
     "switch_tax_table": {"batch": "a", "rows": 1},
+    "change_product_review": {"review": "1"},
     "remove_redirect": {"source": "/a"},
     "check_redirect_targets": {"targets": ["/"]},
     "find_picture_copies": {"urls": ["https://a.example/a"]},

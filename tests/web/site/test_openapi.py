@@ -69,6 +69,10 @@ BODIES: dict[str, Any] = {
     "preview_mail": {"kind": "shipped", "text": "Enjoy."},
     "preview_page": {"text": "None."},
     "put_redirects": {"redirects": [{"source": "/a", "target": "/"}]},
+    "submit_product_review": {"item": "A", "rating": 1},
+    "list_own_product_reviews": {},
+    "get_product_ratings": {"items": ["A"]},
+    "change_product_review": {"reply": "Thank you."},
     "remove_redirect": {"source": "/a"},
     "find_picture_copies": {"urls": ["https://a.example/a"]},
     "use_picture_copy": {
@@ -117,7 +121,7 @@ BODIES: dict[str, Any] = {
 }
 TAKE_SESSION_OR_ACCESS_KEY = {
     *("start_payment", "check_payment", "get_document", "download_document"),
-    "get_transfer_qr",
+    *("get_transfer_qr", "submit_product_review", "list_own_product_reviews"),
 }
 NOT_BY_HTTP = {
     *("watch_inventory", "watch_cart", "watch_cluster", "cancel", "get_log"),

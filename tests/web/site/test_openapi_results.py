@@ -256,6 +256,20 @@ def handle_withdrawals(call: Client, shop: Bookshop) -> None:
     call("discard_withdrawals", withdrawals=[junk["id"]])
 
 
+def review_products(call: Client, shop: Bookshop) -> None:
+    shop.change_settings(product_reviews=True)
+    order = shop.buy()
+    shop.pay(order)
+    shop.staff("mark_order", order=order["id"], delivery="shipped")
+    link = {"id": order["id"], "access_key": order["access_key"]}
+    review = call("submit_product_review", **link, item="mug", rating=4, text="Fine.")
+    call("change_product_review", id=review["id"], status="published")
+    call("list_own_product_reviews", **link)
+    call("find_product_reviews")
+    call("list_product_reviews", item="mug")
+    call("get_product_ratings", items=["mug"])
+
+
 def manage_notifications(call: Client, shop: Bookshop) -> None:
     webhook = call("put_webhook", url="https://erp.example/", paused=True)
     call("list_webhooks")
@@ -331,6 +345,7 @@ SCENARIOS = (
     buy_as_guest,
     fulfil_order,
     handle_withdrawals,
+    review_products,
     manage_notifications,
     control_cluster,
 )
