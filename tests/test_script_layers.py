@@ -17,7 +17,7 @@ OPERATOR_LAYERS = (
     ("new_order",),
     ("accounts", "apps", "books", "settings"),
     ("orders", "sales", "setup"),
-    ("products",),
+    ("product_reviews", "products"),
     ("arranging", "cluster", "imports", "personal_text", "preorders", "withdrawals"),
     ("items",),
     ("widgets",),

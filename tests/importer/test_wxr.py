@@ -35,7 +35,7 @@ def test_untidy_files(data):
     assert wxr.is_wxr(data)
     link, meta = "https://old.example/produkt/th%c3%a9/", {"_sku": ["T"]}
     assert list(wxr.read_posts(BytesIO(data), ["product"])) == [
-        ("1", "0", "product", "publish", "Tea", "thé", link, "Short", meta)
+        ("1", "0", "product", "publish", "Tea", "thé", link, "Short", meta, [])
     ]
 
 

@@ -18,6 +18,9 @@ from cartnet.importer.uploads import (
     discount_rows,
     discount_tables,
     redirect_table,
+    review_cells,
+    review_plan,
+    review_rows,
     shipment_rows,
     tax_rows,
 )
@@ -94,6 +97,9 @@ def _describe_imports() -> Iterator[str]:
     yield _section("## Discount codes", discount_columns)
     yield read_passage(discount_tables).to_markdown()
     yield _section("### Skipped codes", discount_rows)
+    yield _section("## Product reviews", review_rows)
+    yield read_passage(review_cells).to_markdown()
+    yield read_passage(review_plan).to_markdown()
     yield _section("## Tax rates", tax_rows)
     yield _section("## Tracking numbers", shipment_rows)
 

@@ -25,6 +25,8 @@ class Post(NamedTuple):
 
     :ivar slug: the post's name in its address, without percent-encoding.
     :ivar meta: the values of each custom field.
+    :ivar comments: the elements and custom fields of each comment, such as
+        ``comment_content`` and ``rating``.
     """
 
     id: str
@@ -36,6 +38,7 @@ class Post(NamedTuple):
     link: str
     excerpt: str
     meta: dict[str, list[str]]
+    comments: list[dict[str, str]]
 
 
 def is_wxr(head: bytes) -> bool:
@@ -78,6 +81,8 @@ class _PostCollector:
         self._parts: list[str] = []
         self._texts: dict[str, str] = {}
         self._meta: dict[str, list[str]] = {}
+        self._comment: dict[str, str] = {}
+        self._comments: list[dict[str, str]] = []
 
     def start(self, name: str, _: dict[str, str]) -> None:
         self._path.append(name.replace("excerpt:encoded", "excerpt").rpartition(":")[2])
@@ -88,17 +93,27 @@ class _PostCollector:
         self._parts.append(text)
 
     def end(self, name: str) -> None:
-        texts = self._texts
+        texts, comment = self._texts, self._comment
         match self._path[-2:]:
             case ["item", "postmeta"]:
                 values = self._meta.setdefault(texts.pop("meta_key", ""), [])
                 values.append(texts.pop("meta_value", ""))
+            case ["item", "comment"]:
+                self._comments.append(comment)
+                self._comment = {}
+            case ["comment", "commentmeta"]:
+                key = comment.pop("meta_key", "")
+                comment.setdefault(key, comment.pop("meta_value", ""))
+            case ["comment" | "commentmeta", field]:
+                comment[field] = "".join(self._parts).strip()
             # Plugins add elements such as <media:title> after the post's own.
             case ["item" | "postmeta", field] if field not in texts:
                 texts[field.removeprefix("post_")] = "".join(self._parts).strip()
             case [_, "item"]:
                 texts["slug"] = unquote(texts.get("name", ""))
-                fields = {each: texts.get(each, "") for each in Post._fields[:-1]}
-                self.records.append(Post(**fields, meta=self._meta))
-                self._texts, self._meta = {}, {}
+                fields = {each: texts.get(each, "") for each in Post._fields[:-2]}
+                self.records.append(
+                    Post(**fields, meta=self._meta, comments=self._comments)
+                )
+                self._texts, self._meta, self._comments = {}, {}, []
         self._path.pop()

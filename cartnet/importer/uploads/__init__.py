@@ -18,4 +18,9 @@ Read in this order::
     discount_rows.py    finds the codes in a file, and their restrictions
     discount_notices.py lists what the owner should check
     discount_plan.py    decides which codes to create
+    review_rows.py      finds the reviews and replies in another shop's export
+    review_cells.py     reads the rating, date, name and text of a review
+    review_report.py    the report on an upload of reviews
+    review_plan.py      decides which rows are reviews to publish
+    review_upload.py    finds their products, and stores the new ones
 """

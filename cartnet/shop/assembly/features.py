@@ -112,6 +112,7 @@ from cartnet.shop.product_ids.handlers import ProductIdHandlers
 from cartnet.shop.product_ids.job import ProductIndexJob
 from cartnet.shop.product_reviews import calls as product_reviews_calls
 from cartnet.shop.product_reviews import machine as product_reviews_machine
+from cartnet.shop.product_reviews import upload_calls, upload_rules
 from cartnet.shop.product_reviews.erasure_job import ReviewErasureJob
 from cartnet.shop.product_reviews.handlers import ProductReviewHandlers
 from cartnet.shop.product_reviews.routes import ProductReviewRoutes
@@ -407,6 +408,7 @@ FEATURES: Final = (
         in_router=lambda r: ProductReviewRoutes(r.routes, r.settings),
         jobs=[ReviewErasureJob],
     ),
+    Feature("catalogue", upload_calls.CALLS, inventory=upload_rules.INVENTORY),
     Feature(
         "accounts",
         customers_calls.CALLS,

@@ -124,12 +124,17 @@ def descriptions(tables: Tables, ids: Sequence[str]) -> dict[str, str]:
     return {item: row.text for item, row in description_rows(tables, ids).items()}
 
 
-def find_by_handle(tables: Tables, handle: str) -> ItemRow | None:
-    """Return the first item by id that has a given handle and is for sale, or None."""
+def find_by_handle(
+    tables: Tables, handle: str, *, hidden: bool = False
+) -> ItemRow | None:
+    """Return the first item by id that has a given handle and is for sale, or None.
+
+    :param hidden: Whether to find a hidden item instead.
+    """
     stored = "handle = ? AND removed = 0"
     catalogue = tables.get(CatalogueRow, 1)
     if catalogue is None or catalogue.merged_until is None:
-        first = f"{stored} AND hidden = 0 ORDER BY item LIMIT 1"
+        first = f"{stored} AND hidden = {int(hidden)} ORDER BY item LIMIT 1"
         return next(iter(tables.select(ItemRow, first, handle)), None)
     # The job may have changed any stored item, so these rows are only candidates.
     some = f"ORDER BY item LIMIT {_HANDLE_CANDIDATES_MAX}"
@@ -138,7 +143,7 @@ def find_by_handle(tables: Tables, handle: str) -> ItemRow | None:
     for staged in tables.select(ImportedItemRow, imported, handle, catalogue.number):
         ids.add(staged.item)
     rows = get_many(tables, sorted(ids))
-    return next((row for row in rows if row.handle == handle and not row.hidden), None)
+    return next((r for r in rows if (r.handle, r.hidden) == (handle, hidden)), None)
 
 
 def has_group(tables: Tables, name: str) -> bool:

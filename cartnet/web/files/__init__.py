@@ -21,6 +21,7 @@ Read in this order::
     upload_reader.py     reads an uploaded table in the background
     redirects.py         uploads and downloads the redirects
     discounts.py         creates the discount codes of an uploaded file
+    product_reviews.py   publishes the reviews of an uploaded file
     tax_table.py         replaces the tax table with an uploaded file
     shipment_orders.py   finds orders, and decides which of them may be shipped
     house_numbers.py     splits an address line into street and house number

@@ -41,6 +41,9 @@ TAX_FILE_BYTES_MAX: Final = 32 * 1024**2
 DISCOUNT_FILE_BYTES_MAX: Final = 32 * 1024**2
 """The largest file of discount codes that can be uploaded."""
 
+REVIEW_FILE_BYTES_MAX: Final = 64 * 1024**2
+"""The largest file of product reviews that can be uploaded."""
+
 SHIPMENT_FILE_BYTES_MAX: Final = 8 * 1024**2
 """The largest file of tracking numbers that can be uploaded."""
 
@@ -50,6 +53,7 @@ APP_BODY_BYTES_MAX: Final = 1024**2
 CATALOGUE: Final = "/api/v1/catalogue"
 DISCOUNTS: Final = "/api/v1/discounts.csv"
 PICTURES: Final = "/api/v1/pictures"
+PRODUCT_REVIEWS: Final = "/api/v1/product-reviews.csv"
 REDIRECTS: Final = "/api/v1/redirects.csv"
 SHIPMENTS: Final = "/api/v1/shipments.csv"
 TAX_TABLE: Final = "/api/v1/tax-table"
@@ -58,6 +62,7 @@ _BYTES_MAX: Final = {
     (b"POST", CATALOGUE.encode()): IMPORT_FILE_BYTES_MAX,
     (b"POST", DISCOUNTS.encode()): DISCOUNT_FILE_BYTES_MAX,
     (b"POST", PICTURES.encode()): UPLOADED_PICTURE_BYTES_MAX,
+    (b"POST", PRODUCT_REVIEWS.encode()): REVIEW_FILE_BYTES_MAX,
     (b"POST", REDIRECTS.encode()): REDIRECT_FILE_BYTES_MAX,
     (b"POST", SHIPMENTS.encode()): SHIPMENT_FILE_BYTES_MAX,
     (b"POST", TAX_TABLE.encode()): TAX_FILE_BYTES_MAX,

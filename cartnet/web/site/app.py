@@ -36,6 +36,7 @@ from cartnet.web.files.downloads import CsvDownload
 from cartnet.web.files.order_export import FILTERS, generate_orders
 from cartnet.web.files.order_totals import TOTALS_FILES
 from cartnet.web.files.pictures import PictureHandlers
+from cartnet.web.files.product_reviews import upload_reviews
 from cartnet.web.files.redirects import RedirectFileHandlers
 from cartnet.web.files.sample.handlers import SAMPLE, SampleHandlers
 from cartnet.web.files.shipment_upload import ShipmentUpload
@@ -170,6 +171,8 @@ class HttpApp:
         self._add_route("POST", uploads.TAX_TABLE, tax_table.upload)
         discounts = partial(upload_discounts, calls, environment)
         self._add_route("POST", uploads.DISCOUNTS, discounts)
+        reviews = partial(upload_reviews, calls, environment)
+        self._add_route("POST", uploads.PRODUCT_REVIEWS, reviews)
         if inventory is not None:
             rows = partial(shipment_export.generate_shipments, inventory)
             labels = csv_download("shipments", rows, shipment_export.FILTERS, dates=())

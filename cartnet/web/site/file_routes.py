@@ -17,6 +17,7 @@ from cartnet.importer.plan.report import Report
 from cartnet.importer.rows.encodings import COMMON_ENCODING_NAMES
 from cartnet.importer.uploads.discount_plan import DiscountReport
 from cartnet.importer.uploads.redirect_plan import RedirectReport
+from cartnet.importer.uploads.review_report import ReviewUploadReport
 from cartnet.importer.uploads.shipment_rows import ShipmentReport
 from cartnet.importer.uploads.tax_plan import TaxTableReport
 from cartnet.shop.pictures.library import Uploaded
@@ -398,6 +399,20 @@ FILE_ROUTES: Final = (
         tag="discounts",
         right="settings",
         description="The audit log records one `put_discount` for each new code.",
+    ),
+    FileRoute(
+        "post",
+        uploads.PRODUCT_REVIEWS,
+        "import_product_reviews",
+        "Publish the reviews in an export of Judge.me, Shopify, WordPress or WebToffee",
+        ReviewUploadReport,
+        query={"check": {**_FLAG, "description": "check the file, without importing"}},
+        content_types=_TABLE_TYPES,
+        size=f"at most {uploads.REVIEW_FILE_BYTES_MAX} bytes",
+        tag="product-reviews",
+        description="It never changes an existing review, so repeat an upload that was"
+        " interrupted. The audit log records one `add_uploaded_reviews` for each part"
+        " of the file.",
     ),
     FileRoute(
         "get",

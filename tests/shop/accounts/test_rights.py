@@ -34,6 +34,13 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "change_product_review": {"review": "1"},
     "remove_redirect": {"source": "/a"},
     "check_redirect_targets": {"targets": ["/"]},
+    "match_reviewed_products": {"keys": [{"kind": "id", "value": "tea"}]},
+    "check_uploaded_reviews": {"fingerprints": [32 * "a"]},
+    "add_uploaded_reviews": {
+        "reviews": [
+            {"fingerprint": 32 * "a", "item": "x", "created_at": 0, "rating": 5}
+        ]
+    },
     "find_picture_copies": {"urls": ["https://a.example/a"]},
     "use_picture_copy": {
         "url": "https://a.example/a",

@@ -128,6 +128,7 @@ NOT_BY_HTTP = {
     "get_history",
     *("stage_tax_rates", "switch_tax_table"),
     *("check_redirect_targets", "list_item_ids", "watch_items"),
+    *("match_reviewed_products", "check_uploaded_reviews", "add_uploaded_reviews"),
     *("ping", "status", "heartbeat", "update_inventory", "watch_orders"),
 }
 

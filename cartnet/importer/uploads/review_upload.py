@@ -1,0 +1,134 @@
+"""Compares a file's reviews with the shop's products and reviews, and stores them."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Iterable, Iterator
+from itertools import chain
+from typing import Final, Protocol, TypeVar
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import IMPORT_PART_BYTES_MAX, IMPORT_PART_DELIMITERS_MAX
+from cartnet.importer.rows.text import one_line, shorten
+from cartnet.importer.uploads.review_plan import (
+    PlannedReview,
+    ReviewPlan,
+    describe_place,
+    explain_unknown,
+)
+from cartnet.importer.uploads.review_report import ExampleReview
+from cartnet.importer.uploads.review_rows import OldProduct
+from cartnet.shop.api.call import BoundCall
+from cartnet.shop.product_reviews.upload_calls import (
+    ADD_UPLOADED_REVIEWS,
+    CHECK_UPLOADED_REVIEWS,
+    MATCH_REVIEWED_PRODUCTS,
+    REVIEWS_PER_CALL_MAX,
+    MatchedProduct,
+    ProductKey,
+    UploadedReviewArgs,
+)
+from cartnet.shop.product_reviews.upload_rules import TOO_MANY
+
+_EXAMPLES_MAX: Final = 10
+_EXAMPLE_CHARACTERS_MAX: Final = 120
+
+T = TypeVar("T")
+
+
+class Shop(Protocol):
+    """Sends calls with the session of the user who uploads the file."""
+
+    def send(self, call: BoundCall[T], *, waits: bool) -> Awaitable[T]: ...
+
+
+async def select_new(shop: Shop, plan: ReviewPlan) -> list[UploadedReviewArgs]:
+    """Return the reviews to store, and complete the plan's report."""
+    products, report = await _match_products(shop, plan), plan.report
+    new: list[UploadedReviewArgs] = []
+    for start in range(0, len(plan.reviews), REVIEWS_PER_CALL_MAX):
+        part = plan.reviews[start : start + REVIEWS_PER_CALL_MAX]
+        check = CHECK_UPLOADED_REVIEWS(tuple(each.fingerprint for each in part))
+        stored = await shop.send(check, waits=False)
+        known = set(stored.fingerprints)
+        for review in part:
+            product = products.get(review.product)
+            if review.fingerprint in known:
+                report.known += 1
+            elif product is None:
+                report.skip(explain_unknown(review.product), describe_place(review))
+            elif len(new) >= stored.room:
+                report.skip(TOO_MANY.message, describe_place(review))
+            else:
+                new.append(_to_arguments(review, product))
+                if len(report.examples) < _EXAMPLES_MAX:
+                    report.examples.append(_to_example(review, product))
+    report.added = len(new)
+    return new
+
+
+async def store(shop: Shop, reviews: list[UploadedReviewArgs]) -> None:
+    """Publish reviews, with as many calls as they need."""
+    for number, part in enumerate(_split(reviews)):
+        try:
+            await shop.send(ADD_UPLOADED_REVIEWS(part), waits=False)
+        except ApiError as error:
+            if not number:
+                raise
+            message = f"Only a part of the file was stored ({error.message})."
+            raise ApiError(error.code, f"{message} Upload it again.") from None
+
+
+async def _match_products(
+    shop: Shop, plan: ReviewPlan
+) -> dict[OldProduct, MatchedProduct]:
+    found: dict[ProductKey, MatchedProduct | None] = {}
+    for keys in _split(dict.fromkeys(chain.from_iterable(plan.keys.values()))):
+        response = await shop.send(MATCH_REVIEWED_PRODUCTS(keys), waits=False)
+        found.update(zip(keys, response.products, strict=True))
+    products = {}
+    for product, own_keys in plan.keys.items():
+        # An import hides an item that it has replaced by variants.
+        if matches := list(filter(None, map(found.get, own_keys))):
+            products[product] = min(matches, key=lambda each: each.hidden)
+    return products
+
+
+def _to_arguments(review: PlannedReview, product: MatchedProduct) -> UploadedReviewArgs:
+    return UploadedReviewArgs(
+        review.fingerprint,
+        product.item,
+        review.created_at,
+        review.rating,
+        review.name,
+        review.text,
+        review.reply,
+    )
+
+
+def _to_example(review: PlannedReview, product: MatchedProduct) -> ExampleReview:
+    text = review.text and shorten(one_line(review.text), _EXAMPLE_CHARACTERS_MAX)
+    return ExampleReview(
+        product.name, review.rating, review.created_at, review.name, text
+    )
+
+
+def _split(values: Iterable[T]) -> Iterator[tuple[T, ...]]:
+    """Split reviews or keys into parts that each fit in one request."""
+    part: list[T] = []
+    length = delimiters = 0
+    for each in values:
+        encoded = msgspec.json.encode(each) + b","
+        marks = sum(map(encoded.count, b'",[]{}'))
+        if part and (
+            len(part) == REVIEWS_PER_CALL_MAX
+            or length + len(encoded) > IMPORT_PART_BYTES_MAX
+            or delimiters + marks > IMPORT_PART_DELIMITERS_MAX
+        ):
+            yield tuple(part)
+            part, length, delimiters = [], 0, 0
+        part.append(each)
+        length, delimiters = length + len(encoded), delimiters + marks
+    if part:
+        yield tuple(part)

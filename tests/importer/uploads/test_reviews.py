@@ -1,0 +1,241 @@
+"""Reading files of product reviews."""
+
+from __future__ import annotations
+
+import re
+from datetime import UTC, datetime
+from decimal import Decimal
+from random import Random
+
+import msgspec
+import pytest
+
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.uploads import review_plan
+from cartnet.importer.uploads.review_plan import ReviewPlan, plan_upload
+from cartnet.shop.product_reviews.upload_calls import ProductKey, UploadedReviewArgs
+from tests import cases
+from tests.importer.files import csv_text, excel
+from tests.importer.uploads.review_cases import CASES, ZONE, read_case
+
+NOW = 1_800_000_000
+ROW = {
+    "product_handle": "mug",
+    "state": "published",
+    "rating": "5",
+    "date": "2025-03-04",
+}
+
+
+def plan(data: bytes | str) -> ReviewPlan:
+    result = plan_upload(data.encode() if isinstance(data, str) else data, ZONE, NOW)
+    assert isinstance(result, ReviewPlan), result
+    return result
+
+
+def plan_rows(*changes: dict[str, str]) -> ReviewPlan:
+    rows = [ROW | each for each in changes]
+    return plan(csv_text([list(rows[0]), *(list(row.values()) for row in rows)]))
+
+
+def reasons(result: ReviewPlan) -> str:
+    return " ".join(each.reason for each in result.report.skipped)
+
+
+@pytest.mark.parametrize(
+    ("cell", "expected"),
+    [
+        ("2025-03-04 10:15:07 UTC", "2025-03-04T10:15:07Z"),
+        ("2025-03-04T10:15:07.250+05:30", "2025-03-04T04:45:07Z"),
+        ("2025-03-04 21:05:00 -0500", "2025-03-05T02:05:00Z"),
+        ("2025-07-04 10:15", "2025-07-04T08:15Z"),
+        ("2025-03-04", "2025-03-04T11:00Z"),
+        ("04.03.25 10:15", "2025-03-04T09:15Z"),
+        ("3/14/2025 12:05 AM", "2025-03-13T23:05Z"),
+        ("14/03/2025 1:05 pm", "2025-03-14T12:05Z"),
+        ("March 4, 2025", "2025-03-04T11:00Z"),
+    ],
+)
+def test_dates(cell, expected):
+    (review,) = plan_rows({"date": cell}).reviews
+    assert review.created_at == datetime.fromisoformat(expected).timestamp()
+
+
+@pytest.mark.parametrize(("other", "month"), [("13/01/2025", 4), ("01/13/2025", 3)])
+def test_another_date_shows_whether_the_day_comes_first(other, month):
+    first, _ = plan_rows({"date": "03/04/2025"}, {"date": other}).reviews
+    assert datetime.fromtimestamp(first.created_at, UTC).month == month
+
+
+def test_local_time_is_used_if_wordpress_has_no_utc_time():
+    (review,) = plan_rows({"comment_date_gmt": "0000-00-00 00:00:00"}).reviews
+    assert review.created_at == plan_rows({}).reviews[0].created_at
+
+
+@pytest.mark.parametrize(
+    ("change", "reason"),
+    [
+        ({"date": "03/04/2025"}, "the day or with the month"),
+        ({"date": "", "comment_date_gmt": "03/04/2025"}, "the day or with the month"),
+        ({"date": "2025-02-30"}, "cannot be read"),
+        ({"date": "1969-12-30"}, "cannot be read"),
+        ({"date": ""}, "date is missing"),
+        ({"date": "2027-02-01"}, "in the future"),
+        ({"rating": "0"}, "no rating"),
+        ({"rating": "4.5"}, "whole number"),
+        ({"rating": "10"}, "whole number"),
+        ({"state": ""}, "as published"),
+        ({"state": "not-yet"}, "as published"),
+        ({"product_handle": ""}, "names no product"),
+        ({"title": "A", "body": 4_999 * "b"}, "5,000 characters"),
+    ],
+)
+def test_row_is_skipped_with_its_reason(change, reason):
+    result = plan_rows(change)
+    assert not result.reviews
+    assert reason in reasons(result)
+
+
+@pytest.mark.parametrize(
+    ("title", "body", "expected"),
+    [
+        ("Good", "One\r\n\r\n\r\nTwo", "Good\nOne\n\nTwo"),
+        ("Same", "Same", "Same"),
+        ("", "<p>Tea &amp; <b>cake</b></p>", "Tea & cake"),
+        ("", "<em>One</em>\nTwo<br />\nThree", "One\nTwo\nThree"),
+        ("", "<300 ml <3, this&nothing > that", "<300 ml <3, this&nothing > that"),
+        ("", "Ask a.b+c@mail.example.org.", "Ask […]."),
+        ("", "From 192.0.2.1. And 2001:db8::1", "From […]. And […]"),
+        ("", "At 10:15:30, 2 @ 9.50 or 2@9.50", "At 10:15:30, 2 @ 9.50 or 2@9.50"),
+        ("", "", None),
+    ],
+)
+def test_texts(title, body, expected):
+    assert plan_rows({"title": title, "body": body}).reviews[0].text == expected
+
+
+@pytest.mark.parametrize(
+    ("column", "name", "expected"),
+    [
+        ("reviewer_name", "Ida van Berg", "Ida B."),
+        ("reviewer_name", "Ida", "Ida"),
+        ("reviewer_name", "Ida (ida@example.org)", None),
+        ("author", "Ida Berg", "Ida Berg"),
+        ("author", "192.0.2.1", None),
+        ("author", 60 * "a", 49 * "a" + "…"),
+    ],
+)
+def test_names(column, name, expected):
+    assert plan_rows({column: name}).reviews[0].name == expected
+
+
+def test_only_an_exact_repeat_is_skipped():
+    result = plan_rows({}, {"date": "2025-03-05"}, {"product_handle": "cup"}, {})
+    assert len(result.reviews) == 3
+    assert result.report.skipped[0].places == ['row 5 ("mug")']
+
+
+def test_overlong_reply_is_left_out():
+    result = plan_rows({"reply": 2_001 * "a"})
+    assert result.reviews[0].reply is None
+    assert "are left out: row 2" in result.report.notices[0]
+
+
+def test_first_approved_reply_by_someone_else_is_the_shops():
+    result = plan(
+        "comment_ID,comment_parent,comment_approved,comment_author,comment_content,"
+        "product_SKU,rating,comment_date\n"
+        "2,1,1,Ann,Update,A,,\n3,1,spam,Bot,Buy,A,,\n4,1,1,Shop,Sorry,A,,\n"
+        "5,1,1,Bo,Me too,A,,\n6,9,1,Shop,Lost,A,,\n1,0,1,Ann,Bad,A,1,2025-03-04\n"
+    )
+    assert [(each.text, each.reply) for each in result.reviews] == [("Bad", "Sorry")]
+    assert sum(each.count for each in result.report.skipped) == 4
+    assert result.report.notices == [
+        'Replies by these authors are shown as the shop\'s: "Shop".'
+    ]
+
+
+def test_webtoffee_and_wordpress_give_a_review_the_same_fingerprint():
+    (review,) = plan(
+        "comment_post_ID,product_SKU,comment_author,comment_date_gmt,comment_content,"
+        "rating\n48,MUG-1,Ada Kern,2024-01-10 11:00,Thick walls.,5"
+    ).reviews
+    assert review.fingerprint == plan(read_case(CASES[3])).reviews[0].fingerprint
+
+
+def test_product_is_also_sought_by_its_variations():
+    variation = (
+        b"<item><wp:post_id>61</wp:post_id><wp:post_parent>60</wp:post_parent>"
+        b"<wp:post_type>product_variation</wp:post_type><wp:postmeta><wp:meta_key>_sku"
+        b"</wp:meta_key><wp:meta_value>APRON-S</wp:meta_value></wp:postmeta></item>"
+    )
+    result = plan(read_case(CASES[3]).replace(b"</channel>", variation + b"</channel>"))
+    assert ProductKey("id", "APRON-S") in result.keys[result.reviews[-1].product]
+
+
+def test_report_names_what_is_not_read():
+    result = plan("My reviews\nsku;Rating;Date;Photo;Empty\nA;5,0;2025-03-04;a.jpg;\n")
+    assert len(result.reviews) == 1
+    assert result.report.notices == [
+        "The file does not say which reviews were published, so all count as published.",
+        "These rows are above the titles, and are not read: row 1.",
+        'These columns are not read: "Photo".',
+    ]
+
+
+def test_row_with_a_stray_separator_is_skipped():
+    result = plan("sku,rating,date,body\nA,5,2025-03-04,Good, but small\n")
+    assert "more cells" in reasons(result)
+
+
+def test_workbook_is_read():
+    rows = [["sku", "rating", "date"], [Decimal(417), Decimal(4), "2025-03-04"]]
+    (review,) = plan(excel(rows)).reviews
+    assert (review.product.sku, review.rating) == ("417", 4)
+
+
+@pytest.mark.parametrize(
+    ("data", "message"),
+    [
+        (b"", "empty"),
+        (b"product_handle,body,date\nmug,Good,2025-03-04", "these columns: rating."),
+        (b"product_handle,rating,date\n", "no reviews"),
+        (b"sku,rating,date" + 3 * b"\nA,5,2025-03-04", "more than 2 rows"),
+    ],
+)
+def test_useless_file_is_refused(monkeypatch, data, message):
+    monkeypatch.setattr(review_plan, "REVIEW_ROWS_MAX", 2)
+    result = plan_upload(data, ZONE, NOW)
+    assert isinstance(result, UnreadableFile)
+    assert message in str(result)
+
+
+FRAGMENTS = [
+    *(each.encode() for each in "\",;\n\r\0\t<>&%@'-9\x85\u2028\u0663\u0130👍"),
+    *b"\xff &#0; &#xD800; &#1; &#99999999999; %00 %ff <br> <![ ]]> 0000 +9999".split(),
+    *(b" a@example.org ", b" 192.0.2.9 ", b"rating", b"<wp:comment>", 5_000 * b"9"),
+]
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_damaged_file_gives_valid_reviews_or_a_message(case):
+    random, read = Random(case), 0
+    for _ in range(cases(300)):
+        data = bytearray(read_case(case))
+        for _ in range(random.randint(1, 6)):
+            at = random.randrange(len(data))
+            data[at : at + random.choice((0, 0, 1, 8))] = random.choice(FRAGMENTS)
+        result = plan_upload(bytes(data), ZONE, NOW)
+        if isinstance(result, UnreadableFile):
+            continue
+        assert msgspec.json.encode(result.report)
+        keys = msgspec.json.encode(list(result.keys.values()))
+        msgspec.json.decode(keys, type=list[list[ProductKey]])
+        for review in result.reviews:
+            encoded = msgspec.json.encode(
+                UploadedReviewArgs(review.fingerprint, "A", *review[3:])
+            )
+            msgspec.json.decode(encoded, type=UploadedReviewArgs)
+            assert not re.search(rb"\w@example\.org\b| 192\.0\.2\.9 ", encoded)
+            read += 1
+    assert read
