@@ -7,4 +7,6 @@ Read in this order::
     steps.py      the things that can happen next
     facts.py      describes what a step has changed, and checks the books
     results.toml  the right result of each pair
+
+``test_reviews.py`` crosses the same kinds and steps with reviews and consent.
 """

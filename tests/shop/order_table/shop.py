@@ -16,6 +16,7 @@ from tests.shop.staff_orders.entries import link, token
 EMAIL = "ada@example.com"
 BUYER = {"address": ADDRESS, "contact": {"email": EMAIL}}
 REFERENCE = "TX-1"
+CONSENT = "Send me news."
 
 ITEMS = {
     "mug": {},
@@ -75,7 +76,8 @@ class TableShop(CardShop):
         """Order two units as a guest, and return the order's id."""
         guest = self.ask("create_guest")["session"]
         self.ask("add_to_cart", guest, item=item, quantity=2, **line)
-        return self.ask("checkout", guest, payment_method=self.method, **BUYER)["id"]
+        terms = {"payment_method": self.method, "marketing_consent": CONSENT}
+        return self.ask("checkout", guest, **terms, **BUYER)["id"]
 
     def enter(self, arguments, **changes):
         """Enter an order as staff, and return its id. Anything due is paid later."""
