@@ -10,10 +10,11 @@ from msgspec.structs import replace
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.findings import Findings
 from cartnet.importer.plan.option_survey import State
-from cartnet.importer.products.choices import ID_SEPARATOR, split_item
+from cartnet.importer.products.choices import split_item
 from cartnet.importer.products.item_table import InvalidItem
 from cartnet.importer.products.scratch import create_empty, pack, unpack
 from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.details import ID_SEPARATOR
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator

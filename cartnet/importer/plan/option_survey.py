@@ -10,13 +10,13 @@ from enum import IntEnum
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.importer.products.choices import (
-    ID_SEPARATOR,
     Combination,
     id_stem,
     stem_of_variant,
 )
 from cartnet.importer.products.linked_options import is_handle, make_readable
 from cartnet.importer.products.scratch import create_empty, pack, unpack
+from cartnet.shop.catalogue.details import ID_SEPARATOR
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence

@@ -36,6 +36,7 @@ from cartnet.importer.products.options import (
     platform_options,
 )
 from cartnet.importer.rows.text import short_hash, shorten, shorten_uniquely
+from cartnet.shop.catalogue.details import ID_SEPARATOR
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
@@ -54,9 +55,6 @@ IMPORT_SPLIT_VARIANTS_MAX: Final = 100_000
 """The most variants that an import makes from the choices in all rows of a file. A
 variant counts once more for every 1,000 characters of its description.
 """
-
-ID_SEPARATOR: Final = "~~"
-"""Separates a row's id from a variant's choices. Real SKUs may have a single tilde."""
 
 STEM_CHARACTERS: Final = 48
 """The length to which a row's id is shortened in the ids of its variants."""

@@ -20,7 +20,7 @@ from itertools import islice
 from typing import Final, NamedTuple
 from zoneinfo import ZoneInfo
 
-from cartnet.importer.products.choices import ID_SEPARATOR, id_stem
+from cartnet.importer.products.choices import id_stem
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import quoted
 from cartnet.importer.uploads.review_cells import (
@@ -34,6 +34,7 @@ from cartnet.importer.uploads.review_cells import (
 from cartnet.importer.uploads.review_report import ReviewUploadReport
 from cartnet.importer.uploads.review_rows import OldProduct, ReviewFile, ReviewRow
 from cartnet.shop.api.field_types import ItemId, ItemName, is_valid
+from cartnet.shop.catalogue.details import ID_SEPARATOR
 from cartnet.shop.product_reviews.calls import REVIEW_TEXT_CHARACTERS_MAX
 from cartnet.shop.product_reviews.queries import digest_of
 from cartnet.shop.product_reviews.upload_calls import (

@@ -40,6 +40,11 @@ from cartnet.shop.api.field_types import (
 from cartnet.shop.api.marks import Logged
 from cartnet.shop.catalogue.tables import ItemRow
 
+ID_SEPARATOR: Final = "~~"
+"""Separates a row's id from the choices of a variant that an import has made from it.
+Real SKUs may have a single tilde.
+"""
+
 EXTRA_CATEGORIES_MAX: Final = 9
 """The most categories that an item can have besides its main one."""
 

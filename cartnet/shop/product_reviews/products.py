@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from cartnet.replication.objects.tables import padded
 from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.details import ID_SEPARATOR
 from cartnet.shop.catalogue.tables import EndedGroupRow, ItemRow
 from cartnet.shop.product_reviews.tables import ItemRatingRow
 
@@ -44,7 +45,9 @@ def find_reviewed_items(
     """
     groups = sorted({item.item_group for item in items if item.item_group})
     in_groups, names = among("item_group", groups)
-    listed, ids = among("item", [item.item for item in items])
+    # An import that splits an item into variants hides it, and gives it no group.
+    split = {i.item.rpartition(ID_SEPARATOR)[0]: i for i in items if i.item_group}
+    listed, ids = among("item", [*(item.item for item in items), *split])
     members = f"item IN (SELECT item FROM items WHERE {in_groups})"  # noqa: S608
     rows = {
         row.item: row
@@ -55,8 +58,11 @@ def find_reviewed_items(
     found: dict[Product, list[ItemRatingRow]] = defaultdict(list)
     for row in rows.values():
         item = view.get(tables, row.item)
-        if item is not None and not _has_ended(tables, item):
-            found[product_of(item)].append(row)
+        if item is None or _has_ended(tables, item):
+            continue
+        if item.item in split and not item.item_group and (item.hidden or item.removed):
+            found[product_of(split[item.item])].append(row)
+        found[product_of(item)].append(row)
     return found
 
 

@@ -157,6 +157,17 @@ def test_a_rating_stays_when_sizes_come_and_go(shop):
     assert (shop.rating("mug-L"), shop.rating("hat-M")) == ((1, 2), (1, 5))
 
 
+def test_a_rating_stays_when_an_import_splits_the_item(shop):
+    shop.review("mug", 2)
+
+    shop.staff("change_item", item="mug", hidden=True)
+    large = {"name": "Mug", "price": 1, "stock": 1, "group": "Mug", "option": "L"}
+    shop.staff("put_item", item="mug~~l", **large)
+
+    assert shop.rating("mug~~l") == (1, 2)
+    assert len(shop.read_all("list_product_reviews", item="mug~~l")) == 1
+
+
 @pytest.mark.parametrize("way", ["remove_item", "change_items"])
 def test_a_reused_name_starts_without_reviews(shop, way):
     shop.review("hat-S", 5)
