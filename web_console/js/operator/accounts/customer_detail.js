@@ -182,7 +182,8 @@ export class CustomerDetail {
       description:
         "This cannot be undone. The customer will be logged out, and their login, cart and " +
         "email address deleted. Their orders stay in your records, with names and addresses " +
-        "removed. Ship or cancel any open orders first.",
+        "removed. Their product reviews are erased too, within an hour. Ship or cancel any open " +
+        "orders first.",
       fields: [
         new TextField("typed", `Type ${this.user} to confirm`, {
           missing: "Type the username to confirm.",

@@ -27,8 +27,9 @@ function confirmErasure(email, onErased) {
     title: `Erase the data of ${isolateText(email)}?`,
     description:
       "This cannot be undone. Names, addresses, personal texts and staff notes are removed from " +
-      "all orders that were placed as a guest, and their private links stop working. Invoices " +
-      "and withdrawals keep the guest's details for as long as you must keep them.",
+      "all orders that were placed as a guest, and their private links stop working. The " +
+      "guest's product reviews are erased too, within an hour. Invoices and withdrawals keep the " +
+      "guest's details for as long as you must keep them.",
     fields: [
       new TextField("typed", "Type the email address to confirm", {
         ...EMAIL_INPUT,
@@ -50,7 +51,7 @@ function confirmErasure(email, onErased) {
 
 /** Load all pages of an export. */
 export async function loadData(path, body) {
-  const data = { ...body, orders: [], documents: [], withdrawals: [] };
+  const data = { ...body, orders: [], documents: [], withdrawals: [], product_reviews: [] };
   let before;
   do {
     const page = await api("POST", path, { body: { ...body, before } });
@@ -58,6 +59,7 @@ export async function loadData(path, body) {
     if (!page.documents)
       throw new ApiError("unavailable", "The shop is still being upgraded. Try again later.");
     for (const part of ["orders", "documents", "withdrawals"]) data[part].push(...page[part]);
+    data.product_reviews.push(...(page.product_reviews ?? [])); // Older releases have none.
     before = page.next;
   } while (before);
   return data;
@@ -79,8 +81,9 @@ function download(email) {
   openFormDialog({
     title: `Download the data of ${isolateText(email)}?`,
     description:
-      "The file has the guest's orders, invoices, credit notes and withdrawals, without staff " +
-      "notes. Send it only to this email address, because the person who asked may not be the guest.",
+      "The file has the guest's orders, invoices, credit notes, withdrawals and product reviews, " +
+      "without staff notes. Send it only to this email address, because the person who asked may " +
+      "not be the guest.",
     confirmLabel: "Download",
     send: () => loadData("/guests/export", { email }),
     done: (data) => saveData(data, email),

@@ -29,8 +29,9 @@ export function orderDataButtons(order, account, onErased) {
     openFormDialog({
       title: `Download the data of order ${name}?`,
       description:
-        "The file has the order, its invoices and credit notes, and any withdrawals that name " +
-        "it, without staff notes. Make sure that the person who asked is the customer.",
+        "The file has the order, its invoices, credit notes and product reviews, and any " +
+        "withdrawals that name it, without staff notes. Make sure that the person who asked is " +
+        "the customer.",
       confirmLabel: "Download",
       send: () => loadData(`${path}/export`, {}),
       done: (data) => saveData(data, `order-${name}`),
@@ -40,8 +41,9 @@ export function orderDataButtons(order, account, onErased) {
       title: `Erase the data of order ${name}?`,
       description:
         "This cannot be undone. Names, addresses, the phone number, notes and personal texts are " +
-        "removed from this order, but not from the customer's other orders. Invoices and " +
-        "withdrawals keep the customer's details for as long as you must keep them.",
+        "removed from this order, but not from the customer's other orders. Its product reviews " +
+        "are erased too, within an hour. Invoices and withdrawals keep the customer's details " +
+        "for as long as you must keep them.",
       notice: relatedOrdersWarning(order),
       confirmLabel: "Erase data",
       danger: true,
