@@ -12,6 +12,7 @@ import { EMAIL_INPUT, normaliseEmail } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
 import { getItems } from "../items/item_api.js";
 import { LineTexts } from "../personal_text/line_texts.js";
+import { warningNotice } from "../widgets/error_notice.js";
 import { SelectField } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { loadCountries } from "../widgets/place_fields.js";
@@ -31,6 +32,11 @@ const ADDRESS_LABELS = {
 export function customerSteps(order) {
   if (order.user === GUEST_PREFIX) return [];
   return [step("correct", "Correct details …", (done, { shop }) => correct(order, shop, done))];
+}
+
+/** Return the steps for an order that has a marketing consent. */
+export function consentSteps(order) {
+  return [step("consent", "Remove consent …", (done) => removeConsent(order, done))];
 }
 
 /** Return the steps for the card with the order's items. */
@@ -106,6 +112,28 @@ function addParcel(order, done) {
 }
 
 // --- Corrections -------------------------------------------------------------------------------
+
+function removeConsent(order, done) {
+  openFormDialog({
+    title: `Remove the marketing consent of order ${orderName(order)}?`,
+    description:
+      "Do this if the customer objects to marketing emails. This order then gets no request for " +
+      "a review, and is left out of the export of consents. You cannot put the consent back.",
+    notice: warningNotice(
+      "This applies only to this order",
+      "Remove the consent from the customer's other orders too, and unsubscribe the customer in " +
+        "your mailing tool.",
+    ),
+    confirmLabel: "Remove consent",
+    danger: true,
+    cancelLabel: "Keep consent",
+    send: (_, options) => updateOrder(order, "correct", { remove: ["marketing_consent"] }, options),
+    done: (updated) => {
+      toast("Marketing consent removed.");
+      done(updated);
+    },
+  });
+}
 
 async function correctTexts(order, account, done) {
   const ids = order.lines.map(({ item }) => item);
@@ -233,7 +261,7 @@ function fixedPlace({ country, region }, countries) {
 }
 
 /** Create fields for the contact. A structured address has the name and the address already. */
-function contactFields({ contact = {}, address }, shop) {
+function contactFields({ contact = {}, address, marketing_consent: consent }, shop) {
   const isRecipient = (name) => name === "name" || name === "address";
   const isUsed = (name) => name === "email" || contact[name] || shop.info?.ask?.includes(name);
   return Object.entries(CONTACT_FIELDS)
@@ -247,7 +275,9 @@ function contactFields({ contact = {}, address }, shop) {
           maxlength: multiline ? NOTE_CHARACTERS_MAX : CONTACT_CHARACTERS_MAX,
           ...(name === "email" && {
             ...EMAIL_INPUT,
-            hint: "A new address gets a new private link, and the old link stops working.",
+            hint:
+              "A new address gets a new private link, and the old link stops working." +
+              (consent ? " The marketing consent is removed." : ""),
           }),
         }),
     );

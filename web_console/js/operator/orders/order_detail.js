@@ -21,7 +21,13 @@ import { orderWithdrawals } from "../withdrawals/withdrawals.js";
 import { requestName, resumeExchange } from "./exchange_request.js";
 import { getOrder } from "./order_api.js";
 import { copiesNotice, exchangeProblems, listUnits, problemNotice } from "./order_copies.js";
-import { customerSteps, noteSteps, parcelSteps, textSteps } from "./order_corrections.js";
+import {
+  consentSteps,
+  customerSteps,
+  noteSteps,
+  parcelSteps,
+  textSteps,
+} from "./order_corrections.js";
 import { orderDataButtons } from "./order_data.js";
 import { documentList } from "./order_documents.js";
 import { historyList } from "./order_history.js";
@@ -466,6 +472,15 @@ export class OrderDetail {
         ),
         this.#stepButtons(customerSteps(order)),
         dataButtons.length > 0 && h("div", { class: "row-s" }, dataButtons),
+        order.marketing_consent && [
+          h(
+            "div",
+            {},
+            h("strong", {}, "Marketing consent"),
+            h("p", { class: "typed", dir: "auto" }, order.marketing_consent),
+          ),
+          this.#stepButtons(consentSteps(order)),
+        ],
       ),
     );
   }
