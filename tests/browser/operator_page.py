@@ -33,7 +33,7 @@ SETTINGS_VIEWS = tuple(
         ("details", "brand", "home", "menu", "filters", "footer", "language"),
         ("email", "email-texts"),
         ("opening", "currency", "payment", "checkout", "shipping", "tax", "stock"),
-        ("invoices", "legal", "withdrawal", "reductions"),
+        ("reviews", "invoices", "legal", "withdrawal", "reductions"),
     )
     for name in group
 )

@@ -21,7 +21,7 @@ from tests.browser.operator_page import (
 SUBPAGES: Final = (
     *("items/A", "add-item", "arrange", "google", "import", "redirects"),
     *("new-order", "tracking", "withdrawals", "tax-table", "upload-codes"),
-    *("buyers/robin@example.com", "replicas/s1r1"),
+    *("buyers/robin@example.com", "replicas/s1r1", "product-reviews"),
 )
 BUTTON: Final = ":is(a, button).button:visible"
 NOT_COUNTED: Final = ":is(.more-menu, tr, li, .notice, .chart) *, form :not(.dock *)"

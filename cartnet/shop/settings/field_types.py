@@ -60,6 +60,9 @@ PAYMENT_DAYS_MAX: Final = PAYMENT_MINUTES_MAX // (24 * 60)
 INVOICE_YEARS_MAX: Final = 100
 """The most years for which invoices can keep a deleted customer's name."""
 
+REVIEW_REQUEST_DAYS_MAX: Final = 60
+"""The most days after shipping at which a customer is asked for a review."""
+
 SALE_NOTICE_DAYS_MAX: Final = 365
 """The most days of notice that can be set for sales in the product feed."""
 
@@ -220,9 +223,7 @@ PictureShape = Annotated[
     Literal["square", "portrait", "landscape"],
     Meta(description="square, portrait or landscape"),
 ]
-ReviewRequestDays = Annotated[
-    int, Meta(ge=1, le=60, description="an integer from 1 to 60")
-]
+ReviewRequestDays = Annotated[int, _integer(1, REVIEW_REQUEST_DAYS_MAX)]
 Typeface = Annotated[
     Literal["sans", "serif", "rounded"], Meta(description="sans, serif or rounded")
 ]

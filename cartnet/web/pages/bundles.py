@@ -41,6 +41,7 @@ OPERATOR_STYLE_SHEETS: Final = (
     "css/books.css",
     "css/items.css",
     "css/import.css",
+    "css/review_list.css",
     "css/settings.css",
     "css/prose.css",
 )

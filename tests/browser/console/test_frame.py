@@ -18,6 +18,7 @@ ADDRESSES = {
     "orders": ("Orders", {"orders"}),
     "inventory": ("Products", {"catalogue"}),
     "arrange": ("Arrange products", {"catalogue"}),
+    "product-reviews": ("Reviews", {"catalogue"}),
     "people": ("Customers", {"customers"}),
     "books": ("Books", {"payments"}),
     "discounts": ("Discounts", {"catalogue", "settings"}),

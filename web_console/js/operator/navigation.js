@@ -31,6 +31,7 @@ const SUBPAGES = {
   google: "items",
   import: "items",
   "new-order": "orders",
+  "product-reviews": "items",
   redirects: "settings",
   "tax-table": "settings",
   tracking: "orders",

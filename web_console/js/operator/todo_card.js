@@ -11,6 +11,7 @@ import { UnsettledExchanges } from "./orders/order_copies.js";
 import { isPreorderHold } from "./orders/order_labels.js";
 import { backlogNotice, undeliveredNotice } from "./orders/undelivered_mail.js";
 import { PreorderCard } from "./preorders/preorder_card.js";
+import { waitingReviewsNotice } from "./product_reviews/product_reviews.js";
 import { attempt } from "./widgets/requests.js";
 import { todoRow } from "./widgets/todo.js";
 import { openWithdrawalsNotice } from "./withdrawals/withdrawals.js";
@@ -37,6 +38,7 @@ export class TodoCard {
       new UnsettledExchanges(),
       undeliveredNotice(shop),
       backlogNotice(),
+      waitingReviewsNotice(account),
     ];
     this.element = h(
       "section",
@@ -56,7 +58,7 @@ export class TodoCard {
     );
   }
 
-  /** Refresh the rows about orders and emails. */
+  /** Refresh the rows about orders, emails and reviews. */
   load() {
     return Promise.all([this.#loadHeldOrders(), ...this.notices.map((each) => each.load())]);
   }

@@ -23,6 +23,7 @@ import { OrderDetail } from "./orders/order_detail.js";
 import { Orders } from "./orders/orders.js";
 import { RestoreReview } from "./orders/restore_review.js";
 import { TrackingUpload } from "./orders/shipments.js";
+import { ProductReviews } from "./product_reviews/product_reviews.js";
 import { GoogleFeed } from "./products/google_feed.js";
 import { ProductPage } from "./products/product_page.js";
 import { Products } from "./products/products.js";
@@ -59,6 +60,7 @@ export class Views {
       sales: new SalesOverview({ shop, account, progress: this.progress }),
       orders: new Orders(model, shop, slips, account),
       items: new Products(model, page.socket, shop, account),
+      "product-reviews": new ProductReviews(shop, account),
       people: new Customers(shop, account),
       books: new Books(shop, account),
       discounts: new Discounts(shop, account),

@@ -45,6 +45,7 @@ export class Products {
         h("a", { class: "button", href: exportUrl, download: true }, "Export"),
         h("a", { class: "button", href: "#arrange" }, "Arrange"),
         h("a", { class: "button", href: "#discounts" }, "Sales"),
+        h("a", { class: "button", href: "#product-reviews" }, "Reviews"),
         h("a", { class: "button", href: "#google" }, "Google"),
         h("button", reset, "Reset to demo products …"),
       ]).element,

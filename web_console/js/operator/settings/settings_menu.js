@@ -2,6 +2,7 @@
 // The pages of the Settings tab, and the menu that lists and searches them.
 
 import { h, setChildren } from "../../lib/dom.js";
+import { reviewsSection } from "../product_reviews/review_settings.js";
 import { reductionsSection } from "../sales/prior_prices.js";
 import { brandSection, languageSection } from "./settings_brand.js";
 import { checkoutSection } from "./settings_checkout.js";
@@ -41,10 +42,11 @@ const GROUPS = {
     opening: ["Open or close", openingSection, "holiday, vacation, pause, maintenance, banner"],
     currency: ["Currency", currencySection],
     payment: ["Payment", paymentSection],
-    checkout: ["Checkout", checkoutSection],
+    checkout: ["Checkout", checkoutSection, "newsletter, mailing list, opt-in"],
     shipping: ["Shipping", shippingSection, "delivery"],
     tax: ["Tax", taxSection, "VAT, GST, sales taxes"],
     stock: ["Stock", stockSection],
+    reviews: ["Reviews", reviewsSection, "ratings, stars"],
   },
   Legal: {
     invoices: ["Invoices", invoicesSection],

@@ -49,6 +49,7 @@ export class Shop extends Store {
       closed: settings.closed,
       country: settings.country ?? this.info?.country,
       prior_prices: settings.prior_prices,
+      product_reviews: settings.product_reviews,
       shipping_methods: settings.shipping_methods,
       withdrawal: settings.withdrawal,
       settings_version: settings.version,

@@ -1,0 +1,67 @@
+// @ts-check
+// The section of the Settings view for product reviews, and for the emails that ask for them.
+
+import { REVIEW_REQUEST_DAYS_MAX } from "../../../generated/constants.js";
+import { h } from "../../lib/dom.js";
+import { warningNotice } from "../widgets/error_notice.js";
+import { integerField } from "../widgets/fields.js";
+import { CheckboxField } from "../widgets/form_dialog.js";
+import { attempt } from "../widgets/requests.js";
+import { sendsMail } from "../widgets/shop.js";
+
+/**
+ * @param {object} context
+ * @param {Partial<Api.Settings>} context.draft
+ * @param {{ hasPermission(name: string): boolean }} [context.account]
+ */
+export function reviewsSection({ draft, account }) {
+  const isOn = new CheckboxField("product_reviews", "Let buyers review products", {
+    hint: "Products show their published reviews and stars. Turning this off erases nothing.",
+  });
+  const days = integerField("review_request_days", "Ask for a review by email after", {
+    min: 1,
+    max: REVIEW_REQUEST_DAYS_MAX,
+    unit: "days",
+    placeholder: "Never",
+    hint:
+      "Counted from shipping. The shop must be able to send email. It asks once, and only " +
+      "customers who gave their marketing consent at the checkout. The wording of that consent " +
+      "must cover requests for reviews.",
+  });
+  const noConsent = warningNotice(
+    "Customers cannot give their consent yet",
+    "So new orders get no request. Under Checkout, ask for their email address, and enter a " +
+      "wording for marketing consent.",
+    h("a", { class: "button small", href: "#settings?show=checkout" }, "Open Checkout"),
+  );
+  const noMail = warningNotice(
+    "The shop cannot send email",
+    "So it sends no requests. Ask whoever runs your server to set up email.",
+  );
+  let lacksMail = false;
+  const update = () => {
+    const asks = draft.product_reviews && draft.review_request_days;
+    days.element.hidden = !draft.product_reviews;
+    noConsent.hidden = !asks || (draft.marketing_consent_text && draft.ask?.includes("email"));
+    noMail.hidden = !asks || !lacksMail;
+  };
+  return {
+    description:
+      "Buyers can review a product on their order's page, once you have shipped it. You read " +
+      "each review before you publish it.",
+    fields: [isOn, days],
+    content: [
+      isOn.element,
+      days.element,
+      noConsent,
+      noMail,
+      account?.hasPermission("catalogue") &&
+        h("p", {}, h("a", { href: "#product-reviews" }, "View or upload reviews")),
+    ],
+    update,
+    async opened() {
+      lacksMail = account?.hasPermission("orders") === true && (await attempt(sendsMail)) === false;
+      update();
+    },
+  };
+}
