@@ -5,11 +5,13 @@ from __future__ import annotations
 import re
 import unicodedata
 from hashlib import sha256
-from typing import Final
+from typing import Annotated, Final
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.base.contact import CONTACT_FIELDS, Contact
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.addresses.model import PostalAddress
 
 _REGION_CODE: Final = re.compile(r"[A-Z0-9]{1,3}")
@@ -36,7 +38,7 @@ class StoredContact(Contact, frozen=True, omit_defaults=True):
     billing_address: PostalAddress | None = None
     billing_label: str | None = None
     vat_id: str | None = None
-    marketing_consent: str | None = None
+    marketing_consent: Annotated[str | None, Since(versions.V13)] = None
 
 
 NO_CONTACT: Final = StoredContact()

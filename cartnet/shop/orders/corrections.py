@@ -91,11 +91,18 @@ def correct(
         return corrected
     if corrected == order:
         return None
-    if order.counted_changes >= ORDER_CHANGES_MAX:
+    # An objection to marketing is always accepted, and is not answered with a mail.
+    is_objection = corrected == with_contact and _only_ends_consent(order, command)
+    if order.counted_changes >= ORDER_CHANGES_MAX and not is_objection:
         return CHANGED_TOO_OFTEN
     kind = "text_corrected" if with_contact == order else "corrected"
-    events.record(tables, now, corrected, kind, command.by)
+    events.record(tables, now, corrected, kind, command.by, unmailed=is_objection)
     return None
+
+
+def _only_ends_consent(order: OrderRow, command: CorrectOrder) -> bool:
+    old, new = map(contacts.decode_stored, (order.contact, command.contact))
+    return new != old and new == replace(old, marketing_consent=None)
 
 
 def _correct_contact(

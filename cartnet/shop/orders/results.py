@@ -99,7 +99,8 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
         customer can agree to wait. Without that consent, staff must then cancel the
         order. It is absent if silence counts as consent.
     :ivar unmailed: Whether ``delayed`` caused no mail, because the customer already
-        knew ``ships_on``, or had yet to finish a card payment.
+        knew ``ships_on``, or had yet to finish a card payment. A ``corrected`` that
+        only removed marketing consent causes none either.
     """
 
     at: int

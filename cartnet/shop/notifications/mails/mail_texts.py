@@ -176,6 +176,7 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
     if order.staff_entry and not (order.staff_entry.notify or order.changes):
         return None
     is_pickup = order.shipping_method is not None and order.shipping_method.pickup
+    is_unmailed = bool(order.changes and order.changes[-1].unmailed)
     match latest_change(order):
         case ("unpaid" | "extended", "unpaid") if not order.clearing:
             return _payment_request(shop, order)
@@ -242,11 +243,11 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
             )
         case ("shipped" | "tracked", _) if not is_pickup:
             return _shipping_notice(shop, order)
-        case ("delayed", _) if not (order.changes or ())[-1].unmailed:
+        case ("delayed", _) if not is_unmailed:
             title = _("A new date for your order %(number)s")
             together = _preorder_notice(order) if len(order.lines) > 1 else ()
             return _Announcement(title, [*delay_notice(shop, order), *together])
-        case ("corrected" | "text_corrected", _):
+        case ("corrected" | "text_corrected", _) if not is_unmailed:
             # Repeat the request to pay, which may have gone to a mistyped address.
             reminder = _payment_request(shop, order)
             return _Announcement(

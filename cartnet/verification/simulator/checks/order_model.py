@@ -505,7 +505,10 @@ class ShardOrdersModel:
         old, new = json.loads(order.contact or "{}"), json.loads(command["contact"])
         is_moved = "postal_address" in old and _place(new) != _place(old)
         texts = _corrected_texts(order, command.get("lines", ()))
-        if texts is None or is_moved or order.changes >= ORDER_CHANGES_MAX:
+        kept = {name: old[name] for name in old if name != "marketing_consent"}
+        is_objection = new == kept != old and not texts
+        is_full = order.changes >= ORDER_CHANGES_MAX and not is_objection
+        if texts is None or is_moved or is_full:
             return
         if new != old:
             order.contact = command["contact"]

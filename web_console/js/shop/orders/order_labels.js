@@ -98,7 +98,7 @@ export function movedPaymentText({ changes = [] }) {
 /** Return an order's history, oldest first, as `{ at, label, note }` entries. */
 export function orderHistory(order) {
   const placement = { at: order.placed_at, label: pgettext("order status", "Ordered"), note: null };
-  // A delay that was not mailed is no news to the customer.
+  // A change that was not mailed is no news to the customer.
   const shown = (order.changes ?? []).filter((change) => !change.unmailed);
   const changes = shown.map((change) => {
     const { at, by, what, note } = change;

@@ -1,0 +1,1 @@
+"""Consent to marketing, and the requests for reviews that depend on it."""
