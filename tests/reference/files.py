@@ -29,6 +29,7 @@ from cartnet.shop.redirects import listings, paths
 from cartnet.web.feeds import google
 from cartnet.web.files import (
     books_export,
+    consent_export,
     order_rows,
     order_totals,
     shipment_export,
@@ -112,6 +113,8 @@ def _describe_exports() -> Iterator[str]:
     yield _section("## Products sold and buyers", order_totals)
     for name, titles in TOTALS.items():
         yield _format_header(f"`{name}.csv`", titles)
+    yield _section("## Marketing consents", consent_export)
+    yield _format_header("The file", consent_export.COLUMNS)
     yield _section("## Journal and tax report", books_export, "JOURNAL_COLUMNS")
     yield _format_header("The journal", books_export.JOURNAL_COLUMNS)
     yield _format_header("The tax report", TAX_REPORT)

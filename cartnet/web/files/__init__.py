@@ -15,6 +15,7 @@ Read in this order::
     order_export.py      streams orders as a CSV file
     order_rows.py        formats orders as CSV rows
     order_totals.py      adds up orders by product or by buyer
+    consent_export.py    lists the orders' consents to marketing
     books_export.py      sends the journal and the tax report as CSV files
     document_pdf.py      sends an invoice or a credit note as a PDF file
     document_zip.py      sends the PDF files of a period as a ZIP file

@@ -29,6 +29,7 @@ from cartnet.web.feeds.routes import FEED_REPORT, FeedHandlers
 from cartnet.web.files import books_export, shipment_export
 from cartnet.web.files import upload_limits as uploads
 from cartnet.web.files.catalogue import CatalogueFileHandlers
+from cartnet.web.files.consent_export import CONSENTS, generate_consents
 from cartnet.web.files.discounts import upload_discounts
 from cartnet.web.files.document_pdf import DOCUMENT_PDF, PdfDownload
 from cartnet.web.files.document_zip import DOCUMENTS_ZIP, ZipDownload
@@ -155,6 +156,8 @@ class HttpApp:
         for stem, file in TOTALS_FILES.items():
             totals = csv_download(stem, file.generate)
             self._add_route("GET", f"{PREFIX}/{stem}.csv", totals.send)
+        consents = csv_download("marketing-consents", generate_consents)
+        self._add_route("GET", CONSENTS, consents.send)
         journal = csv_download("documents", books_export.generate_journal)
         self._add_route("GET", books_export.JOURNAL, journal.send)
         tax_report = csv_download(

@@ -27,6 +27,7 @@ from cartnet.web.feeds.build import FeedReport
 from cartnet.web.feeds.routes import FEED_REPORT
 from cartnet.web.files import books_export
 from cartnet.web.files import upload_limits as uploads
+from cartnet.web.files.consent_export import CONSENTS
 from cartnet.web.files.csv_format import DECIMALS, SEPARATORS
 from cartnet.web.files.sample.handlers import SAMPLE, SampleStatus
 
@@ -342,6 +343,16 @@ FILE_ROUTES: Final = (
             ("product-sales", "product", ""),
             ("buyers", "buyer", "It also needs the right `customers`."),
         )
+    ),
+    FileRoute(
+        "get",
+        CONSENTS,
+        "export_marketing_consents",
+        "Export the consents to marketing of a period's orders as a CSV file",
+        query=PERIOD_CSV_QUERY,
+        tag="orders",
+        right="orders",
+        description="It also needs the right `customers`.",
     ),
     FileRoute(
         "get",

@@ -240,6 +240,7 @@ def fulfil_order(call: Client, shop: Bookshop) -> None:
     call("export_orders")
     call("export_product_sales")
     call("export_buyers")
+    call("export_marketing_consents")
     call("export_journal")
     call("export_tax_report")
 

@@ -1,0 +1,79 @@
+"""Lists a period's consents to marketing as a CSV file, for the owner's mailing tool.
+
+For the manual:
+
+The file has a row for each order whose customer ticked the box at the checkout, newest
+first. The order must have been paid with real money, or shipped, and may have been
+cancelled since. An address that is missing from the file has not unsubscribed.
+
+:column Email, Name: The buyer's email address and name. An address is repeated for each
+    order that has consent.
+:column Time: The time of the checkout, in the shop's time zone, with its UTC offset.
+:column Wording: The text beside the box, as the customer's browser sent it.
+:column Order: The order's number.
+"""
+
+from __future__ import annotations
+
+from datetime import datetime
+from typing import TYPE_CHECKING, Final
+from zoneinfo import ZoneInfo
+
+from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
+from cartnet.shop.orders.calls import FIND_ORDERS
+from cartnet.web.files.csv_format import escape_cell
+from cartnet.web.files.order_export import search_arguments
+
+if TYPE_CHECKING:
+    from collections.abc import AsyncGenerator, Mapping
+
+    from cartnet.shop.orders.results import Order
+    from cartnet.web.files.csv_format import CsvFormat
+    from cartnet.web.files.shop_client import ShopClient
+
+CONSENTS: Final = "/api/v1/marketing-consents.csv"
+
+COLUMNS: Final = ("Email", "Name", "Time", "Wording", "Order")
+
+
+async def generate_consents(
+    shop: ShopClient, query: Mapping[str, str], csv: CsvFormat
+) -> AsyncGenerator[bytes, None]:
+    """Yield the consents as CSV, holding at most one page of orders in memory."""
+    await shop.require_right("customers")
+    info = await shop.send_once(GET_SHOP().decoded_as(ShopLocale), first=True)
+    zone = ZoneInfo(info.timezone)
+    search = search_arguments(query, zone)
+    page = await shop.send_once(FIND_ORDERS(**search), first=True)
+    yield csv.encode([], COLUMNS)
+    while True:
+        if rows := [_to_cells(each, zone) for each in page.orders if _is_listed(each)]:
+            yield csv.encode(rows)
+        if page.next is None:
+            return
+        page = await shop.send(FIND_ORDERS(**search, before=page.next))
+
+
+def _is_listed(order: Order) -> bool:
+    """Return whether an order has consent, and was really paid or shipped.
+
+    Anyone can place an unpaid order with a stranger's address.
+    """
+    if order.marketing_consent is None:
+        return False
+    if order.payment is not None:
+        return not order.payment.test
+    return order.first_shipped_at() is not None
+
+
+def _to_cells(order: Order, zone: ZoneInfo) -> list[str]:
+    assert order.contact is not None, "consent is stored only with an email address"
+    # The contact of a gift names its recipient, and the billing address its buyer.
+    buyer = order.billing_address or order.contact
+    return [
+        escape_cell(order.contact.email),
+        escape_cell(buyer.name),
+        datetime.fromtimestamp(order.placed_at or 0, zone).isoformat(),
+        escape_cell(order.marketing_consent),
+        str(order.number),
+    ]
