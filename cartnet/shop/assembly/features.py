@@ -115,6 +115,9 @@ from cartnet.shop.product_reviews import machine as product_reviews_machine
 from cartnet.shop.product_reviews import upload_calls, upload_rules
 from cartnet.shop.product_reviews.erasure_job import ReviewErasureJob
 from cartnet.shop.product_reviews.handlers import ProductReviewHandlers
+from cartnet.shop.product_reviews.requests import calls as review_requests_calls
+from cartnet.shop.product_reviews.requests import machine as review_requests_machine
+from cartnet.shop.product_reviews.requests.job import make_request_job
 from cartnet.shop.product_reviews.routes import ProductReviewRoutes
 from cartnet.shop.redirects import calls as redirects_calls
 from cartnet.shop.redirects import machine as redirects_machine
@@ -409,6 +412,12 @@ FEATURES: Final = (
         jobs=[ReviewErasureJob],
     ),
     Feature("catalogue", upload_calls.CALLS, inventory=upload_rules.INVENTORY),
+    Feature(
+        "orders",
+        review_requests_calls.CALLS,
+        inventory=review_requests_machine.INVENTORY,
+        outside_jobs=[make_request_job],
+    ),
     Feature(
         "accounts",
         customers_calls.CALLS,

@@ -20,4 +20,5 @@ Read in this order::
     erasure_job.py  erases the reviews of anonymised orders
     upload_rules.py stores the reviews that are uploaded from the previous shop
     upload_calls.py the calls of such an upload
+    requests/       asks customers for reviews by mail
 """

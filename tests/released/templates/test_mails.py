@@ -26,6 +26,7 @@ from cartnet.shop.notifications.sending.mail import Mailer, _encode
 from cartnet.shop.notifications.sending.mail_check import MailChecker
 from cartnet.shop.notifications.tables import AlertRow
 from cartnet.shop.orders.results import Change, Paid, ShownLine, StaffEntry
+from cartnet.shop.product_reviews.requests.mail import request_mail
 from cartnet.shop.refunds.results import Refund
 from cartnet.shop.settings.model import (
     MailTexts,
@@ -165,6 +166,7 @@ def sample_mails(patch):
         mail_texts.password_reset_mail(SHOP, TO, "ann", "https://shop.example/r", 1),
         withdrawal_mails.acknowledgement(SHOP, withdrawal),
         withdrawal_mails.owner_mail(SHOP, TO, withdrawal),
+        request_mail(SHOP, PAID, ["Apple", "Pear"], 1, can_reply=True),
         document_mail(SHOP, Recipient(TO), invoice, b"%PDF", 1),
         notice_mail(SHOP, TO, [OwnerNoticeRow("staff", "", 1, "{}")], is_brief=True),
         alert_mail(SHOP, TO, [AlertRow("disk", "", "It is full.", None, 1)], 1),

@@ -242,6 +242,10 @@ class InventoryModel(LogModel):
                 | "add_uploaded_reviews"
             ):
                 pass  # Reviews have checks of their own.
+            case (
+                "queue_review_requests" | "take_review_request" | "defer_review_request"
+            ):
+                pass  # So have the requests for them.
             case "number_documents" | "reconcile_ledger":
                 pass  # The ledger has checks of its own.
             case "start_invoice_series":

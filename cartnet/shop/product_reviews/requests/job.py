@@ -1,0 +1,200 @@
+"""The background job that asks customers for reviews."""
+
+from __future__ import annotations
+
+from functools import partial
+from hashlib import sha256
+from typing import TYPE_CHECKING, Final, TypeVar
+
+from typing_extensions import override
+
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import pause, with_timeout
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.api.errors import timed_out
+from cartnet.shop.jobs.base import ShardJob
+from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.jobs import make_mail_sender
+from cartnet.shop.notifications.sending.mail_retries import after_failure
+from cartnet.shop.notifications.sending.reply_address import (
+    find_reply_address,
+    takes_replies,
+)
+from cartnet.shop.product_reviews.eligibility import find_refusal
+from cartnet.shop.product_reviews.queries import list_ordered
+from cartnet.shop.product_reviews.requests import calls, commands, machine
+
+if TYPE_CHECKING:
+    from twisted.internet.defer import Deferred
+
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.jobs.context import JobContext
+    from cartnet.shop.notifications.jobs import SendMail
+    from cartnet.shop.notifications.mails.mail_layout import MailMessage
+    from cartnet.shop.product_reviews.requests.tables import ReviewRequestRow
+
+DAY_SECONDS: Final = 24 * 3600
+
+REQUEST_LATE_SECONDS_MAX: Final = 14 * DAY_SECONDS
+"""The longest that a request for a review can be overdue and still be sent. This also
+keeps older orders from being asked when requests are turned on.
+"""
+
+IDLE_SECONDS: Final = 60.0
+"""The pause when a shard has no request to send, or the mail server accepts none."""
+
+T = TypeVar("T")
+
+
+def make_request_job(context: JobContext) -> ReviewRequestJob:
+    """Return the job, with the configured mail server and sender's address."""
+    mail = context.configuration.mail
+    sender = mail.sender if mail else ""
+    return ReviewRequestJob(context, make_mail_sender(context), sender)
+
+
+class ReviewRequestJob(ShardJob):
+    """Asks for an order's reviews at most once, with one mail a second for each shard.
+
+    A request leaves the queue before it is sent, and returns only if the attempt fails.
+    A crash or a change of leader can therefore lose one, but cannot repeat it.
+
+    :param send_mail: None if the shop sends no mail.
+    :param sender: The address that mails are sent from.
+    """
+
+    action = "send the review requests"
+
+    def __init__(
+        self, context: JobContext, send_mail: SendMail | None, sender: str
+    ) -> None:
+        super().__init__(context)
+        self._send_mail = send_mail
+        self._sender = sender
+        self._wall = context.environment.wall
+        self._reported_problem: str | None = None
+
+    @override
+    async def prepare(self) -> None:
+        await self._settings.when_loaded()
+
+    @override
+    async def serve(self, shard: Client) -> bool:
+        settings, name, now = self._settings.current, shard.group.name, self._now()
+        days = settings.review_request_days if settings.product_reviews else None
+        if days is None or self._store.version < versions.V13 or not self._can_send():
+            return False
+        until = now - days * DAY_SECONDS
+        since = until - REQUEST_LATE_SECONDS_MAX
+        has_more = await self._queue_shipments(shard, since, until)
+        find = partial(machine.find_due, shard=name, now=now)
+        if request := await self._in_time(self._store.read(find)):
+            await self._attempt(shard, request, since)
+            return False
+        if not has_more:
+            await pause(self._clock, IDLE_SECONDS)
+        return True
+
+    def _can_send(self) -> bool:
+        """Return whether the shop is set up for requests, and log once if it is not."""
+        problem = None
+        if self._send_mail is None:
+            problem = "The shop has no mail server. Add [mail] to cartnet.ini."
+        elif self._settings.config.url is None:
+            problem = "The mail needs a link. Set [shop] url in cartnet.ini."
+        elif not (self._can_reply() or self._settings.current.footer_contact):
+            problem = (
+                "Customers could not object, because [mail] from takes no replies."
+                " Change it, or add contact details to the shop's footer."
+            )
+        if problem not in (None, self._reported_problem):
+            self._logger.warn("No review requests are sent. {why}", why=problem)
+        self._reported_problem = problem
+        return problem is None
+
+    def _can_reply(self) -> bool:
+        contact = self._settings.current.footer_contact
+        return takes_replies(self._sender) or find_reply_address(contact) is not None
+
+    async def _queue_shipments(self, shard: Client, since: int, until: int) -> bool:
+        """Queue the next page of a period's shipments. Return whether more follow."""
+        name = shard.group.name
+        read = partial(machine.read_cursor, shard=name)
+        after = max(await self._in_time(self._store.read(read)), (since, 0))
+        page = await self.send(shard, calls.LIST_SHIPMENTS(*after, until))
+        if page.shipments:
+            command = commands.QueueReviewRequests(name, page.shipments, self._now())
+            await self._in_time(self._store.propose(command))
+        return page.has_more
+
+    async def _attempt(
+        self, shard: Client, request: ReviewRequestRow, since: int
+    ) -> None:
+        assert self._send_mail is not None, "serve has checked this"
+        order = request.order_id
+        taking = self._store.propose(commands.TakeReviewRequest(order))
+        taken = await self._in_time(taking)
+        if isinstance(taken, CommandRejected):
+            return
+        try:
+            if message := await self._compose(shard, order, since):
+                digest = sha256(order.encode()).hexdigest()[:24]
+                await self._send_mail(message, f"review-request.{digest}")
+        except ApiError as error:
+            why = f"the order is not available ({error.code})"
+            await self._defer(request, Undelivered(why))
+        except (MailRejected, Undelivered) as error:
+            await self._defer(request, error)
+
+    async def _compose(
+        self, shard: Client, order_id: str, since: int
+    ) -> MailMessage | None:
+        """Return an order's request, or None if the order must not get one now.
+
+        :param since: The time of the oldest shipment that is not too late.
+        """
+        # Imported here because it is slow to import.
+        from cartnet.shop.product_reviews.requests.mail import request_mail
+
+        order = (await self.send(shard, calls.READ_CONSENTING_ORDER(order_id))).order
+        if order is None or order.status == "cancelled" or find_refusal(order):
+            return None
+        if (order.first_shipped_at() or 0) < since:
+            return None
+        items = [line.item for line in order.lines]
+        read = partial(list_ordered, order=order_id, ordered=items)
+        products = (await self._in_time(self._store.read(read))).products
+        if not products or any(each.review for each in products):
+            return None
+        names, now = [each.name for each in products], self._now()
+        can_reply = self._can_reply()
+        return request_mail(self._settings, order, names, now, can_reply=can_reply)
+
+    async def _defer(
+        self, request: ReviewRequestRow, error: MailRejected | Undelivered
+    ) -> None:
+        """Queue a request again, unless its mail has been rejected for good."""
+        has_failed, due_at = after_failure(error, request.queued_at, self._now())
+        if has_failed or request.due_at == request.queued_at:
+            self._logger.warn(
+                "the review request for order {order} {outcome}: {why}",
+                order=request.order_id,
+                outcome="has failed" if has_failed else "is deferred",
+                why=str(error),
+            )
+        if not has_failed:
+            # Propose this only once. A second copy could be applied after another
+            # leader has sent the request.
+            command = commands.DeferReviewRequest(
+                request.order_id, request.shard, request.queued_at, due_at
+            )
+            await self._in_time(self._store.propose(command))
+        if isinstance(error, Undelivered):
+            await pause(self._clock, IDLE_SECONDS)
+
+    def _now(self) -> int:
+        return int(self._wall())
+
+    def _in_time(self, request: Deferred[T]) -> Deferred[T]:
+        return with_timeout(self._clock, self._request_timeout, request, timed_out)

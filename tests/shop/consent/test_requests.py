@@ -1,0 +1,250 @@
+"""An order with consent gets one request for a review, and no other order gets any."""
+
+from __future__ import annotations
+
+import pytest
+from twisted.internet.defer import Deferred
+
+from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.product_reviews.requests import shipments
+from cartnet.shop.product_reviews.requests.job import DAY_SECONDS, ReviewRequestJob
+from cartnet.shop.product_reviews.requests.tables import ReviewRequestRow
+from tests.shop.books.bookshop import ADDRESS
+from tests.shop.consent.consent_shop import URL, ConsentShop
+from tests.shop.staff_orders.entries import CASH_SALE, MUG, enter
+
+pytestmark = [pytest.mark.standard, pytest.mark.usefixtures("true_wall_clock")]
+
+ADA, BO = "ada@example.com", "bo@example.com"
+
+
+class AskingShop(ConsentShop):
+    """Asks for reviews after three days.
+
+    :ivar errors: The error with which the mail server answers, by recipient.
+    :ivar stall: If set, the server accepts a mail, but answers only when this fires.
+    """
+
+    def __init__(self, sender="shop@shop.example", **options):
+        super().__init__(**options)
+        self.mails, self.errors, self.stall, self.jobs = [], {}, None, []
+        self._sender = sender
+        self.change_settings(product_reviews=True, review_request_days=3)
+        self.start_job()
+
+    def start_job(self):
+        job = ReviewRequestJob(self.job_context(self.logged), self._send, self._sender)
+        self.jobs.append(job)
+        job.on_elected()
+
+    async def _send(self, message, _id):
+        if message.to in self.errors:
+            raise self.errors[message.to]
+        self.mails.append(message)
+        if self.stall is not None:
+            await self.stall
+
+    def asked_after(self, days):
+        """Let time pass, and return everybody who has been asked so far."""
+        self.skip(days * DAY_SECONDS)
+        for _ in range(8):
+            self.clock.advance(61)
+            self.run(0.2)
+        return sorted(mail.to for mail in self.mails)
+
+    def queued(self):
+        return self.groups["it"].query(lambda t: t.select(ReviewRequestRow, "TRUE"))
+
+    def warnings(self, text):
+        return [each for each in self.logged if text in str(each.get("why"))]
+
+    def stop(self):
+        for job in self.jobs:
+            job.on_step_down()
+        super().stop()
+
+
+@pytest.fixture
+def open_shop():
+    shops = []
+
+    def open_shop(**options):
+        shops.append(AskingShop(**options))
+        return shops[-1]
+
+    yield open_shop
+    for shop in shops:
+        shop.stop()
+
+
+@pytest.fixture
+def shop(open_shop):
+    return open_shop()
+
+
+def test_one_mail_some_days_after_the_first_shipment(shop):
+    order = shop.pay(shop.place())
+    assert shop.asked_after(5) == []
+    shop.ship(order, tracking="A1")
+    assert shop.asked_after(2) == []
+    shop.ship(order, tracking="B2", another_parcel=True)
+
+    assert shop.asked_after(1) == [ADA]
+    assert shop.asked_after(3) == [ADA]
+    shop.change_settings(review_request_days=7)
+    shop.jobs[0].on_step_down()
+    shop.start_job()
+    assert shop.asked_after(3) == [ADA]
+    assert shop.queued() == []
+
+
+def test_mail_has_a_link_that_can_review_and_says_how_to_object(shop):
+    order = shop.sell(billing_address={**ADDRESS, "name": "The buyer"})
+    shop.asked_after(3)
+
+    [mail] = shop.mails
+    assert mail.title == f"How was your order {order['number']}?"
+    assert mail.text.startswith("Hello The buyer,")
+    link = f"Write a review: {URL}/#/orders/{order['id']}?key={order['access_key']}"
+    assert f"\n\nMug\n\n{link}\n" in mail.text
+    assert "reply to this email" in mail.text
+
+
+@pytest.mark.parametrize(
+    ("language", "words"),
+    [("de", "antworten Sie"), ("fr", "en répondant"), ("es", "responda a")],
+)
+def test_mail_is_in_the_shops_language(shop, language, words):
+    shop.change_settings(language=language)
+    shop.sell()
+    shop.asked_after(3)
+
+    [mail] = shop.mails
+    assert words in mail.text
+    assert "review" not in mail.text
+    assert "order" not in mail.title
+
+
+def test_only_orders_that_have_consent_and_can_still_review_are_asked(shop):
+    shop.sell("unticked@example.com", consent=None)
+    shop.remove_consent(shop.sell("objected@example.com"))
+    shop.staff("cancel_order", order=shop.pay(shop.place("early@example.com"))["id"])
+    returned = {"order": shop.sell("cancelled@example.com")["id"]}
+    shop.staff("mark_order", **returned, delivery="returned")
+    shop.staff("cancel_order", **returned)
+    shop.sell("erased@example.com")
+    shop.staff("erase_guest", email="erased@example.com")
+    corrected = {"order": shop.sell("typo@example.com")["id"]}
+    shop.staff("correct_order", **corrected, contact={"email": "new@example.com"})
+    shop.ship(shop.pay_in_test_mode(shop.place("test@example.com", shop.ada)))
+    enter(shop, CASH_SALE, contact={"email": "counter@example.com"})
+    reviewed = shop.sell("reviewed@example.com")
+    link = {"order": reviewed["id"], "access_key": reviewed["access_key"]}
+    shop.ask("submit_product_review", **link, item="mug", rating=1)
+    shop.refund(shop.sell("unhappy@example.com"), amount=500)
+    exchanged = shop.sell(BO)
+    exchange = {"order": exchanged["id"], "returned": [MUG], "lines": [MUG]}
+    shop.ship(enter(shop, shop.staff("quote_exchange", **exchange)["arguments"]))
+
+    assert shop.asked_after(3) == [BO, "unhappy@example.com"]
+    assert shop.queued() == []
+
+
+@pytest.mark.parametrize(
+    "off", [{"review_request_days": None}, {"product_reviews": False}]
+)
+def test_old_orders_are_not_asked_when_requests_are_turned_on(shop, off):
+    shop.change_settings(**off)
+    shop.sell(ADA)
+    shop.asked_after(2)
+    shop.sell(BO)
+    assert shop.asked_after(16) == []
+
+    shop.change_settings(product_reviews=True, review_request_days=3)
+
+    assert shop.asked_after(0) == [BO]
+
+
+def test_shipments_of_one_second_fill_several_pages(shop, monkeypatch):
+    monkeypatch.setattr(shipments, "_EVENTS_PER_PAGE", 2)
+    emails = [f"{number}@example.com" for number in range(5)]
+    orders = [shop.pay(shop.place(email, shop.ada)) for email in emails]
+    for order in reversed(orders):
+        shop.ship(order, tracking="A1")
+        shop.ship(order, tracking="B2", another_parcel=True)
+
+    assert shop.asked_after(3) == emails
+
+
+def test_objection_stops_a_request_that_waits_for_the_mail_server(shop):
+    shop.errors = dict.fromkeys((ADA, BO), Undelivered("the server is down"))
+    order = shop.sell(ADA)
+    shop.sell(BO)
+    assert shop.asked_after(3) == []
+    assert len(shop.queued()) == len(shop.warnings("the server is down")) == 2
+
+    shop.remove_consent(order)
+    shop.errors.clear()
+
+    assert shop.asked_after(1) == [BO]
+    assert shop.queued() == []
+
+
+def test_request_that_has_waited_too_long_is_dropped(shop):
+    shop.errors[ADA] = Undelivered("the server is down")
+    shop.sell(ADA)
+    shop.asked_after(3)
+    shop.errors.clear()
+
+    assert shop.asked_after(15) == shop.queued() == []
+
+
+@pytest.mark.parametrize("is_permanent", [False, True])
+def test_rejected_mail_delays_no_other(shop, is_permanent):
+    shop.errors[ADA] = MailRejected("no such mailbox", permanent=is_permanent)
+    shop.sell(ADA, shop.ada)
+    shop.sell(BO, shop.ada)
+
+    assert shop.asked_after(3) == [BO]
+    shop.errors.clear()
+    assert shop.asked_after(1) == ([BO] if is_permanent else [ADA, BO])
+
+
+def test_second_leader_does_not_repeat_a_mail_that_is_being_sent(shop):
+    shop.stall = Deferred()
+    shop.start_job()
+    shop.sell()
+    assert shop.asked_after(3) == [ADA]
+
+    for job in shop.jobs:
+        job.on_step_down()
+    shop.start_job()
+
+    assert shop.asked_after(1) == [ADA]
+
+
+@pytest.mark.parametrize(
+    ("contact", "advice"),
+    [
+        ("Write to help@shop.example", "reply to this email"),
+        ("Call 030 1234", "free of charge:\nCall 030 1234"),
+    ],
+)
+def test_requests_wait_until_customers_can_object(open_shop, contact, advice):
+    shop = open_shop(sender="noreply@shop.example")
+    shop.sell()
+    assert shop.asked_after(3) == []
+    assert len(shop.warnings("could not object")) == 1
+
+    shop.change_settings(footer_contact=contact)
+
+    assert shop.asked_after(0) == [ADA]
+    assert advice in shop.mails[0].text
+
+
+def test_shop_without_a_public_url_sends_none(open_shop):
+    shop = open_shop(url=None)
+    shop.sell()
+
+    assert shop.asked_after(3) == []
+    assert len(shop.warnings("[shop] url")) == 1
