@@ -38,6 +38,7 @@ from tests.system.conditions import eventually
 
 ORDERS_PER_BUYER, BUYERS_PER_PAGE = 4, 50
 TWICE, SHORT = "at most 2 x", "at most 200"
+APP_SEARCH: Final = "at most twice the search in all orders"
 EMAIL: Final = f"buyer1@{mark(1)}.example"
 MISSING: Final = "nowhere-1"
 
@@ -150,10 +151,12 @@ def measure(cluster: ProcessCluster, size: int, guests: list[str]) -> Iterator[F
         buy = partial(check_out, shopper)
         read = partial(read_cart, shopper, cycle(guests))
 
-        def time_search(name: str, call: str, **args: Any) -> Iterator[Figure]:
+        def time_search(
+            name: str, call: str, target: str = "", **args: Any
+        ) -> Iterator[Figure]:
             search = partial(shop.staff, call, **{"text": MISSING, **args})
             seconds, slowest = probe_during(search, read)
-            yield Figure(f"{name}: ms", 1000 * seconds)
+            yield Figure(f"{name}: ms", 1000 * seconds, target)
             yield Figure(f"{name}: slowest cart's read ms", slowest, SHORT)
 
         # The first requests would also measure the end of the start.
@@ -176,7 +179,7 @@ def measure(cluster: ProcessCluster, size: int, guests: list[str]) -> Iterator[F
         yield from time_search("search in all orders", "find_orders")
         yield from time_search("search in all buyers", "find_buyers")
         yield from time_search("search by phone", "find_buyers", text="030 7654321")
-        yield from time_search("an app's search", "page_orders")
+        yield from time_search("an app's search", "page_orders", APP_SEARCH)
         seconds, slowest = probe_during(partial(sync, read_at, size), buy)
         yield Figure("full sync: s", seconds, "at most 15 x")
         yield Figure("full sync: slowest checkout ms", slowest)

@@ -5,8 +5,8 @@ shipping. It arrives over HTTP, as from the proxy of a public shop. This checkou
 another version run on the same interpreter, and take turns in each round.
 
 The processor time is that of all of cartnet's processes, until they are calm again, so
-it includes the background jobs. On PostgreSQL, it leaves out the database's processes,
-and the indexing of orders counts only if it falls within a round.
+it includes the background jobs. On PostgreSQL, the database's processes have a figure
+of their own, and the indexing of orders counts only if it falls within a round.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ import asyncio
 import socket
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager, suppress
 from pathlib import Path
 from random import Random
 from statistics import median
@@ -125,12 +125,29 @@ def index_orders(address: str) -> None:
             pass
 
 
+def database_seconds(cluster: ProcessCluster) -> dict[int, float]:
+    """Return the CPU time that each process of the cluster's database has used."""
+    if not cluster.engine:
+        return {}
+    import psycopg
+
+    others = "SELECT pid FROM pg_stat_activity WHERE pid <> pg_backend_pid()"
+    with psycopg.connect(cluster.engine) as connection:
+        rows = connection.execute(others).fetchall()
+    seconds = {}
+    for (pid,) in rows:
+        with suppress(FileNotFoundError, ProcessLookupError):  # It has just ended.
+            seconds[pid] = processes.processor_seconds(pid)
+    return seconds
+
+
 def measure(
     cluster: ProcessCluster, strangers: Strangers, count: int
 ) -> Iterator[Figure]:
     """Run one round."""
     shop = pids(cluster)
     yield Figure("% of a core, idle", 100 * processes.cores(shop, IDLE_SECONDS))
+    database_before = database_seconds(cluster)
     before, began = sum(map(processes.processor_seconds, shop)), time.perf_counter()
     strangers.buy(count, CONNECTIONS)
     yield Figure("purchases a second", count / (time.perf_counter() - began))
@@ -141,6 +158,9 @@ def measure(
     processes.wait_until_calm(shop)
     spent = sum(map(processes.processor_seconds, shop)) - before
     yield Figure("ms of processor for a purchase", 1e3 * spent / count)
+    if used := database_seconds(cluster):
+        spent = sum(used[pid] - database_before.get(pid, 0) for pid in used)
+        yield Figure("ms of the database's processor for one", 1e3 * spent / count)
     alone = strangers.buy(LONE_PURCHASES, 1)
     yield Figure("ms for a lone purchase", 1e3 * median(alone))
     yield Figure("MiB of memory", sum(map(processes.mebibytes, shop)))

@@ -139,7 +139,7 @@ class ProcessCluster:
     :ivar warnings: patterns for additional lines that processes may print.
     :param hosts: one host per replica, in order, if they differ.
     :param ports: specific ports to use, in ascending order. The default is free ones.
-    :param engine: the PostgreSQL URL, if the shop is stored there.
+    :ivar engine: the PostgreSQL URL, if the shop is stored there.
     :cvar request_timeout: the seconds that replace the product's default, if any. It is
         set by the fixtures in ``surroundings.py``.
     """
@@ -167,7 +167,7 @@ class ProcessCluster:
         self.addresses: dict[str, str] = {}
         self.tls = ""
         self._secret = secret
-        self._engine = engine
+        self.engine = engine
         for group, count in groups.items():
             stem = group if group in ("lb", "it") else f"{group}r"
             for n in range(count):
@@ -192,8 +192,8 @@ class ProcessCluster:
         sections.append(self.tls)
         if self._secret:
             sections.append(f"secret = {self._secret}\n")
-        if self._engine:
-            sections.append(f"engine = {self._engine}\n")
+        if self.engine:
+            sections.append(f"engine = {self.engine}\n")
         for group in self.groups:
             section = {"lb": "balancer", "it": "inventory"}.get(group, f"shard:{group}")
             taken = {int(one[-1]): self.addresses[one] for one in self.members(group)}

@@ -39,7 +39,7 @@ It repeats the condition of the partial index on ``refunds``, so that SQLite use
 # tests for a substring much faster than LIKE does.
 _IS_OWED_ON_DELIVERY: Final = f"""status IS NULL AND total > 0
 AND COALESCE(delivery, '') <> 'returned' AND CASE
-  WHEN REPLACE(breakdown, 'on_delivery', '') <> breakdown
+  WHEN breakdown IS NOT NULL AND REPLACE(breakdown, 'on_delivery', '') <> breakdown
     AND NOT EXISTS (SELECT 1 FROM payments WHERE payments.log_index = orders.log_index)
   THEN {PAYMENT_METHOD} = 'on_delivery' END"""  # noqa: S608 (made of constants)
 
@@ -193,9 +193,10 @@ def with_text(typed: str) -> Sql:
 def _with_indexed_text(typed: str) -> Sql:
     """Match like :func:`with_text`, but faster if no lookup has the text."""
     by_number, by_id, *by_children = whole_values(typed)
+    # If this guard were NULL instead of false, PostgreSQL would run the subqueries too.
     may_match = (
         f"({NOT_INDEXED} OR"  # noqa: S608
-        " (SELECT 1 FROM order_lookups WHERE term IN (?, ?) LIMIT 1) = 1)",
+        " (SELECT 1 FROM order_lookups WHERE term IN (?, ?) LIMIT 1) IS NOT NULL)",
         [fold_term(typed), normalise(typed)],
     )
     by_term = join("AND", [may_match, join("OR", by_children)])
