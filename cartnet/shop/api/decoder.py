@@ -154,7 +154,9 @@ def _check_value(path: str, value: Any, field_type: Any) -> None:
         for at, inner in enumerate(value):
             _check_value(f"{path}.{at}", inner, element)
     problem = f"must be {describe_type(field_type)}"
-    if path not in _SECRET_FIELDS:
+    if isinstance(value, list) and element_of(field_type):
+        problem += f", not a list of {len(value)}" if value else ", not an empty list"
+    elif path not in _SECRET_FIELDS:
         problem += f", not {quote_value(value)}"
     raise _invalid(path, problem)
 
