@@ -23,19 +23,9 @@ class OdsLayout:
     """The layout of the sheets in an .ods file. For other files, it finds nothing."""
 
     def __init__(self, data: bytes, rows_max: int) -> None:
-        try:
-            with zipfile.ZipFile(io.BytesIO(data)) as parts:
-                self._xml = xml = parts.read("content.xml")
-        except (KeyError, zipfile.BadZipFile):
-            self._xml = xml = b""
-        tags = list(_TABLE.finditer(xml))
-        starts = [*(tag.start() for tag in tags), len(xml)]
-        texts = [tag[0].decode(errors="replace") for tag in tags]
-        names = [_tag_attributes(text).get("name") for text in texts]
-        self._spans = dict(zip(names, pairwise(starts), strict=True))
-        head = xml[: starts[0]].decode(errors="replace")
-        struck = filter(_STRIKE.search, head.split("<style:style ")[1:])
-        self._struck_styles = {_tag_attributes(style).get("name") for style in struck}
+        self._xml = _read_content(data)
+        self._spans = _find_sheets(self._xml)
+        self._struck_styles = _find_struck_styles(self._xml)
         self._rows_max = rows_max
 
     def hidden_rows(self, sheet: str) -> Iterator[int]:
@@ -97,6 +87,35 @@ class OdsLayout:
                 cells = _CELL.split(_COMMENT.sub("", row))[1:]
                 for columns, xml in _runs(cells, "columns", 0):
                     yield rows, columns, xml
+
+
+def _read_content(data: bytes) -> bytes:
+    """Return the XML of a file's sheets, or nothing if it is not an .ods file."""
+    try:
+        with zipfile.ZipFile(io.BytesIO(data)) as parts:
+            return parts.read("content.xml")
+    except (KeyError, zipfile.BadZipFile):
+        return b""
+
+
+def _find_sheets(xml: bytes) -> dict[str | None, tuple[int, int]]:
+    """Return the offsets at which each sheet starts and ends, by the sheet's name."""
+    tags = list(_TABLE.finditer(xml))
+    names = [
+        _tag_attributes(tag[0].decode(errors="replace")).get("name") for tag in tags
+    ]
+    offsets = [*(tag.start() for tag in tags), len(xml)]
+    return dict(zip(names, pairwise(offsets), strict=True))
+
+
+def _find_struck_styles(xml: bytes) -> set[str | None]:
+    """Return the names of the styles that strike text through."""
+    first_sheet = _TABLE.search(xml)
+    head = xml[: first_sheet.start()] if first_sheet else xml
+    styles = head.decode(errors="replace").split("<style:style ")[1:]
+    return {
+        _tag_attributes(each).get("name") for each in styles if _STRIKE.search(each)
+    }
 
 
 def _runs(

@@ -155,19 +155,29 @@ class TableReader:
         return True
 
     def _looks_like_titles(self, row: list[str], follows_gap: bool) -> bool:
-        """Tell unknown titles, such as ``Card,Worth``, from a code without discount."""
-        terms = self._select(row, "minimum", "usage limit", "start", "end", "last day")
-        terms += compress(row, map(is_bookkeeping, self._titles))
+        """Return whether a row without a discount is the title row of another table.
+
+        Its titles may be unknown, such as ``Card,Worth``. The alternative is a code
+        whose discount is missing.
+        """
         code = "".join(self._select(row, "code"))
-        if re.fullmatch(r"\S*\d\S*", code) or any(map(_is_data, terms)):
-            return any(map(_is_title, self._select(row, *_VALUES)))
-        texts = set(row).difference(self._select(row, *_WORDS))
-        values = self._select(row, *_VALUES)
+        discounts = self._select(row, *_VALUES)
+        if self._looks_like_data(row, code):
+            return any(_is_title(text) for text in discounts)
+        other_cells = set(row) - set(self._select(row, *_WORDS))
         return (
             follows_gap
-            or any(map(_is_title, texts))
-            or any(_are_capitalised_alike(code, value) for value in values)
+            or any(_is_title(text) for text in other_cells)
+            or any(_are_capitalised_alike(code, text) for text in discounts)
         )
+
+    def _looks_like_data(self, row: list[str], code: str) -> bool:
+        """Return whether a row's code has a digit, or one of its terms has a value."""
+        if re.fullmatch(r"\S*\d\S*", code):
+            return True
+        terms = self._select(row, "minimum", "usage limit", "start", "end", "last day")
+        terms += compress(row, map(is_bookkeeping, self._titles))
+        return any(_is_data(text) for text in terms)
 
     def _distrust_columns(self, number: int, row: list[str]) -> None:
         """Stop trusting the columns to which a row may give a new meaning.

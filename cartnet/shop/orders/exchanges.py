@@ -116,9 +116,14 @@ def _is_undone(free: Order) -> bool:
 
 def _is_paid_back(order: Order) -> bool:
     """Return whether an order is cancelled, or all its money has gone back."""
-    refunded = sum([each.amount + each.fee for each in order.refunds])
-    lost = sum([each.amount for each in order.disputes if each.status == "lost"])
-    return order.status == "cancelled" or 0 < (order.total or 0) <= max(refunded, lost)
+    if order.status == "cancelled":
+        return True
+    if not order.total:
+        return False  # A free order has no money that could go back.
+    # A fee that the shop has kept back from a refund settles that part of the total.
+    refunded = sum(each.amount + each.fee for each in order.refunds)
+    lost = sum(each.amount for each in order.disputes if each.status == "lost")
+    return refunded >= order.total or lost >= order.total
 
 
 class _DebtChange(NamedTuple):

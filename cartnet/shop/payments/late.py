@@ -83,8 +83,16 @@ def _reference_proves_match(
     entry, payment = order.staff_entry, order.payment
     assert entry is not None, "only staff make copies"
     assert payment is not None, "the caller has found its payment"
-    authors = (c.by for c in order.changes or () if c.what in ("paid", "settled"))
-    # If staff gave no reference, the method's name was stored in its place.
-    if payment.reference == entry.paid_by or next(authors, entry.by) == reporter:
+    if payment.reference == entry.paid_by:
+        return False  # Staff gave no reference, so the method's name was stored.
+    paid = [each for each in order.changes or () if each.what in ("paid", "settled")]
+    # An order that was entered as paid has no change for its payment.
+    recorded_by = paid[0].by if paid else entry.by
+    if recorded_by == reporter:
         return False
-    return payment.reference.casefold().split() == reference.casefold().split()
+    return _words_of(payment.reference) == _words_of(reference)
+
+
+def _words_of(reference: str) -> list[str]:
+    """Return a reference in a form that ignores case and spacing."""
+    return reference.casefold().split()
