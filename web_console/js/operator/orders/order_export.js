@@ -1,13 +1,22 @@
 // The export of orders in a date range as a CSV file.
 
-import { h } from "../../lib/dom.js";
+import { h, setText } from "../../lib/dom.js";
 import { downloadFile } from "../../lib/download.js";
 import { toast } from "../../lib/toast.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { FILTERS } from "./order_labels.js";
 
 const SEPARATORS = { ";": "Semicolon", ",": "Comma", "\t": "Tab" };
-const FILES = { orders: "Orders", "product-sales": "Products sold", buyers: "Buyers" };
+const FILES = {
+  orders: "Orders",
+  "product-sales": "Products sold",
+  buyers: "Buyers",
+  "marketing-consents": "Marketing consents",
+};
+const SOLD_HINT = "Products sold and Buyers count only paid orders.";
+const CONSENTS_HINT =
+  "Lists the paid or shipped orders whose customers agreed to marketing emails. Your mailing " +
+  "tool must remember who has unsubscribed since.";
 const DAY_MS = 24 * 3600 * 1000;
 
 /** Open the export dialog, with the order filter `filter` preselected. */
@@ -57,10 +66,19 @@ export function exportOrders(shop, filter) {
     Object.entries(FILTERS).map(([name, [label]]) => [name, label]),
     filter === "to-pack" ? "all" : filter,
   );
-  const hint = "Products sold and Buyers count only paid orders.";
-  const rows = selectField("export-rows", "file", "Rows", Object.entries(FILES), "orders", hint);
+  const rows = selectField(
+    "export-rows",
+    "file",
+    "Rows",
+    Object.entries(FILES),
+    "orders",
+    SOLD_HINT,
+  );
   rows.input.onchange = () => {
     filterField.element.hidden = rows.read() !== "orders";
+    const isConsents = rows.read() === "marketing-consents";
+    decimal.element.hidden = isConsents; // That file has no amounts.
+    setText(rows.element.querySelector(".hint"), isConsents ? CONSENTS_HINT : SOLD_HINT);
   };
   openFormDialog({
     title: "Export orders",
