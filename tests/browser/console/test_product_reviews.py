@@ -21,7 +21,13 @@ from tests.browser.browsers import (
 from tests.browser.german_shop import card, confirm
 from tests.browser.keyboard import keyboard_problems, press, type_text
 from tests.browser.more_menu import in_more_menu
-from tests.browser.operator_page import UPGRADING, dialog, open_page, tab_to
+from tests.browser.operator_page import (
+    UPGRADING,
+    choose_files,
+    dialog,
+    open_page,
+    tab_to,
+)
 from tests.browser.order_pages import download, fetch_order, open_order
 from tests.browser.settings_page import (
     GROUPS,
@@ -275,6 +281,30 @@ def test_paging(browsers: Browsers, shop: ShopHelper) -> None:
     click(row(page, oldest), "Publish")
     expect_products(page, newest)
     expect(pager).to_be_hidden()
+
+
+def test_upload_while_reviews_are_off(browsers: Browsers, shop: ShopHelper) -> None:
+    change_settings(shop, {"product_reviews": False})
+    shop.put_item("LAMP", "Lamp")
+    file = "sku,rating,date,body\nLAMP,2,2025-03-04,Too dim\nGONE,5,2025-03-05,Fine\n"
+    page = open_page(browsers, shop, "product-reviews")
+    expect(page.get_by_role("button", name="Choose a file")).to_have_count(0)
+
+    click(page, "Upload reviews")
+    choose_files(page, {"reviews.csv": file.encode()})
+    preview = page.get_by_role("region", name="Preview")
+    expect(preview).to_contain_text("Too dim")
+    assert stored(shop) == {}
+    assert violations(page) == []
+    click(preview, "Publish 1 review")
+
+    expect(row(page, "Lamp")).to_contain_text("From your previous shop")
+    expect(row(page, "Lamp")).to_contain_text("Too dim")
+    expect(row(page, "Lamp").get_by_role("link")).to_have_count(0)
+    expect(tab(page, "Published")).to_have_attribute("aria-current", "true")
+    expect(preview).to_contain_text("1 skipped")
+    expect(page.get_by_text("Reviews are turned off")).to_be_visible()
+    assert violations(page) == []
 
 
 def test_failures_are_shown(browsers: Browsers, shop: ShopHelper) -> None:

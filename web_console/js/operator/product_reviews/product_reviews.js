@@ -12,6 +12,7 @@ import { attempt, RequestSequence } from "../widgets/requests.js";
 import { backLink } from "../widgets/sections.js";
 import { todoRow } from "../widgets/todo.js";
 import { reviewRow } from "./review_row.js";
+import { reviewUpload } from "./review_upload.js";
 
 /** @typedef {{ hasPermission(name: string): boolean }} Account */
 
@@ -85,11 +86,15 @@ export class ProductReviews {
   constructor(shop, account) {
     this.shop = shop;
     this.offNotice = turnedOffNotice(account);
+    const form = reviewUpload(shop, () => this.#showUploaded());
+    const upload = h("div", { id: "review-upload", hidden: true }, form);
+    this.actions = disclosureButton("Upload reviews", upload);
     this.element = h(
       "div",
       { class: "stack reviews" },
       h("p", { class: "muted" }, "The shop's pages show your changes within a minute."),
       this.offNotice,
+      upload,
       this.#problem,
       h("div", { class: "card" }, this.#tabs.element, this.#list),
       this.#pager,
@@ -113,6 +118,12 @@ export class ProductReviews {
 
   stop() {
     this.#loads.start(); // Discard the response that is on its way.
+  }
+
+  #showUploaded() {
+    if (!this.element.isConnected) return;
+    if (location.hash === urlOf("published")) this.#load();
+    else location.hash = urlOf("published");
   }
 
   async #load() {
@@ -171,6 +182,21 @@ export class ProductReviews {
     const headings = [...this.#list.querySelectorAll("h2")];
     (headings[position] ?? headings.at(-1) ?? this.#list).focus({ preventScroll: true });
   }
+}
+
+/**
+ * Create a button that shows and hides an element.
+ * @param {string} label
+ * @param {HTMLElement} target
+ */
+function disclosureButton(label, target) {
+  const onclick = () => {
+    target.hidden = !target.hidden;
+    button.ariaExpanded = String(!target.hidden);
+  };
+  const state = { "aria-expanded": "false", "aria-controls": target.id };
+  const button = h("button", { type: "button", class: "button", onclick, ...state }, label);
+  return button;
 }
 
 function turnedOffNotice(/** @type {Account} */ account) {
