@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import csv
 import json
 from collections.abc import Iterator
 from pathlib import Path
@@ -303,7 +304,7 @@ def test_upload_while_reviews_are_off(browsers: Browsers, shop: ShopHelper) -> N
     expect(row(page, "Lamp").get_by_role("link")).to_have_count(0)
     expect(tab(page, "Published")).to_have_attribute("aria-current", "true")
     expect(preview).to_contain_text("1 skipped")
-    expect(page.get_by_text("Reviews are turned off")).to_be_visible()
+    expect(page.get_by_text("can neither read nor write")).to_be_visible()
     assert violations(page) == []
 
 
@@ -370,7 +371,7 @@ def test_turning_on_reviews_and_requests(browsers: Browsers, shop: ShopHelper) -
     expect(warning).to_be_hidden()
     page.get_by_role("link", name="View or upload reviews").click()
     expect(page.get_by_text("No reviews are waiting")).to_be_visible()
-    expect(page.get_by_text("Reviews are turned off")).to_be_hidden()
+    expect(page.get_by_text("can neither read nor write")).to_be_hidden()
 
 
 # --- Orders --------------------------------------------------------------------------
@@ -392,6 +393,22 @@ def test_staff_remove_a_consent(browsers: Browsers, shop: ShopHelper) -> None:
     changed = fetch_order(shop, order)
     assert "marketing_consent" not in changed
     assert changed["contact"]["email"] == EMAIL
+
+
+def test_export_of_consents(browsers: Browsers, shop: ShopHelper) -> None:
+    buy(browsers, shop, "Lamp", marketing_consent="Email me.")
+    buy(browsers, shop, "Mug")
+    page = open_page(browsers, shop, "orders")
+    in_more_menu(page, "Export").click()
+    modal = dialog(page, "Export orders")
+
+    field(modal, "Rows").select_option(label="Marketing consents")
+    expect(field(modal, "Decimal mark")).to_be_hidden()
+    field(modal, "From").fill("2020-01-01")
+    file = download(modal.get_by_role("button", name="Export"))
+
+    (listed,) = csv.DictReader(file.read_text("utf-8-sig").splitlines())
+    assert (listed["Email"], listed["Wording"]) == (EMAIL, "Email me.")
 
 
 @pytest.mark.parametrize("has_email", [True, False])
