@@ -24,9 +24,10 @@ export function reviewsSection({ draft, account }) {
     unit: "days",
     placeholder: "Never",
     hint:
-      "Counted from shipping. The shop must be able to send email. It asks once, and only " +
-      "customers who gave their marketing consent at the checkout. The wording of that consent " +
-      "must cover requests for reviews.",
+      "Counted from shipping. The shop asks once, and only customers who gave their marketing " +
+      "consent at the checkout. The wording of that consent must cover requests for reviews. " +
+      "The shop must be able to send email, and customers must be able to object: by replying, " +
+      "or through the contact details in your footer.",
   });
   const noConsent = warningNotice(
     "Customers cannot give their consent yet",
