@@ -143,7 +143,7 @@ class BadArgumentsTests(SynchronousTestCase):
             ("get_items", {"ids": []},
              "ids must be a list of 1 to 200 item ids, not an empty list"),
             ("get_product_ratings", {"items": ["A"] * 101},
-             "items must be a list of at most 100 item ids, not a list of 101"),
+             "items must be a list of 1 to 100 item ids, not a list of 101"),
             ("ping", b"null", "args must be an object, not null"),
             ("add_to_cart", {"item": "A"},
              f"quantity is missing; it must be {quantity}"),
