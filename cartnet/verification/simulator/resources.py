@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from cartnet.verification.simulator.cluster import SimulatedCluster
 
-IDLE_TIMERS_MAX: Final = 30
+IDLE_TIMERS_MAX: Final = 32
 """The most timers that an idle replica needs for ticks, pings, polls and feeds."""
 
-TIMERS_PER_SHARD_MAX: Final = 6
+TIMERS_PER_SHARD_MAX: Final = 8
 """The extra timers that the inventory's leader needs for each shard that it polls."""
 
 
