@@ -18,6 +18,7 @@ Read in this order::
     placeholders.py      patterns for products without a picture
     templates.py         the Jinja2 environment
     option_filters.py    the filters by size or colour, and swatches
+    product_reviews.py   the ratings on cards, and an item's reviews
     listings.py          the home, category and search pages
     menu.py              leaves links to empty categories out of the menu
     variants.py          the links that choose a variant

@@ -24,6 +24,8 @@ from cartnet.shop.catalogue import gtin
 from cartnet.shop.catalogue.calls import GET_ITEM, GET_ITEMS
 from cartnet.shop.catalogue.page_revision import PageCaller
 from cartnet.shop.catalogue.results import SalePeriod
+from cartnet.shop.product_reviews.calls import GET_PRODUCT_RATINGS, LIST_PRODUCT_REVIEWS
+from cartnet.shop.product_reviews.results import ProductRating
 from cartnet.shop.search.calls import FIND_ITEMS, LIST_CATEGORIES
 from cartnet.shop.search.results import Product
 from cartnet.web.pages.lease import Response
@@ -57,15 +59,24 @@ RECENT_RESULT_SECONDS_MAX: Final = 24 * 3600
 """The maximum age of a cached response that a shop page uses during an outage."""
 
 EXTRA_WAIT_SECONDS_MAX: Final = 0.25
-"""The longest that an item's page waits for related products from its category."""
+"""The longest that a page waits for related products, ratings or reviews."""
 
 EXTRAS_PAUSE_SECONDS: Final = 5.0
-"""After a call for related products times out, item pages omit them for this long."""
+"""After a call for related products, ratings or reviews times out, pages omit them for
+this long.
+"""
 
 _OUTAGES: Final = frozenset({"unavailable", "not_leader", "overloaded", "timeout"})
 _ENTRY_OVERHEAD_BYTES: Final = 256
 _SHARED_CALLS: Final = frozenset(
-    {GET_ITEM.name, FIND_ITEMS.name, LIST_CATEGORIES.name, GET_SHOP.name}
+    {
+        GET_ITEM.name,
+        FIND_ITEMS.name,
+        LIST_CATEGORIES.name,
+        GET_SHOP.name,
+        GET_PRODUCT_RATINGS.name,
+        LIST_PRODUCT_REVIEWS.name,
+    }
 )
 """The calls whose responses pages can share until a new cache ``Generation`` begins."""
 
@@ -84,6 +95,7 @@ class DisplayItem(Product, frozen=True):
     shown_on: str = ""  # Today's date, which only a pre-order's card has.
     keep: str = ""  # The options that a list's filters have fixed; see variants.py.
     colours: dict[str, str] = msgspec.field(default_factory=dict)  # A card's dots.
+    rating: ProductRating | None = None  # See product_reviews.py.
 
     @property
     def heading(self) -> str:

@@ -1,4 +1,4 @@
-"""The page of an item, with its pictures, description and variants."""
+"""The page of an item, with its pictures, description, variants and reviews."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ from cartnet.web.pages.catalogue import DisplayItem, DisplayItems, is_outage
 from cartnet.web.pages.listings import breadcrumbs
 from cartnet.web.pages.option_filters import Swatches
 from cartnet.web.pages.prices import list_price_note, price_note
+from cartnet.web.pages.product_reviews import read_reviews, with_ratings
 from cartnet.web.pages.related_products import related_products
 from cartnet.web.pages.structured_data import breadcrumb_list, product_data
 from cartnet.web.pages.templates import Link, Page
@@ -74,6 +75,7 @@ async def item_page(visit: Visit, item_id: str) -> Page | str:
         preview["og:image"] = picture_url(item.gallery[0], visit.base_url)
     paragraphs = map(str.strip, _PARAGRAPH_BREAK.split(item.description or ""))
     related = await related_products(visit.catalogue, item, visit.shop)
+    item, *related = await with_ratings(visit, [item, *related])
     markdown = item.description_markdown
     return Page(
         "item.html",
@@ -93,6 +95,7 @@ async def item_page(visit: Visit, item_id: str) -> Page | str:
             "price_note": price_note(visit.shop, item),
             "description_html": markdown and await visit.markdown.render(markdown),
             "paragraphs": [each for each in paragraphs if each],
+            "reviews": await read_reviews(visit, item),
             "related": related,
             "related_price_note": list_price_note(visit.shop, related),
         },

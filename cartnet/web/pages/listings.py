@@ -21,6 +21,7 @@ from cartnet.shop.search.results import OptionValues
 from cartnet.web.pages.catalogue import DisplayItem, DisplayItems
 from cartnet.web.pages.option_filters import Checkbox, OptionSelection, Swatches
 from cartnet.web.pages.prices import list_price_note
+from cartnet.web.pages.product_reviews import with_ratings
 from cartnet.web.pages.structured_data import breadcrumb_list
 from cartnet.web.pages.templates import Link, Page
 from cartnet.web.pages.urls import (
@@ -237,7 +238,8 @@ async def _home_offers(visit: Visit) -> list[DisplayItem]:
     )
     found = await visit.catalogue.read_optional(search.decoded_as(DisplayItems))
     # The search index may not know yet that a sale has ended.
-    return [item for item in found.items if item.former_price] if found else []
+    offers = [item for item in found.items if item.former_price] if found else []
+    return await with_ratings(visit, offers)
 
 
 def _canonical(
@@ -318,7 +320,7 @@ async def _find(
         found = replace(found, items=[], next=None, total=0, total_capped=False)
     elif keep := ":".join(selection.decided_names):
         found = replace(found, items=[replace(item, keep=keep) for item in found.items])
-    return found, filters
+    return replace(found, items=await with_ratings(visit, found.items)), filters
 
 
 def _listing_values(

@@ -40,7 +40,10 @@ from cartnet.shop.pages.calls import PAGE_CHARACTERS_MAX, SLUG, SLUG_CHARACTERS_
 from cartnet.shop.payments.stripe.objects import EVENTS as STRIPE_EVENTS
 from cartnet.shop.payments.stripe.objects import STRIPE_WEBHOOK
 from cartnet.shop.pictures.names import THUMBNAIL_WIDTHS
-from cartnet.shop.product_reviews.calls import REVIEW_TEXT_CHARACTERS_MAX
+from cartnet.shop.product_reviews.calls import (
+    REVIEW_NAME_CHARACTERS_MAX,
+    REVIEW_TEXT_CHARACTERS_MAX,
+)
 from cartnet.shop.redirects.rules import REDIRECTS_MAX
 from cartnet.shop.refunds.failures import KEY_SECONDS
 from cartnet.shop.search.calls import SEARCH_CHARACTERS_MAX
@@ -153,6 +156,7 @@ CONSTANTS: Final[dict[str, object]] = {
     "PAYMENT_MINUTES_MAX": PAYMENT_MINUTES_MAX,
     "REDIRECTS_MAX": REDIRECTS_MAX,
     "REDIRECT_FILE_BYTES_MAX": REDIRECT_FILE_BYTES_MAX,
+    "REVIEW_NAME_CHARACTERS_MAX": REVIEW_NAME_CHARACTERS_MAX,
     "REVIEW_REQUEST_DAYS_MAX": REVIEW_REQUEST_DAYS_MAX,
     "REVIEW_TEXT_CHARACTERS_MAX": REVIEW_TEXT_CHARACTERS_MAX,
     "SALE_NOTICE_DAYS_MAX": SALE_NOTICE_DAYS_MAX,

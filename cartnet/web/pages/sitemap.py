@@ -38,6 +38,7 @@ User-agent: *
 Disallow: /api/
 Disallow: /operator
 Disallow: /*?*options=
+Disallow: /*?*reviews=
 
 Sitemap: {origin}/sitemap.xml
 """

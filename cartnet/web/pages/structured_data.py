@@ -15,6 +15,7 @@ from cartnet.web.pages.urls import item_url, picture_url
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from cartnet.shop.product_reviews.results import ProductRating
     from cartnet.shop.settings.model import Settings
     from cartnet.web.pages.catalogue import DisplayItem
     from cartnet.web.pages.templates import Link
@@ -85,6 +86,8 @@ def product_data(
         "description": item.description,
         "category": item.category,
         "brand": item.brand and {"@type": "Brand", "name": item.brand},
+        # Google wants a rating that all variants share on their group.
+        "aggregateRating": item.rating and _aggregate_rating(item.rating),
     }
     if len(variants) == 1:
         return _without_empty(shared | _product(item, item.gallery, shop, base_url))
@@ -111,6 +114,16 @@ def product_data(
             ],
         }
     )
+
+
+def _aggregate_rating(rating: ProductRating) -> dict[str, Any]:
+    return {
+        "@type": "AggregateRating",
+        "ratingValue": rating.average,
+        "ratingCount": rating.count,
+        "bestRating": 5,
+        "worstRating": 1,
+    }
 
 
 def _product(

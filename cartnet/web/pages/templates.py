@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 from dataclasses import dataclass, field
 from datetime import date
 from functools import lru_cache, partial
@@ -126,10 +127,12 @@ class Templates:
             "markdown": render_markdown,  # For an edited item.html from 0.8.0.
             "picture_url": picture_url,
             "placeholder": placeholder,
+            "tenths": _format_tenths,
             "unit_price": unit_price,
         }
         environment.tests["uploaded"] = is_uploaded
         self._environment = environment
+        self._shows_ratings = "item.rating" in sources.get("item.html", "")
         self._card = lru_cache(CARDS_CACHED_MAX)(self._render_card)
 
     def render(self, page: Page, shop: Settings, today: str, **values: Any) -> bytes:
@@ -137,6 +140,8 @@ class Templates:
         language = i18n.current_language()
         currency = Currency(shop.currency, shop.decimals)
         swatches = Swatches(shop)
+        if not self._shows_ratings:
+            page = _without_rating(page)
 
         def shown_stock(stock: int) -> int:
             """Return ``stock``, or ``STOCK_MAX`` (untracked) if pages do not show it.
@@ -203,6 +208,24 @@ def _update_from_0_6(source: str) -> str:
         return source
     source = source.replace(f"{card})", f"{card}, level)")
     return source.replace("item.title", "item.heading")
+
+
+def _without_rating(page: Page) -> Page:
+    """Take the rating out of the structured data, for an older ``item.html``.
+
+    Google forbids marking up a rating that visitors cannot see.
+    """
+    structured_data = tuple(
+        {name: value for name, value in data.items() if name != "aggregateRating"}
+        for data in page.structured_data
+    )
+    return dataclasses.replace(page, structured_data=structured_data)
+
+
+def _format_tenths(number: float) -> str:
+    """Format a number with one decimal, even if that is a zero."""
+    point: str = i18n.current_locale().number_symbols["latn"]["decimal"]
+    return f"{number:.1f}".replace(".", point)
 
 
 def _expected_text(day: str, today: str) -> str:

@@ -23,7 +23,7 @@ OPTIONS_SEPARATOR: Final = "\n"
 """Joins the values of the repeated parameter ``options`` in a parsed query."""
 
 _PARAMETERS: Final = frozenset(
-    {"after", "choose", "in_stock", "keep", "parent", "q", "sort"}
+    {"after", "choose", "in_stock", "keep", "parent", "q", "reviews", "sort"}
 )
 
 

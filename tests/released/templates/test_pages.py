@@ -11,6 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
+from cartnet.shop.product_reviews import queries
 from cartnet.shop.search import finder, option_cache
 from cartnet.shop.search import options as search_options
 from cartnet.shop.settings.model import MenuLink, ShopPage, Swatch
@@ -20,7 +21,7 @@ from cartnet.web.pages.theme import Theme
 from tests.released.templates.coverage import Coverage, each_release
 from tests.web.http_harness import ConsoleHarness, asset_folder
 from tests.web.pages.documents import Document
-from tests.web.pages.shop_fixture import PICTURES
+from tests.web.pages.shop_fixture import PICTURES, publish_review
 
 THEME = Theme(
     "1",
@@ -51,6 +52,7 @@ SETTINGS = {
     "iban": "DE02120300000000202051",
     "account_holder": "Lumen GmbH",
     "withdrawal": True,
+    "product_reviews": True,
     "closed": True,
     "announcement": "Back on Monday",
     "typeface": "serif",
@@ -190,11 +192,18 @@ def test_every_page(release, tmp_path, monkeypatch, request):
     shop.call("put_sale", sale="half", percent="50")
     shop.call("change_settings", expected_version=0, currency="EUR", prior_prices=True)
     shop.set(**SETTINGS)
+    for item in ("lamp", "M-Red", "M-Red"):
+        publish_review(shop.console, item, 4, name="Bo", text="Good", reply="Thanks")
+    monkeypatch.setattr(queries, "REVIEWS_PER_PAGE", 1)
     monkeypatch.setattr(listings, "HOME_CATEGORIES_MAX", 2)
     monkeypatch.setattr(listings, "CATEGORIES_PER_PAGE", 2)
     monkeypatch.setattr(option_cache, "_LISTS_MAX", 0)  # A limit changes below.
     shop.visit_all()
     shop.page("/withdraw")
+    shop.page("/items/M-Red?reviews=0-0")
+    lamp = shop.page("/items/lamp")
+    is_rating_shown = bool(lamp.texts("section[@id='reviews']"))
+    assert ("aggregateRating" in lamp.structured_data["Product"]) == is_rating_shown
     refused = shop.page("/products?options=Size", 400)
     assert not any(refused.texts("p[@id='summary']"))
 

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from itertools import count
 from pathlib import Path
 from typing import Any
 
+import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.config.shop import ShopConfig
@@ -15,6 +17,33 @@ from tests.web.pages.documents import Document
 ORIGIN = f"http://{HOST}"
 PROXY = "10.0.0.1"
 PICTURES = [f"{digit * 64}.jpg" for digit in "abc"]
+
+_ORDER_NUMBERS = count(700_001)
+
+
+def publish_review(
+    console: ConsoleHarness,
+    item: str,
+    rating: int,
+    reply: str | None = None,
+    **content: str,
+) -> str:
+    """Publish a review by a new order, and return that order's id."""
+    shop, result_of = console.shop, SynchronousTestCase().successResultOf
+    order = f"1e9c-{next(_ORDER_NUMBERS)}"
+    review = {"order": order, "items": [item], "item": item, "rating": rating}
+    stored = result_of(
+        shop.call("store_product_review", review | content, resend=False)
+    )
+    change = {
+        "review": msgspec.json.decode(stored)["id"],
+        "status": "published",
+        "reply": reply,
+    }
+    leader, session = shop.inventory.leader, console.operator()
+    assert leader is not None
+    result_of(shop.send(leader, "change_product_review", change, session=session))
+    return order
 
 
 class PagesTestCase(SynchronousTestCase):

@@ -21,7 +21,7 @@ export function createForm({
   label,
   failure,
   submit,
-  mapErrors = () => undefined,
+  mapErrors = (_error) => /** @type {unknown} */ (undefined),
   buttonClass = "primary large block",
 }) {
   let key = newIdempotencyKey();

@@ -238,8 +238,15 @@ function downloadSection({ user }) {
       for (const order of orders) {
         for (const each of order.documents ?? []) documents.push(await loadDocument(order, each));
       }
+      const reviews = [];
+      for (const { id } of orders) {
+        const path = `/orders/${encodeURIComponent(id)}/product-reviews/list`;
+        const { products } = await api("POST", path, { body: {} });
+        for (const { review } of products) if (review) reviews.push({ order: id, ...review });
+      }
       const cart = await api("GET", "/cart");
-      const text = JSON.stringify({ account, cart: cart.items, orders, documents }, null, 2);
+      const data = { account, cart: cart.items, orders, documents, product_reviews: reviews };
+      const text = JSON.stringify(data, null, 2);
       const link = h("a", {
         href: URL.createObjectURL(new Blob([text], { type: "application/json" })),
         download: `${user}.json`,

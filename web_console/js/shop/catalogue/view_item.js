@@ -215,7 +215,18 @@ export function itemView(shop, page) {
     shown.scrollIntoView({ block: "center", inline: "center" });
   }
 
+  // --- Reviews -----------------------------------------------------------------------------------
+
+  /** Show other reviews without a reload, which would lose the quantity and the personal text. */
+  async function showReviews({ href }) {
+    if (await load(href)) {
+      $("#reviews")?.scrollIntoView();
+      $("#reviews-title")?.focus({ preventScroll: true });
+    } else toast(gettext("These reviews cannot be shown at the moment."));
+  }
+
   const actions = {
+    ".reviews-paging a": showReviews,
     "a.option": choose,
     ".thumbnails a": showPicture,
     "#enlarge, .item-large img": enlarge,

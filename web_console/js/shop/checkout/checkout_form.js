@@ -4,6 +4,7 @@ import { h, isRendered } from "../../lib/dom.js";
 import { gettext } from "../../lib/i18n.js";
 import { formSection } from "../components.js";
 import { declineText, fieldOf } from "../error_texts.js";
+import { consentCheckbox } from "./consent_checkbox.js";
 import { contactFields } from "./contact.js";
 import { Countries } from "./countries.js";
 import { deliverySection } from "./delivery.js";
@@ -23,6 +24,7 @@ export function checkoutForm({ session, settings }, quotes, onchange) {
   const countries = new Countries();
   const earlier = new EarlierAddresses(draft);
   const contact = contactFields(draft);
+  const consent = consentCheckbox(settings);
   const contactSection = formSection("contact", gettext("Your details"));
   const delivery = deliverySection(settings, draft, countries, earlier, contact.setPhone);
   const payment = paymentSection(draft, settings);
@@ -54,10 +56,11 @@ export function checkoutForm({ session, settings }, quotes, onchange) {
     sections,
     storageNote,
   );
-  contactSection.body.append(contact.element);
+  contactSection.body.append(contact.element, consent.element);
   countries.subscribe(onchange);
   // The draft outlives an expired session, but the account's addresses must not.
   session.subscribe(() => session.user === null && earlier.clear());
+  draft.subscribe(consent.reset); // Another customer has logged in, or the details were cleared.
 
   function clearDetails() {
     draft.clear();
@@ -76,6 +79,7 @@ export function checkoutForm({ session, settings }, quotes, onchange) {
     if (delivery.hasAddress) asked.delete("name");
     else if (!delivery.element.hidden) asked.add("name"); // The shop must know who picks it up.
     contact.show([...asked]);
+    consent.draw(asked.has("email"));
     contactSection.element.hidden = asked.size === 0;
     payment.draw(quotes.quote);
     discount.draw(quotes.quote);
@@ -101,8 +105,13 @@ export function checkoutForm({ session, settings }, quotes, onchange) {
     },
     /** The `contact` argument for the checkout, and its other arguments as `choices`. */
     get value() {
-      const choices = { ...delivery.value, discount_code: discount.value };
-      return { contact: contact.value, choices: { ...choices, payment_method: payment.value } };
+      const choices = {
+        ...delivery.value,
+        discount_code: discount.value,
+        payment_method: payment.value,
+        marketing_consent: consent.value,
+      };
+      return { contact: contact.value, choices };
     },
     /** Show all errors and focus the first. Returns true if there are none. */
     check() {
@@ -132,6 +141,7 @@ export function checkoutForm({ session, settings }, quotes, onchange) {
     /** Clear the entries that applied only to the order that has just been placed. */
     finishOrder() {
       contact.clearOptional();
+      consent.reset();
       draft.set("shipping_method", "");
       discount.clear();
       demanded.clear();

@@ -1,6 +1,7 @@
 // API calls for the order in the page's URL, with the customer's session or a private link.
 
 import { api } from "../../lib/api.js";
+import { withRetry } from "../accounts/session.js";
 import { currentRoute, urlFor } from "../router.js";
 
 const PAYMENT_TIMEOUT_MS = 30_000;
@@ -42,6 +43,21 @@ export function checkPayment() {
 /** Resolve to the rows of the QR code for the order's bank transfer, or to null. */
 export async function fetchTransferQr() {
   return (await paymentCall("/transfer-qr")).transfer_qr;
+}
+
+/**
+ * Resolve to the order's products with their reviews, and the `refusal` of further ones.
+ *
+ * @returns {Promise<Api.OrderedProducts>}
+ */
+export function fetchOwnReviews() {
+  return api("POST", callPath("/product-reviews/list"), { body: { access_key: accessKey() } });
+}
+
+/** Send a review of one of the order's products, and resolve to it. Repeating this is safe. */
+export function submitReview(review) {
+  const [path, body] = [callPath("/product-reviews"), { ...review, access_key: accessKey() }];
+  return withRetry(() => api("POST", path, { body }));
 }
 
 function paymentCall(suffix) {

@@ -8,6 +8,7 @@ import { h, setChildren, setText } from "../../lib/dom.js";
 import { formatDateTime } from "../../lib/format.js";
 import { gettext, pgettext } from "../../lib/i18n.js";
 import { testPaymentNote } from "../../lib/invoice.js";
+import { sleep } from "../../lib/store.js";
 import { toast } from "../../lib/toast.js";
 import { withRetry } from "../accounts/session.js";
 import { emptyState, heading, linkButton, sellerAddress } from "../components.js";
@@ -24,10 +25,12 @@ import { orderLoader, pollDelay } from "./order_loader.js";
 import { cancellationPanel, paymentPanel, thankYouPanel } from "./order_panels.js";
 import { orderProgress } from "./order_progress.js";
 import { refundsCard } from "./order_refunds.js";
+import { productReviewsCard } from "./product_reviews.js";
 import { receipt } from "./receipt.js";
 import { withdrawalLink } from "./withdrawal_link.js";
 
 const SHIPMENT_MS = 30_000;
+const REVIEWS_WAIT_MS = 1000;
 
 const awaitsShipment = ({ status, delivery }) =>
   status === "placed" && (delivery === "open" || delivery === "packed");
@@ -39,6 +42,7 @@ export function orderView(shop) {
   const seller = h("address", { class: "on-paper receipt-shop typed", dir: "auto" });
   const timeLeft = h("strong", { id: "time-left" });
   const cardPayment = new CardPayment();
+  const reviews = productReviewsCard(shop);
   const changeButtonFor = changeOrderButton(shop, {
     onstart: () => cardPayment.reset(), // Stripe's page may be about to open.
     onend: () => view.reload(),
@@ -75,7 +79,11 @@ export function orderView(shop) {
     shop.unpaidOrder.update(order);
     followUp();
     if (order.status === "unpaid") setText(timeLeft, timeLeftText(order.pay_by));
-    return order;
+    const loaded = order;
+    // Wait a moment for the reviews, so that their card does not push the others down.
+    if (placed) reviews.clear();
+    else await Promise.race([reviews.load(loaded), sleep(REVIEWS_WAIT_MS)]);
+    return loaded;
   }
 
   /** Continue after a checkout (`placed` in the URL) or the return from Stripe (`paid`), once. */
@@ -138,6 +146,7 @@ export function orderView(shop) {
       hasGoods && orderProgress(order),
       shipsTogetherNotice(shownDates, order.shipping_method?.pickup),
       receipt(order, settings, (item) => thumbnails.get(item).element, shownDates),
+      reviews.element,
       refundsCard(order),
       documentsCard(order, settings),
       settings.withdrawal && withdrawalLink(order),
@@ -259,6 +268,10 @@ export function orderView(shop) {
     nextDelay: () => order && (pollDelay([order]) ?? (awaitsShipment(order) ? SHIPMENT_MS : null)),
   });
   settings.subscribe(view.redraw);
+  // The settings may arrive after the order.
+  settings.subscribe(() => {
+    if (body.isConnected && order && order.id === currentRoute().path[1]) reviews.load(order);
+  });
   inventory.subscribe(() => {
     for (const each of thumbnails.values()) each.update();
     if (order && awaitedDates().join() !== shownDates.join()) view.redraw();
@@ -287,6 +300,7 @@ export function orderView(shop) {
       thankedOrderId = null;
       view.leave();
       cardPayment.reset();
+      reviews.expire();
     },
   };
 }
