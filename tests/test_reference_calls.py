@@ -5,6 +5,9 @@ from __future__ import annotations
 import pytest
 
 from cartnet.base.docstrings import describe_fields
+from cartnet.shop.api.call import AnyCall
+from cartnet.shop.discounts.calls import PUT_DISCOUNT
+from cartnet.shop.sales.calls import PUT_SALE
 from cartnet.web.http.routes import ROUTES
 from cartnet.web.site.file_routes import FILE_ROUTES
 from tests.reference import ENTRY_WORDS_MAX, calls, compare_or_rewrite, file_calls
@@ -34,6 +37,12 @@ def test_explained_arguments_exist() -> None:
     for call in CALLS:
         explained = describe_fields(call.arguments).keys()
         assert explained <= set(call.arguments.__struct_fields__), call.name
+
+
+@pytest.mark.parametrize("call", [PUT_DISCOUNT, PUT_SALE], ids=lambda call: call.name)
+def test_every_argument_is_explained(call: AnyCall) -> None:
+    names = {each.name for each in calls.list_arguments(call)}
+    assert names == describe_fields(call.arguments).keys()
 
 
 def test_compatibility_tests_can_read_the_pages() -> None:

@@ -7,7 +7,9 @@ from cartnet.base.docstrings import (
     describe_fields,
     describe_json_fields,
 )
+from cartnet.shop.documents.results import Document
 from cartnet.shop.orders.results import Order
+from cartnet.shop.pricing.results import Quote
 from cartnet.shop.settings.model import Settings
 from tests.reference import ENTRY_WORDS_MAX, compare_or_rewrite, settings, structs
 
@@ -20,7 +22,7 @@ def test_the_page_of_settings_is_current():
     compare_or_rewrite("settings.md", settings.generate_page())
 
 
-@pytest.mark.parametrize("struct", [Order, Settings])
+@pytest.mark.parametrize("struct", [Document, Order, Quote, Settings])
 def test_every_field_has_an_ivar_text(struct):
     assert set(describe_fields(struct)) == set(struct.__struct_fields__)
 

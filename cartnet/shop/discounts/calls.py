@@ -91,9 +91,18 @@ class PutDiscountArgs(SelectionArgs, frozen=True):
     """The arguments of ``put_discount``.
 
     :ivar code: The code that customers type, in any letter case.
-    :ivar minimum: The value that the cart's items must reach before the discount.
+    :ivar percent: The percentage to take off the selected items. It must be more than
+        0.
+    :ivar amount: The sum to take off the selected items, once for each order. It is
+        spread over their lines, and is never more than they cost.
+    :ivar free_shipping: Makes shipping free instead of reducing the items.
+    :ivar minimum: The value that all the cart's items, selected or not, must reach
+        before the discount.
+    :ivar starts_at: The time from which the code is valid. Without it, the code is
+        valid at once.
     :ivar ends_at: The time at which the code is no longer valid.
-    :ivar uses: The most orders that can use the code.
+    :ivar uses: The most orders that can use the code, including those that have already
+        used it. Without it, there is no limit.
     :ivar shipping_methods: Limits free shipping to these methods.
     :ivar once_per_customer: Limits the code to one use for each email address.
     :ivar if_absent: Fails with ``conflict`` if the code already exists.

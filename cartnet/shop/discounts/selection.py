@@ -34,7 +34,13 @@ ItemIds = Annotated[tuple[ItemId, ...], _ENTRIES]
 
 
 class SelectionArgs(Arguments, frozen=True, kw_only=True):
-    """Changes a selection. An absent field keeps its value, and ``[]`` clears it."""
+    """Changes a selection. An absent field keeps its value, and ``[]`` clears it.
+
+    :ivar categories: Selects the items in these categories and their subcategories.
+        Write a path such as ``Kitchen > Pots``.
+    :ivar groups: Selects all variants of the products whose ``group`` is one of these.
+    :ivar items: Selects the items with these ids.
+    """
 
     categories: Categories | None = None
     groups: Groups | None = None

@@ -104,13 +104,32 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     ``date``, it never changes, except that ``buyer`` can be erased. The amounts of a
     credit note are positive too.
 
+    :ivar id: Identifies the document in ``get_document`` and ``download_document``. It
+        is not the printed ``number``.
+    :ivar kind: Whether it bills the order, or credits all or a part of an invoice.
+    :ivar order: The order's id.
+    :ivar order_number: The order's number, which the customer knows.
+    :ivar ordered_at: The time at which the order was placed.
     :ivar written_at: The time of the payment, shipment or refund that caused it.
+    :ivar currency: The order's currency, such as ``EUR``. It is null if the shop had
+        none.
+    :ivar decimals: The number of decimal places in all its amounts.
+    :ivar total: The amount that is billed or credited, with tax.
     :ivar taxes: The parts of ``total`` by rate, including any untaxed part.
+    :ivar lines: The items that are billed or credited.
     :ivar shipping: The part of ``total`` that is shipping, with tax.
     :ivar shipping_price: An invoice's shipping cost as quoted. It excludes tax if the
         shop's prices exclude tax. It is null if the order has no shipping cost.
+    :ivar prices_include_tax: Whether the lines' ``price`` and ``discount``, and
+        ``shipping_price``, include tax.
+    :ivar discount_code: The order's discount code.
+    :ivar shipping_method: The name of the order's shipping method.
+    :ivar payment_method: The way to pay that was chosen for the order.
     :ivar country: Together with ``region``, the place where the order was taxed.
+    :ivar region: The state or province of that place, such as ``NY``.
     :ivar paid_at: The time of payment, if that came before the document was written.
+    :ivar pay_by: The deadline for payment, on the invoice of an order that was still
+        unpaid.
     :ivar supplied_at: The time of shipment, if that came before the document was
         written.
     :ivar test: Whether the order was paid in Stripe's test mode.
@@ -119,10 +138,14 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
         recording a refund: ``replaced`` (by a new invoice) or ``unpaid`` (the order
         ended without payment).
     :ivar replaces: The cancelled invoice whose place an invoice takes.
+    :ivar seller: The shop's details. Its name and address are those at the time of the
+        order.
     :ivar buyer: Null if the order had no contact details, or they have been erased.
     :ivar series: The prefix of ``number``, or else ``legacy`` or ``test``.
     :ivar number: Null until the document is numbered, which takes about a second.
     :ivar date: The day of numbering in the shop's time zone, such as ``2026-12-31``.
+    :ivar language: The language in which it is printed: the shop's when the invoice was
+        numbered.
     :ivar timezone: The zone in which its times are printed as dates.
     :ivar note: The shop's note for all documents.
     :ivar untaxed_note: The reason why part of ``total`` is not taxed, if any is

@@ -382,6 +382,9 @@ class ConfirmRefundArgs(Arguments, frozen=True):
 
     :ivar refund: The ``id`` of one of the order's ``refunds``. Without it, the call
         records that a cancelled order's whole payment was refunded.
+    :ivar note: A message for the customer, who sees it in the order's history. Staff,
+        and programs that read the order, see it too. Use ``internal_note`` for anything
+        else.
     :ivar not_owed: Closes a refund that is due after a lost dispute, without paying it.
         The refund becomes ``done``, in the event ``refund_not_owed``. It needs
         ``refund``.

@@ -185,8 +185,14 @@ class QuotedLine(msgspec.Struct, frozen=True, omit_defaults=True):
 class Quote(msgspec.Struct, frozen=True, omit_defaults=True):
     """The price of the caller's cart. Items that are not for sale are left out.
 
-    :ivar version: The version of the cart.
+    :ivar version: The version of the cart. Send it to ``checkout`` to make sure that
+        the cart has not changed since.
+    :ivar lines: The cart's items with their prices.
     :ivar subtotal: The sum of the lines' prices, before the discount.
+    :ivar discount: The amount that the discount takes off the items. Free shipping
+        lowers ``shipping`` instead.
+    :ivar discount_code: The code that was sent, in the capitals in which the shop
+        stores it.
     :ivar has_discount_codes: Whether the shop has any discount codes. If not, a page
         need not ask for one.
     :ivar requires_shipping: Whether any line has to be shipped or collected.
@@ -195,6 +201,9 @@ class Quote(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar shipping_method: The id of the shipping option that ``total`` includes. By
         default it is the cheapest delivery.
     :ivar shipping: The cost of shipping; null if there is none, or it is not known yet.
+    :ivar prices_include_tax: Whether ``subtotal``, ``discount`` and ``shipping``
+        include tax.
+    :ivar taxes: The tax on the items and on shipping, for each rate.
     :ivar total: ``subtotal - discount + shipping``, plus the taxes if prices do not
         include them. Send it to ``checkout`` as ``expected_total``.
     :ivar payment_methods: The ways to pay this total.

@@ -53,6 +53,9 @@ class RefundOrderArgs(Arguments, frozen=True):
     :ivar shipping: The part of the shipping cost to refund, or true for all of it.
     :ivar amount: An extra sum to refund, in addition to ``lines`` and ``shipping``.
     :ivar restock: Whether the refunded units go back into stock.
+    :ivar note: A message for the customer, who sees it in the order's history and in
+        the email about the refund. Staff, and programs that read the order, see it too.
+        Use ``internal_note`` for anything else. It is not printed on the credit note.
     :ivar fee: A return fee to deduct from the refund of ``lines`` and ``shipping``.
     """
 

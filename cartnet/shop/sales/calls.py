@@ -35,8 +35,15 @@ class PutSaleArgs(SelectionArgs, frozen=True):
     """The arguments of ``put_sale``.
 
     :ivar sale: The sale's name, which customers do not see.
+    :ivar percent: The percentage to take off each item's price. If several sales select
+        an item, only the highest percentage applies.
     :ivar starts_at: An absent or past start means now.
-    :ivar ends_at: The time at which the sale no longer applies.
+    :ivar ends_at: The time at which the sale no longer applies. Without it, the sale
+        runs until you end it.
+    :ivar excluded_categories: Leaves out the items in these categories and their
+        subcategories, even if another list selects them.
+    :ivar excluded_groups: Leaves out all variants of the products with these groups.
+    :ivar excluded_items: Leaves out the items with these ids.
     :ivar exclude_reduced: Skips the items whose stored ``compare_at_price`` exceeds
         their stored ``price``.
     """
