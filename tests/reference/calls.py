@@ -24,6 +24,8 @@ from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.http.errors import STATUS_OF
 from cartnet.web.http.routes import PREFIX, ROUTES
 from tests.reference import format_table
+from tests.reference.conflicts import list_causes
+from tests.reference.example_requests import EXAMPLES
 
 TOPICS: Final = {**PUBLIC_CALLS, "cluster": CONSOLE_CALLS}
 
@@ -117,6 +119,7 @@ def format_entry(
 ) -> str:
     """Return a call's section. Each row has an argument's name, value and meaning."""
     listed = [f"- **{label}:** {text}" for label, text in facts.items() if text]
+    listed = [each.replace(" \n", "\n") for each in listed]
     parts = [f"## `{name}`", description, "\n".join(listed)]
     if rows:
         width = 3 if any(meaning for _, _, meaning in rows) else 2
@@ -133,6 +136,12 @@ def format_errors(codes: Iterable[Code]) -> str:
     return ", ".join(f"`{code}` ({STATUS_OF[code]})" for code in codes)
 
 
+def format_causes(name: str) -> str:
+    """Return a call's causes of ``conflict``, as a nested list if it has several."""
+    causes = list_causes(name)
+    return causes[0] if len(causes) == 1 else "".join(f"\n  - {c}" for c in causes)
+
+
 def format_numbers(text: str) -> str:
     """Make the long numbers in a text easier to read."""
     text = text.replace(str(2**53), "2^53").replace(str(10**15), "10^15")
@@ -141,6 +150,11 @@ def format_numbers(text: str) -> str:
 
 def link_type(struct: type) -> str:
     return f"[`{struct.__name__}`](types.md#{struct.__name__.lower()})"
+
+
+def link_call(name: str) -> str:
+    topic = next(topic for topic, calls in TOPICS.items() if name in calls)
+    return f"[`{name}`](calls-{topic}.md#{name})"
 
 
 def list_arguments(call: AnyCall) -> list[FieldInfo]:
@@ -157,8 +171,17 @@ def _format_call(call: AnyCall) -> str:
         "Access": f"{access} with the right `{call.right}`" if call.right else access,
         "Response": _describe_response(call),
         "Errors": format_errors(call.errors),
+        "Causes of `conflict`": format_causes(call.name),
+        "Example": _link_example(call),
     }
     return format_entry(call.name, f"{call.description}.", facts, [*_list_rows(call)])
+
+
+def _link_example(call: AnyCall) -> str:
+    titles = (each.title for each in EXAMPLES if each.call == call.name)
+    return ", ".join(
+        f"[{title}](examples.md#{title.lower().replace(' ', '-')})" for title in titles
+    )
 
 
 def _describe_route(call: AnyCall) -> str:

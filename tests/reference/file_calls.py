@@ -80,6 +80,7 @@ def _format_route(method: str, path: str, operation: dict[str, Any]) -> str:
         "Body": _describe_body(operation.get("requestBody")),
         "Response": response if status == "200" else f"{response} (status {status})",
         "Errors": calls.format_errors(route.errors if route else ()),
+        "Causes of `conflict`": calls.format_causes(name),
     }
     rows = [_format_parameter(each) for each in operation.get("parameters", ())]
     text = f"{operation['summary']}. {description}".strip()

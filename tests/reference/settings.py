@@ -9,13 +9,14 @@ import msgspec
 from cartnet.base.docstrings import describe_json_fields
 from cartnet.shop.api.marks import marked_fields
 from cartnet.shop.settings.model import Accepts, Settings
+from tests.reference.setting_labels import describe_place
 from tests.reference.structs import format_json, format_type
 
 _INTRODUCTION: Final = """\
 # Settings
 
 This page lists the shop's settings under their names in the API, in alphabetical order.
-Owners edit the same settings under **Settings** on the operator's page. A change
+Each entry also gives the setting's label on the operator's page. A change
 applies to every checkout from the moment it is saved. Existing orders never change.
 
 A program reads the settings with [`get_settings`](calls-settings.md#get_settings), and
@@ -103,4 +104,5 @@ def generate_page() -> str:
             kind = msgspec.inspect.type_info(accepted[name].field_type)
             values = format_type(kind, "types.md")
             parts.append(f"Value: {values}. Default: {format_json(default)}.")
+        parts.append(describe_place(name))
     return "\n\n".join([*parts, _EXAMPLES])

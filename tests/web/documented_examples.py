@@ -43,11 +43,16 @@ class ExampleRunner:
         for command in lines:
             if command.startswith("$ curl "):
                 status, _, shown = next(lines).partition(" ")
-                response = self._curl(Template(command[7:]).substitute(self.variables))
+                response = self.send(command.removeprefix("$ "))
                 assert response.status == int(status), (command, response.body)
                 body = response.json if response.body else ""
                 self._remember(body)
                 yield command, body, shown
+
+    def send(self, command: str) -> HttpResponse:
+        """Send the request that a ``curl`` command would send."""
+        arguments = command.removeprefix("curl ").replace("\\\n", "")
+        return self._curl(Template(arguments).substitute(self.variables))
 
     def run_frames(self, page: str) -> Iterator[tuple[str, Any, str]]:
         """Yield each line from the server with the real and the shown message."""
