@@ -20,6 +20,8 @@ const HELP = {
   withdrawals: "owner/customers-rights#withdrawal",
   "restore-review": "owner/books#after-a-restore",
   items: "owner/products",
+  "product-reviews": "owner/reviews",
+  reviews: "owner/reviews",
   import: "owner/importing",
   google: "owner/storefront#google",
   people: "owner/people#customers",
