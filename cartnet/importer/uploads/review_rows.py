@@ -58,6 +58,9 @@ _NEEDED: Final = {
 }
 """The columns of which a table must have one, under the titles to suggest."""
 
+_CODED: Final = frozenset({"rating", "date", "utc_date", "status", "id", "parent"})
+"""The columns in which full-width digits and invisible characters mean nothing."""
+
 _VARIATIONS_MAX: Final = 3
 """The number of its variations by which a product of WordPress's export is sought."""
 
@@ -206,6 +209,8 @@ class _Table:
             column: row[at] if at < len(row) else ""
             for column, at in self._positions.items()
         }
+        for column in cells.keys() & _CODED:
+            cells[column] = clean_cell(cells[column])
         handle, sku, post = (one_line(cells.get(c, "")) for c in OldProduct._fields)
         fault = ""
         if any(row[len(self._titles) :]):

@@ -1,0 +1,39 @@
+"""An upload of reviews shuts out older releases, and its preview does not."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.released import BEFORE_V13
+from tests.released.rolling_shop import (
+    CHECKOUT,
+    OPERATOR,
+    as_operator,
+    open_old_shop,
+    replace,
+)
+from tests.system.clusters import temporary_cluster
+from tests.system.line_clients import ErrorResponse, LineClient
+
+REVIEW = {"fingerprint": 32 * "a", "item": "A", "created_at": 0, "rating": 5}
+
+
+def test_upload_shuts_out_an_old_process_on_postgresql(tmp_path, server):
+    engine = server.database("rolling_review_uploads")
+    with temporary_cluster(
+        tmp_path / "cluster", {"lb": 2}, engine=engine, extra=OPERATOR
+    ) as cluster:
+        open_old_shop(cluster, BEFORE_V13)
+        replace(cluster, 0)
+        as_operator(
+            cluster,
+            match_reviewed_products={"keys": [{"kind": "prefix", "value": "A~~"}]},
+            check_uploaded_reviews={"fingerprints": [REVIEW["fingerprint"]]},
+        )
+        with LineClient(cluster.balancers[1]) as old:
+            session = old.call("create_guest", {})["session"]
+            old.call("add_to_cart", {"item": "A", "quantity": 1}, session=session)
+            as_operator(cluster, add_uploaded_reviews={"reviews": [REVIEW]})
+            with pytest.raises(ErrorResponse, match="unavailable"):
+                old.call("checkout", CHECKOUT, session=session)
+        cluster.stop()
