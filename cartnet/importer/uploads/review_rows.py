@@ -187,8 +187,7 @@ class ReviewFile:
             return None
         if "status" not in columns:
             self.notices.append(
-                "The file does not say which reviews were published, so all count as"
-                " published."
+                "The file has no column for a status, so all reviews are published."
             )
         return _Table(row)
 

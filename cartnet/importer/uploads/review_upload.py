@@ -9,7 +9,7 @@ from typing import Final, Protocol, TypeVar
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import IMPORT_PART_BYTES_MAX, IMPORT_PART_DELIMITERS_MAX
+from cartnet.base.limits import IMPORT_PART_BYTES_MAX, JSON_DELIMITERS_MAX
 from cartnet.importer.rows.text import one_line, shorten
 from cartnet.importer.uploads.review_plan import (
     PlannedReview,
@@ -31,6 +31,7 @@ from cartnet.shop.product_reviews.upload_calls import (
 )
 from cartnet.shop.product_reviews.upload_rules import TOO_MANY
 
+_PART_DELIMITERS_MAX: Final = JSON_DELIMITERS_MAX // 2
 _EXAMPLES_MAX: Final = 10
 _EXAMPLE_CHARACTERS_MAX: Final = 120
 
@@ -124,7 +125,7 @@ def _split(values: Iterable[T]) -> Iterator[tuple[T, ...]]:
         if part and (
             len(part) == REVIEWS_PER_CALL_MAX
             or length + len(encoded) > IMPORT_PART_BYTES_MAX
-            or delimiters + marks > IMPORT_PART_DELIMITERS_MAX
+            or delimiters + marks > _PART_DELIMITERS_MAX
         ):
             yield tuple(part)
             part, length, delimiters = [], 0, 0

@@ -16,7 +16,7 @@ from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.product_reviews import queries, rules
-from cartnet.shop.product_reviews.tables import ProductReviewRow
+from cartnet.shop.product_reviews.tables import ItemRatingRow, ProductReviewRow
 
 UPLOADED_REVIEWS_MAX: Final = 100_000
 """The most reviews that a shop can upload, including those that it erases later."""
@@ -85,6 +85,7 @@ def add(
         return TOO_MANY
     items = sorted({review.item for review in new.values()})
     tables.load(ItemRow, items)
+    tables.load(ItemRatingRow, items)
     if not all(view.get(tables, item) for item in items):
         return queries.ITEM_UNKNOWN
     for position, review in enumerate(new.values()):

@@ -15,7 +15,7 @@ from cartnet.importer.uploads import review_plan
 from cartnet.importer.uploads.review_plan import ReviewPlan, plan_upload
 from cartnet.shop.product_reviews.upload_calls import ProductKey, UploadedReviewArgs
 from tests import cases
-from tests.importer.files import csv_text, excel
+from tests.importer.files import csv_text, excel, workbook
 from tests.importer.uploads.review_cases import CASES, ZONE, read_case
 
 NOW = 1_800_000_000
@@ -178,7 +178,7 @@ def test_report_names_what_is_not_read():
     result = plan("My reviews\nsku;Rating;Date;Photo;Empty\nA;5,0;2025-03-04;a.jpg;\n")
     assert len(result.reviews) == 1
     assert result.report.notices == [
-        "The file does not say which reviews were published, so all count as published.",
+        "The file has no column for a status, so all reviews are published.",
         "These rows are above the titles, and are not read: row 1.",
         'These columns are not read: "Photo".',
     ]
@@ -187,6 +187,23 @@ def test_report_names_what_is_not_read():
 def test_row_with_a_stray_separator_is_skipped():
     result = plan("sku,rating,date,body\nA,5,2025-03-04,Good, but small\n")
     assert "more cells" in reasons(result)
+
+
+def test_joined_exports_are_read_by_their_own_titles():
+    first, second = map(read_case, CASES[:2])
+    expected = [*plan(first).reviews, *plan(second).reviews]
+    assert [r[1:] for r in plan(first + second).reviews] == [r[1:] for r in expected]
+
+
+def test_hidden_sheet_is_not_read():
+    rows = [["sku", "rating", "date", "state"], ["A", "4", "2025-03-04", "ok"]]
+    sheets = {"Notes": [["Hello"]], "Old": rows, "New": rows}
+    result = plan(workbook(sheets, hidden=["Old"]))
+    assert [each.place for each in result.reviews] == ['row 2 of "New"']
+    assert result.report.notices == [
+        'The sheet "Notes" has no reviews.',
+        'The hidden sheet "Old" is not read.',
+    ]
 
 
 def test_workbook_is_read():

@@ -31,7 +31,11 @@ export function reviewUpload(app, onUploaded) {
       h("p", {}, `Nothing has changed yet. ${count} can be published.`),
       describeRemarks(report),
       report.added > 0 && [
-        h("p", { class: "muted" }, 'Each is marked "From our previous shop, not verified here".'),
+        h(
+          "p",
+          { class: "muted" },
+          'Uploaded reviews are marked "From our previous shop, not verified here".',
+        ),
         file.confirmButton(`Publish ${count}`, () => publish(content)),
         exampleTable(app, report.examples),
       ],
