@@ -52,7 +52,7 @@ include-operation-id = [
     "send_test_mail", "mark_order", "import_redirects", "confirm_refund",
     "import_tax_table", "import_shipments", "export_shipments", "annotate_order",
     "import_discounts", "change_password", "delete_account", "control_shard",
-    "correct_order", "propose_settings",
+    "correct_order", "propose_settings", "upload_picture",
 ]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 
@@ -66,7 +66,7 @@ checks.positive_data_acceptance.expected-statuses = ["2xx", 400, 401, 403, 404, 
 [[operations]]
 include-operation-id = [
     "put_redirects", "find_picture_copies", "change_items", "add_import_items",
-    "correct_order", "propose_settings",
+    "correct_order", "propose_settings", "set_cart_texts",
 ]
 checks.negative_data_rejection.expected-statuses = [400, 401, 403, 405, 413, 415]
 

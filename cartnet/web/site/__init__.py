@@ -7,4 +7,5 @@ Read in this order::
     request_queue.py  limits how many requests are worked on at once
     file_routes.py    describes the routes that accept or return files
     openapi.py        the OpenAPI document
+    json_schemas.py   adapts its schemas to generators of clients
 """

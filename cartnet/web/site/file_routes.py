@@ -33,7 +33,9 @@ from cartnet.web.files.sample.handlers import SAMPLE, SampleStatus
 
 _FLAG: Final = {"type": "boolean", "default": False}
 _WORKBOOK: Final = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
-_TABLE_TYPES: Final = ("text/csv", _WORKBOOK, "application/octet-stream")
+_BYTES: Final = "application/octet-stream"
+"""Every upload lists this type, because openapi-python-client can send no other."""
+_TABLE_TYPES: Final = ("text/csv", _WORKBOOK, _BYTES)
 _DAY: Final = {"type": "string", "format": "date"}
 _SKIP_WARNINGS: Final = {
     **_FLAG,
@@ -254,7 +256,7 @@ FILE_ROUTES: Final = (
         "Upload a picture for an item; its format is detected from its content",
         Uploaded,
         201,
-        content_types=tuple(TYPES.values()),
+        content_types=(*TYPES.values(), _BYTES),
         size=f"at most {UPLOADED_PICTURE_BYTES_MAX} bytes",
         description="The right `settings` is enough too. The returned name is a hash"
         " of the stored bytes. An unsupported format, such as HEIC, gets status 415,"

@@ -5,13 +5,13 @@ The same structs validate requests at run time, so the document cannot drift fro
 
 from __future__ import annotations
 
-import re
+from collections.abc import Container
 from typing import Any, Final
 
 import msgspec
 
 import cartnet
-from cartnet.base.docstrings import describe_json_fields, to_markdown
+from cartnet.base.docstrings import describe_json_fields
 from cartnet.base.errors import Code
 from cartnet.base.limits import (
     HTTP_BODY_BYTES_MAX,
@@ -33,8 +33,12 @@ from cartnet.web.http.cookies import cookie_name
 from cartnet.web.http.errors import STATUS_OF
 from cartnet.web.http.routes import PREFIX, ROUTES, HttpRoute
 from cartnet.web.site.file_routes import FILE_ROUTES, PERIOD_CSV_QUERY, FileRoute
-
-_SCHEMAS: Final = "#/components/schemas/"
+from cartnet.web.site.json_schemas import (
+    REFERENCE_PREFIX,
+    move_defaults_to_descriptions,
+    normalise,
+    rename_references,
+)
 
 _PUBLISHED_NAMES: Final = {
     "Contact": "cartnet.shop.answers.Contact",
@@ -158,19 +162,21 @@ class Error(msgspec.Struct):
 
 def document(*, secure: bool) -> dict[str, Any]:
     """Build the OpenAPI document. ``secure`` selects the cookie name for HTTPS."""
-    bodies = [route.call.arguments for route in ROUTES if route.body_fields]
     response_types = [
         route.call.response for route in ROUTES if route.call.response is not None
     ]
     response_types += [
         route.response_type for route in FILE_ROUTES if route.response_type is not None
     ]
-    _, schemas = msgspec.json.schema_components(
-        [*response_types, *bodies, Error], ref_template=f"{_SCHEMAS}{{name}}"
-    )
+    schemas = _response_schemas([*response_types, Error])
+    argument_schemas, new_names = _nested_argument_schemas(schemas.keys())
+    schemas |= argument_schemas
     paths: dict[str, dict[str, Any]] = {}
     for route in ROUTES:
         operation = _operation(route)
+        if route.body_fields:
+            content = operation["requestBody"]["content"]
+            rename_references(content["application/json"]["schema"], new_names)
         paths.setdefault(f"{PREFIX}{route.path}", {})[route.method.lower()] = operation
     paths[f"{PREFIX}/orders.csv"] = {"get": _order_export_operation()}
     for each in FILE_ROUTES:
@@ -178,16 +184,6 @@ def document(*, secure: bool) -> dict[str, Any]:
     paths[DOCUMENT_PDF] = {"get": _pdf_operation()}
     paths[DOCUMENTS_ZIP] = {"get": _zip_operation()}
     paths[f"{PREFIX}/openapi.json"] = {"get": _openapi_operation()}
-    response_structs = find_structs([*response_types, Error])
-    _explain_fields(response_structs | find_structs(bodies), schemas)
-    for body in bodies:
-        schemas.pop(body.__name__, None)
-    for schema in schemas.values():
-        _normalise(schema)
-    for struct in response_structs:
-        if struct.__struct_config__.omit_defaults:
-            _move_defaults_to_descriptions(schemas[struct.__name__])
-    schemas[Details.__name__]["additionalProperties"] = True
     described = {
         "openapi": "3.1.0",
         "info": {
@@ -230,6 +226,60 @@ def find_structs(types: list[Any]) -> set[type[msgspec.Struct]]:
     return found
 
 
+def _components(types: list[Any]) -> dict[str, Any]:
+    """Return msgspec's schemas of the structs in ``types``, by their names."""
+    template = f"{REFERENCE_PREFIX}{{name}}"
+    return msgspec.json.schema_components(types, ref_template=template)[1]
+
+
+def _response_schemas(types: list[Any]) -> dict[str, Any]:
+    """Return the schemas of the responses and of their parts, by their names."""
+    schemas, structs = _components(types), find_structs(types)
+    _explain_fields(structs, schemas)
+    for struct in structs:
+        schema = schemas[struct.__name__]
+        normalise(schema)
+        if struct.__struct_config__.omit_defaults:
+            move_defaults_to_descriptions(schema, "Omitted if `{}`.")
+    schemas[Details.__name__]["additionalProperties"] = True
+    return schemas
+
+
+def _nested_argument_schemas(
+    response_names: Container[str],
+) -> tuple[dict[str, Any], dict[str, str]]:
+    """Return the schemas of the structs within request bodies, and their new names.
+
+    A request may omit a field that every response has. So a struct with optional fields
+    that occurs in both gets a second schema for requests, whose name ends in ``Args``.
+    """
+    types = [
+        field.type
+        for route in ROUTES
+        for field in msgspec.structs.fields(route.call.arguments)
+        if field.encode_name in route.body_fields
+    ]
+    schemas, structs = _components(types), find_structs(types)
+    _explain_fields(structs, schemas)
+    new_names = {
+        struct.__name__: f"{struct.__name__}Args"
+        for struct in structs
+        if struct.__name__ in response_names
+        and any(each.__struct_defaults__ for each in find_structs([struct]))
+    }
+    named = {}
+    for name, schema in schemas.items():
+        normalise(schema)
+        for field in schema["properties"].values():
+            if field.get("default", ...) is None:
+                del field["default"]  # In any argument, null counts as omitted.
+        move_defaults_to_descriptions(schema, "The default is `{}`.")
+        rename_references(schema, new_names)
+        title = new_names.get(name, name)
+        named[title] = {**schema, "title": title}
+    return named, new_names
+
+
 def _explain_fields(
     structs: set[type[msgspec.Struct]], schemas: dict[str, Any]
 ) -> None:
@@ -241,41 +291,28 @@ def _explain_fields(
             field["description"] = f"{text} The value is {rule}." if rule else text
 
 
-def _move_defaults_to_descriptions(schema: dict[str, Any]) -> None:
-    """Remove the keyword ``default`` from an object's properties, in place.
-
-    Generators such as openapi-typescript assume that a property with a default is in
-    every response.
-    """
-    for field in schema["properties"].values():
-        if "default" in field:
-            default = msgspec.json.encode(field.pop("default")).decode()
-            parts = field.get("description", "").rstrip("."), f"Omitted if `{default}`."
-            field["description"] = ". ".join(filter(None, parts))
-
-
 def _with_published_names(described: dict[str, Any]) -> dict[str, Any]:
     """Rename the OpenAPI document's schemas to the names that earlier releases used."""
     text = msgspec.json.encode(described).decode()
     for name, published in _PUBLISHED_NAMES.items():
-        title = published.rpartition(".")[2]
-        text = text.replace(f'"{_SCHEMAS}{name}"', f'"{_SCHEMAS}{published}"')
-        text = text.replace(f'"title":"{name}"', f'"title":"{title}"')
+        text = text.replace(
+            f'"{REFERENCE_PREFIX}{name}"', f'"{REFERENCE_PREFIX}{published}"'
+        )
+        # Titles become class names, so the two kinds of contact must keep their own.
+        if "." not in published:
+            text = text.replace(f'"title":"{name}"', f'"title":"{published}"')
     return msgspec.json.decode(text, type=dict[str, Any])
 
 
 def _arguments_schema(route: HttpRoute) -> dict[str, Any]:
-    """Return the schema of a route's arguments, without references."""
+    """Return the schema of a route's arguments. It refers to nested structs by name."""
     arguments = route.call.arguments
-    _, components = msgspec.json.schema_components([arguments], ref_template="{name}")
-    properties = components[arguments.__name__]["properties"]
-    for name in properties.keys() & _SCHEMA_OVERRIDES.keys():
-        properties[name] = dict(_SCHEMA_OVERRIDES[name])
-    # Finding the nested structs is slow, and most calls have none.
-    structs = find_structs([arguments]) if len(components) > 1 else {arguments}
-    _explain_fields(structs, components)
-    schema: dict[str, Any] = _inline_refs(components[arguments.__name__], components)
-    _normalise(schema)
+    components = _components([arguments])
+    schema: dict[str, Any] = components[arguments.__name__]
+    for name in schema["properties"].keys() & _SCHEMA_OVERRIDES.keys():
+        schema["properties"][name] = dict(_SCHEMA_OVERRIDES[name])
+    _explain_fields({arguments}, components)
+    normalise(schema)
     return schema
 
 
@@ -304,6 +341,11 @@ def _operation(route: HttpRoute) -> dict[str, Any]:
         operation["requestBody"] = _body(route, fields)
     if route.call.access != "anyone":
         operation["security"] = [{"bearer": []}, {"cookie": []}]
+    elif route.call.name != "login" and (
+        "401" in operation["responses"] or route.call.name == "whoami"
+    ):
+        # The session is optional, but OpenAPI Generator sends only what is listed.
+        operation["security"] = [{}, {"bearer": []}, {"cookie": []}]
     return operation
 
 
@@ -421,19 +463,6 @@ def _parameter(
     return parameter
 
 
-def _inline_refs(schema: Any, components: dict[str, Any]) -> Any:
-    """Replace each ``$ref`` with the schema that it refers to."""
-    if isinstance(schema, list):
-        return [_inline_refs(each, components) for each in schema]
-    if not isinstance(schema, dict):
-        return schema
-    if "$ref" in schema:
-        found = {**components[schema["$ref"]], **schema}
-        del found["$ref"]
-        return _inline_refs(found, components)
-    return {name: _inline_refs(each, components) for name, each in schema.items()}
-
-
 def _body(route: HttpRoute, fields: dict[str, Any]) -> dict[str, Any]:
     required = [name for name in fields["required"] if name in route.body_fields]
     schema: dict[str, Any] = {
@@ -442,16 +471,18 @@ def _body(route: HttpRoute, fields: dict[str, Any]) -> dict[str, Any]:
         "required": required,
         "additionalProperties": False,
     }
-    if route.method == "PATCH" and route.call is not CHANGE_ITEMS:
+    if route.method == "PATCH" and not required and route.call is not CHANGE_ITEMS:
         # Every field is optional, but at least one is required. The lists of
         # ``change_items`` may all be empty, so it requires none.
-        schema["anyOf"] = [
+        alternatives = [
             {"required": [name], "properties": {name: {"not": {"type": "null"}}}}
             for name in route.body_fields
             if name != "expected_price"  # It changes nothing.
         ]
+        # Generators skip ``then``. They would take a bare ``anyOf`` for a union.
+        schema |= {"if": {"type": "object"}, "then": {"anyOf": alternatives}}
     return {
-        "required": bool(required) or "anyOf" in schema,
+        "required": bool(required) or "then" in schema,
         "description": f"at most {HTTP_BODY_BYTES_MAX} bytes",
         "content": {"application/json": {"schema": schema}},
     }
@@ -494,7 +525,7 @@ def _error(status: int, codes: list[str]) -> dict[str, Any]:
 
 
 def _json(schema: str) -> dict[str, Any]:
-    return {"application/json": {"schema": {"$ref": f"{_SCHEMAS}{schema}"}}}
+    return {"application/json": {"schema": {"$ref": f"{REFERENCE_PREFIX}{schema}"}}}
 
 
 def _openapi_operation() -> dict[str, Any]:
@@ -510,21 +541,3 @@ def _openapi_operation() -> dict[str, Any]:
             }
         },
     }
-
-
-def _normalise(schema: Any) -> None:
-    """Convert patterns to ECMAScript syntax and shorten descriptions, in place.
-
-    Only the first paragraph of a description is kept.
-    """
-    if isinstance(schema, list):
-        for each in schema:
-            _normalise(each)
-    elif isinstance(schema, dict):
-        pattern, description = schema.get("pattern"), schema.get("description")
-        if isinstance(pattern, str):
-            schema["pattern"] = re.sub(r"^\\A(.*)\\Z$", r"^\1$", pattern)
-        if isinstance(description, str):
-            schema["description"] = to_markdown(description.split("\n\n")[0])
-        for each in schema.values():
-            _normalise(each)

@@ -20,6 +20,10 @@ order.refunds.length;
 order.lines.length;
 ({}) satisfies Body<"checkout">;
 ({ price: 5 }) satisfies Body<"change_item">;
+({ address: { country: "DE" } }) satisfies Body<"checkout">;
+({ text_field: { label: "Engraving" } }) satisfies Body<"change_item">;
+declare const field: Schemas["TextField"];
+field.label.length;
 """
 
 

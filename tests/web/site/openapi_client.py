@@ -89,7 +89,7 @@ class Client:
         operation that needs a session gets the operator's by default.
         """
         operation = self._contract.operations[name]
-        if session is None and "security" in operation:
+        if session is None and needs_session(operation):
             session = self._console.market.operator
         headers = {"Authorization": f"Bearer {session}"} if session else {}
         path, query = operation["path"], {}
@@ -131,6 +131,11 @@ class Client:
                 return response
             self._console.clock.advance(POLL_SECONDS)
         raise AssertionError(f"The response to {method} {path} never ended.")
+
+
+def needs_session(operation: dict[str, Any]) -> bool:
+    """Return whether an operation is documented as closed to anonymous callers."""
+    return {} not in operation.get("security", [{}])
 
 
 def media_type(response: HttpResponse) -> str:

@@ -17,7 +17,7 @@ from cartnet.web.site.file_routes import FILE_ROUTES
 from cartnet.web.site.openapi import document
 from tests.shop.pictures.replicas import PictureGroup
 from tests.web.http_harness import PASSWORD, ConsoleHarness, asset_folder
-from tests.web.site.openapi_client import Contract
+from tests.web.site.openapi_client import Contract, needs_session
 
 pytestmark = pytest.mark.standard
 
@@ -230,7 +230,9 @@ class DocumentTests(SynchronousTestCase):
     def test_an_expected_price_alone_is_no_change(self) -> None:
         body = self.operations["PATCH", f"{PREFIX}/inventory/{{item}}"]["requestBody"]
         schema = body["content"]["application/json"]["schema"]
-        self.assertFalse(jsonschema_rs.is_valid(schema, {"expected_price": 1}))
+        schema["components"] = self.document["components"]
+        for unchanged in ({}, {"price": None}, {"expected_price": 1}):
+            self.assertFalse(jsonschema_rs.is_valid(schema, unchanged))
         self.assertTrue(
             jsonschema_rs.is_valid(schema, {"expected_price": 1, "price": 2})
         )
@@ -240,7 +242,7 @@ class DocumentTests(SynchronousTestCase):
         for (method, path), operation in self.operations.items():
             body = BODIES.get(operation["operationId"])
             response = self.console.request(method, fill(path), body)
-            if "security" in operation:
+            if needs_session(operation):
                 self.assertEqual(
                     response.status_and_code, (401, "unauthenticated"), path
                 )

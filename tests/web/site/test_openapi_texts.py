@@ -55,7 +55,8 @@ def test_every_text_of_an_argument_appears_once(described):
 
 def test_a_nested_argument_has_its_meaning_and_its_limit(described):
     settings = body_of(described["paths"][f"{PREFIX}/settings"]["patch"])
-    method = settings["shipping_methods"]["anyOf"][0]["items"]["properties"]
+    reference = settings["shipping_methods"]["anyOf"][0]["items"]["$ref"]
+    method = fields_of(described, reference.rpartition("/")[2])
 
     assert "converts no amounts" in settings["currency"]["description"]
     assert re.search("that it serves.* at most", method["countries"]["description"])

@@ -53,7 +53,7 @@ export class OrderCopy {
     for (const { item, quantity, price, discount, texts } of given.lines) {
       const isSame = (/** @type {Api.ShownLine} */ line) => line.item === item;
       const found = items.get(item);
-      if (found) lines.add(found, quantity).showAmounts(price, discount);
+      if (found) lines.add(found, quantity).showAmounts(price ?? null, discount ?? 0);
       else missing.push(order.lines.find(isSame) ?? { item, name: item });
       if (texts?.length) lines.rows.get(item)?.texts.showValue(texts);
     }
