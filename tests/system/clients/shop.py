@@ -105,6 +105,7 @@ class AppShop:
                 "NODE_PATH": str(CLIENTS / "node_modules"),
                 "NODE_EXTRA_CA_CERTS": root,
                 "REQUESTS_CA_BUNDLE": root,
+                "SSL_CERT_FILE": root,
             },
             input=stdin,
             capture_output=True,
