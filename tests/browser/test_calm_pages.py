@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from playwright.sync_api import Page, expect
+from playwright.sync_api import expect
 
 from tests.browser.browsers import Browsers, ShopHelper, violations
-from tests.browser.more_menu import in_more_menu
+from tests.browser.more_menu import find_excess_buttons, in_more_menu
 from tests.browser.operator_page import (
     SETTINGS_VIEWS,
     VIEWS,
@@ -23,17 +23,6 @@ SUBPAGES: Final = (
     *("new-order", "tracking", "withdrawals", "tax-table", "upload-codes"),
     *("buyers/robin@example.com", "replicas/s1r1", "product-reviews"),
 )
-BUTTON: Final = ":is(a, button).button:visible"
-NOT_COUNTED: Final = ":is(.more-menu, tr, li, .notice, .chart) *, form :not(.dock *)"
-"""The menu, and the controls that belong to one row, notice, chart or field."""
-
-
-def find_excess_buttons(page: Page) -> list[str]:
-    """Return the buttons of a view that has several main ones, or over two others."""
-    scope = page.get_by_role("main")
-    main = scope.locator(f"{BUTTON}.primary").all_inner_texts()
-    others = scope.locator(f"{BUTTON}:not(.primary, {NOT_COUNTED})").all_inner_texts()
-    return main + others if len(main) > 1 or len(others) > 2 else []
 
 
 def test_every_view_has_few_buttons(browsers: Browsers, shop: ShopHelper) -> None:

@@ -21,7 +21,7 @@ from tests.browser.browsers import (
 )
 from tests.browser.german_shop import card, confirm
 from tests.browser.keyboard import keyboard_problems, press, type_text
-from tests.browser.more_menu import in_more_menu
+from tests.browser.more_menu import find_excess_buttons, in_more_menu
 from tests.browser.operator_page import (
     UPGRADING,
     choose_files,
@@ -40,7 +40,7 @@ from tests.browser.settings_page import (
     saved,
 )
 from tests.browser.shops import BERLIN, EMAIL, GERMANY, change_settings
-from tests.browser.test_calm_pages import find_excess_buttons
+from tests.importer.uploads.review_cases import CASES, read_case
 from tests.system.clusters import temporary_cluster
 
 MARKUP: Final = '<img src="/missing.png"><b>&amp;</b>'
@@ -429,3 +429,32 @@ def test_a_guests_data_includes_reviews(
 
     click(page, "Erase data …")
     expect(page.get_by_role("dialog")).to_contain_text("product reviews are erased too")
+
+
+def test_owner_uploads_reviews(browsers, shop):
+    apron = shop.put_item(shop.unique_name("P"), "Linen apron")
+    shop.operator.call("change_item", {"item": apron, "handle": "linen-apron"})
+    browsers.allow_error("400")
+    page = open_page(browsers, shop, "product-reviews")
+    page.get_by_role("button", name="Upload reviews").click()
+
+    def choose(content):
+        file = {"name": "reviews.csv", "mimeType": "text/csv", "buffer": content}
+        page.locator("input[type=file]").set_input_files(file)
+
+    choose(b"product_handle,body,date\nlinen-apron,Good,2025-03-04\n")
+    expect(page.get_by_text("lacks these columns: rating")).to_be_visible()
+
+    export = read_case(CASES[0]).replace(b"old-teapot", b"<b>teapot")
+    choose(export)
+    expect(page.get_by_role("table", name="The first new")).to_contain_text("Ida B.")
+    expect(page.locator("details", has_text="handle")).to_contain_text("<b>teapot")
+    check_accessibility(page)
+
+    page.get_by_role("button", name="Publish 2 reviews").click()
+    expect(page.get_by_text("2 reviews published.")).to_be_visible()
+    expect(page.locator(".review-list")).to_contain_text("Thanks, Ida!")
+
+    choose(export)
+    expect(page.get_by_text("left unchanged: 2 reviews")).to_be_visible()
+    expect(page.get_by_role("button", name="Publish 2 reviews")).to_have_count(0)

@@ -9,9 +9,9 @@ import pytest
 from cartnet.shop.product_reviews import queries
 from cartnet.web.pages.catalogue import EXTRA_WAIT_SECONDS_MAX
 from cartnet.web.pages.lease import CACHED_PAGE_SECONDS_MAX
+from tests.web.pages.caching import CachingTestCase
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import publish_review
-from tests.web.pages.test_lease import CachingTestCase
 
 pytestmark = pytest.mark.standard
 
