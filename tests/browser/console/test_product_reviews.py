@@ -404,7 +404,7 @@ def test_export_of_consents(browsers: Browsers, shop: ShopHelper) -> None:
 
     field(modal, "Rows").select_option(label="Marketing consents")
     expect(field(modal, "Decimal mark")).to_be_hidden()
-    field(modal, "From").fill("2020-01-01")
+    expect(field(modal, "From")).to_have_value("2000-01-01")
     file = download(modal.get_by_role("button", name="Export"))
 
     (listed,) = csv.DictReader(file.read_text("utf-8-sig").splitlines())

@@ -17,6 +17,7 @@ const SOLD_HINT = "Products sold and Buyers count only paid orders.";
 const CONSENTS_HINT =
   "Lists the paid or shipped orders whose customers agreed to marketing emails. Your mailing " +
   "tool must remember who has unsubscribed since.";
+const LONG_AGO = "2000-01-01";
 const DAY_MS = 24 * 3600 * 1000;
 
 /** Open the export dialog, with the order filter `filter` preselected. */
@@ -78,6 +79,8 @@ export function exportOrders(shop, filter) {
     filterField.element.hidden = rows.read() !== "orders";
     const isConsents = rows.read() === "marketing-consents";
     decimal.element.hidden = isConsents; // That file has no amounts.
+    // A mailing list of only today's orders would silently leave most customers out.
+    if (isConsents && since.input.value === today) since.input.value = LONG_AGO;
     setText(rows.element.querySelector(".hint"), isConsents ? CONSENTS_HINT : SOLD_HINT);
   };
   openFormDialog({
