@@ -74,7 +74,8 @@ def get_ratings(tables: Tables, ids: Sequence[str]) -> ProductRatings:
         totals = reviewed.get(product_of(item), ())
         if count := sum(each.reviews for each in totals):
             stars = sum(each.stars for each in totals)
-            ratings[item.item] = ProductRating(count, round(stars / count, 2))
+            imported = sum(each.imported for each in totals)
+            ratings[item.item] = ProductRating(count, round(stars / count, 2), imported)
     return ProductRatings(ratings)
 
 

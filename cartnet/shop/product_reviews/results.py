@@ -84,10 +84,12 @@ class ProductRating(msgspec.Struct, frozen=True):
     """The summary of a product's published reviews.
 
     :ivar average: The mean number of stars, rounded to two decimals.
+    :ivar imported: The number of those reviews that come from the previous shop.
     """
 
     count: int
     average: float
+    imported: int = 0
 
 
 class ProductRatings(msgspec.Struct, frozen=True):

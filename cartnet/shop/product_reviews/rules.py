@@ -98,9 +98,13 @@ def write(tables: Tables, old: ProductReviewRow | None, new: ProductReviewRow) -
     """Store a new or changed review, and keep its item's totals in step."""
     item = (old or new).item
     totals = tables.get(ItemRatingRow, item) or ItemRatingRow(item)
-    reviews, stars = totals.reviews, totals.stars
     for row, sign in ((old, -1), (new, 1)):
         if row is not None and row.status == "published":
-            reviews, stars = reviews + sign, stars + sign * row.rating
-    tables.put(ItemRatingRow(item, reviews, stars))
+            totals = ItemRatingRow(
+                item,
+                totals.reviews + sign,
+                totals.stars + sign * row.rating,
+                totals.imported + sign * row.imported,
+            )
+    tables.put(totals)
     tables.put(new)

@@ -47,8 +47,12 @@ class ProductReviewRow(msgspec.Struct, frozen=True, gc=False):
 
 @stored("item_ratings", "item")
 class ItemRatingRow(msgspec.Struct, frozen=True, gc=False):
-    """The totals of an item's published reviews. Every reviewed item has a row."""
+    """The totals of an item's published reviews. Every reviewed item has a row.
+
+    :ivar imported: The number of those reviews that come from the previous shop.
+    """
 
     item: str
     reviews: int = 0
     stars: int = 0
+    imported: int = 0

@@ -32,13 +32,11 @@ class ReviewsPage(NamedTuple):
     """The reviews that an item's page shows.
 
     :ivar reviews: each review, with its date in the shop's time zone.
-    :ivar may_have_imported: false if the product is known to have no imported review.
     :ivar first_url: the address of the newest reviews, unless these are the newest.
     :ivar next_url: the address of older reviews, if there are any.
     """
 
     reviews: Sequence[tuple[ProductReview, str]] = ()
-    may_have_imported: bool = True
     first_url: str | None = None
     next_url: str | None = None
 
@@ -80,7 +78,6 @@ async def read_reviews(visit: Visit, item: DisplayItem) -> ReviewsPage:
     reviews, zone = found.reviews, visit.shop.timezone
     return ReviewsPage(
         [(each, date_at(each.created_at, zone)) for each in reviews],
-        bool(after or found.next) or any(each.imported for each in reviews),
         first_url,
         found.next and _reviews_url(visit, item, found.next),
     )

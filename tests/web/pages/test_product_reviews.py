@@ -110,6 +110,24 @@ class ProductReviewTests(CachingTestCase):
         self.assertNotIn("Verified purchase", review)
         self.assertIn("count towards the average", page.texts(POLICY)[0])
 
+    def test_imported_reviews_are_explained_while_they_count(self) -> None:
+        self.patch(queries, "REVIEWS_PER_PAGE", 1)
+        self.review("lamp", 5)
+        old = {"fingerprint": "a" * 32, "item": "lamp", "created_at": 1, "rating": 2}
+        self.call("add_uploaded_reviews", reviews=[old])
+
+        page = self.page("/items/lamp")
+        self.assertIn("Verified purchase", page.texts(REVIEWS)[0])
+        self.assertIn("previous shop", page.texts(POLICY)[0])
+
+        review = self.call("find_product_reviews")["reviews"][-1]["id"]
+        hiding = {"review": review, "status": "hidden", "reason": "off_topic"}
+        self.call("change_product_review", **hiding)
+        self.review("lamp", 4)
+        self.console.clock.advance(CACHED_PAGE_SECONDS_MAX)
+
+        self.assertNotIn("previous shop", self.page("/items/lamp").texts(POLICY)[0])
+
     def test_links_lead_through_all_reviews(self) -> None:
         self.patch(queries, "REVIEWS_PER_PAGE", 2)
         for size in "SM":
@@ -123,7 +141,9 @@ class ProductReviewTests(CachingTestCase):
         last = self.page(url)
 
         self.assertEqual([first.texts(TEXTS), last.texts(TEXTS)], [["c", "b"], ["a"]])
-        self.assertIn("previous shop", first.texts(POLICY)[0])  # Older ones may be.
+        self.assertNotIn(
+            "previous shop", first.texts(POLICY)[0] + last.texts(POLICY)[0]
+        )
         self.assertIsNone(last.chosen_item)
         self.assertEqual(last.link("Newest reviews"), "/items/S-Red?choose=#reviews")
         self.assertNotIn(b"Older reviews", self.get(url))
