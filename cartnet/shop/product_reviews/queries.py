@@ -34,7 +34,7 @@ from cartnet.shop.product_reviews.results import (
     ReviewStatus,
     StaffProductReview,
 )
-from cartnet.shop.product_reviews.tables import ProductReviewRow
+from cartnet.shop.product_reviews.tables import NOT_ERASED, ProductReviewRow
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -106,7 +106,9 @@ def _page(
     """
     conditions = ["status = ?"]
     parameters: list[object] = []
-    if items is not None:
+    if items is None:
+        conditions.append(NOT_ERASED)
+    else:
         condition, ids = among("item", items)
         conditions.append(condition)
         parameters += ids
@@ -229,7 +231,8 @@ def find(
     tables.load(ItemRow, [row.item for row in rows])
     reviews = tuple(_to_staff(tables, row) for row in rows)
     tables.cursor.execute(
-        "SELECT count(*) FROM product_reviews WHERE status = 'pending'"
+        "SELECT count(*) FROM product_reviews"  # noqa: S608 (made of constants)
+        f" WHERE status = 'pending' AND {NOT_ERASED}"
     )
     return FoundProductReviews(reviews, cursor, tables.cursor.fetchone()[0])
 

@@ -2,9 +2,18 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 import msgspec
 
 from cartnet.replication.objects.layout import stored
+
+NOT_ERASED: Final = "rating > 0"
+"""The SQL condition without which a query cannot use the index by status.
+
+A query for some items leaves it out. Otherwise SQLite would prefer that index, and read
+all the shop's reviews.
+"""
 
 
 @stored(
@@ -15,7 +24,7 @@ from cartnet.replication.objects.layout import stored
         "product_reviews_by_item ON product_reviews"
         " (item, status, created_at, review COLLATE BINARY)",
         "product_reviews_by_status ON product_reviews"
-        " (status, created_at, review COLLATE BINARY)",
+        f" (status, created_at, review COLLATE BINARY) WHERE {NOT_ERASED}",
         "product_reviews_by_order ON product_reviews (order_id)"
         " WHERE order_id IS NOT NULL",
     ),

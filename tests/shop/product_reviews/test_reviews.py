@@ -8,6 +8,7 @@ from random import Random
 import pytest
 
 from cartnet.base import versions
+from cartnet.shop.product_reviews import queries
 from cartnet.shop.product_reviews.tables import ProductReviewRow
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.product_reviews.review_shop import ReviewShop
@@ -218,6 +219,33 @@ def test_lists_and_ratings_agree_with_a_model(shop, seed):
     found = shop.read_all("find_product_reviews", shop.operator)
     kept = [review for review, (*_, status) in reviews.items() if status != "erased"]
     assert sorted(each["id"] for each in found) == sorted(kept)
+
+
+@pytest.mark.standard
+@pytest.mark.parametrize("item", ["hat-S", "mug", None])
+def test_a_page_costs_no_more_in_a_shop_with_many_reviews(shop, item):
+    def upload(created_at, items):
+        reviews = [
+            {"fingerprint": f"{created_at:016x}{n:016x}", "item": each}
+            | {"created_at": created_at, "rating": 5}
+            for n, each in enumerate(items)
+        ]
+        shop.staff("add_uploaded_reviews", reviews=reviews)
+
+    def count_steps(tables):
+        tables.flush()
+        steps, connection = [], tables.cursor.connection
+        connection.set_progress_handler(lambda: steps.append(1), 1)
+        queries.find(tables, "published", item, None)
+        connection.set_progress_handler(None, 1)
+        return len(steps)
+
+    upload(1, ["hat-S", "hat-M"] + ["mug"] * 30)
+    before = shop.groups["it"].query(count_steps)
+    for created_at in range(2, 7):
+        upload(created_at, ["mug"] * 200)
+
+    assert shop.groups["it"].query(count_steps) < 2 * before
 
 
 def test_a_shop_that_is_not_upgraded_still_exports_and_lists():
