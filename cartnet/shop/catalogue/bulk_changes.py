@@ -69,7 +69,7 @@ def apply(tables: Tables, index: int, command: ChangeItems) -> CommandRejected |
     app = _app_to_record(tables, command.session)
     for change in changes:
         catalogue.put(tables, index, change, skip_size_check=True, app=app)
-    catalogue.end_groups(tables, index, removed)
+    catalogue.end_groups(tables, removed)
     return None
 
 

@@ -457,16 +457,20 @@ def _merge_rows(tables: Tables, job: ImportJobRow) -> None:
     ids = view.next_ids(tables, row, row.merged_until, IMPORT_STEP_ROWS, stored=stored)
     tables.load(ItemRow, ids)
     descriptions = view.description_rows(tables, ids)
-    merged = job.merged
+    merged, removed = job.merged, []
     for item in ids:
         current = view.get(tables, item)
         assert current is not None, "the id belongs to a stored row or an import row"
-        merged += job.renames is not None and current != tables.get(ItemRow, item)
+        before = tables.get(ItemRow, item)
+        merged += job.renames is not None and current != before
+        if current.removed and before is not None and not before.removed:
+            removed.append(item)
         tables.put(current)
         catalogue.set_description(tables, item, descriptions.get(item))
         if (imported := tables.get(ImportedItemRow, (job.number, item))) is not None:
             tables.remove(imported)
             merged += imported.change is not None
+    catalogue.clear_endings(tables, removed)
     is_done = len(ids) < IMPORT_STEP_ROWS
     tables.put(replace(job, merged=merged, state="done" if is_done else "merging"))
     tables.put(replace(row, merged_until=None if is_done else ids[-1]))

@@ -91,7 +91,7 @@ def apply(
         catalogue.remove(tables, index, each.item)
     for item in items:
         catalogue.put(tables, index, item, skip_size_check=True)
-    catalogue.end_groups(tables, index, removed)
+    catalogue.end_groups(tables, removed)
     for part in staged:
         tables.remove(part)
     done = _encode(outcome).decode()

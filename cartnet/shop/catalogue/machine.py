@@ -49,7 +49,7 @@ from cartnet.shop.catalogue.rules import find
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
     DescriptionRow,
-    EndedGroupRow,
+    EndedItemRow,
     ImportedItemRow,
     ImportJobRow,
     ItemRow,
@@ -169,7 +169,7 @@ def _change_catalogue(
             if not removed:
                 return ITEM_UNKNOWN
             catalogue.remove(tables, index, command.item)
-            catalogue.end_groups(tables, index, removed)
+            catalogue.end_groups(tables, removed)
         case ChangeStock():
             item = find(tables, command.item)
             if item is None:
@@ -245,7 +245,7 @@ INVENTORY: Final = Part(
         ImportedItemRow,
         SalesRow,
         RenamedCategoryRow,
-        EndedGroupRow,
+        EndedItemRow,
     ),
     rules=(_apply_once, _import, _rename, _continue_import, _set_stock),
     opening_rules=(_initialise,),

@@ -30,7 +30,7 @@ from cartnet.shop.catalogue.results import (
 from cartnet.shop.catalogue.sale_periods import SalePeriods
 from cartnet.shop.catalogue.tables import (
     DescriptionRow,
-    EndedGroupRow,
+    EndedItemRow,
     ImportedItemRow,
     ItemRow,
 )
@@ -314,13 +314,25 @@ def remove(tables: Tables, index: int, item: str) -> None:
     set_description(tables, item, None)
 
 
-def end_groups(tables: Tables, index: int, removed: Iterable[ItemRow]) -> None:
+def clear_endings(tables: Tables, ids: Sequence[str]) -> None:
+    """Forget that the groups of some newly removed items had ended before."""
+    if ids and group.version(tables) >= versions.V13:
+        tables.load(EndedItemRow, ids)
+        for row in filter(None, [tables.get(EndedItemRow, item) for item in ids]):
+            tables.remove(row)
+
+
+def end_groups(tables: Tables, removed: Sequence[ItemRow]) -> None:
     """Record which groups a command has emptied by removing these items."""
     if group.version(tables) < versions.V13:
         return
+    clear_endings(tables, [row.item for row in removed])
     for name in sorted({row.item_group for row in removed if row.item_group}):
         if not view.has_group(tables, name):
-            tables.put(EndedGroupRow(name, index))
+            members = tables.select(ItemRow, "item_group = ? ORDER BY item", name)
+            tables.load(EndedItemRow, [row.item for row in members])
+            for row in members:
+                tables.put(EndedItemRow(row.item, name))
 
 
 def is_demo_item(item: Item) -> bool:

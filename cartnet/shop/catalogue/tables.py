@@ -129,15 +129,16 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
         return app if tax_class == self.tax_class else None
 
 
-@stored("ended_groups", "item_group")
-class EndedGroupRow(msgspec.Struct, frozen=True, gc=False):
-    """The latest removal of a group's last item.
+@stored("ended_items", "item")
+class EndedItemRow(msgspec.Struct, frozen=True, gc=False):
+    """A removed item whose group has lost its last item since.
 
-    A later product with the group's name does not inherit those items' reviews.
+    A later product with the group's name does not inherit this item's reviews. If the
+    item is put back, the row means nothing, and the item's next removal deletes it.
     """
 
+    item: str
     item_group: str
-    revision: int
 
 
 @stored(

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from cartnet.replication.objects.tables import padded
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.details import ID_SEPARATOR
-from cartnet.shop.catalogue.tables import EndedGroupRow, ItemRow
+from cartnet.shop.catalogue.tables import EndedItemRow, ItemRow
 from cartnet.shop.product_reviews.tables import ItemRatingRow
 
 if TYPE_CHECKING:
@@ -69,5 +69,7 @@ def find_reviewed_items(
 def _has_ended(tables: Tables, item: ItemRow) -> bool:
     if not (item.removed and item.item_group):
         return False
-    end = tables.get(EndedGroupRow, item.item_group)
-    return end is not None and item.revision <= end.revision
+    stored = tables.get(ItemRow, item.item)
+    if stored is None or not stored.removed:
+        return False  # An import has removed it, and is still being merged.
+    return tables.get(EndedItemRow, item.item) is not None

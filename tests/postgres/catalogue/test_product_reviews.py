@@ -57,3 +57,10 @@ class ProductReviewTests(TwoProcessTestCase):
             await self.inventory.propose(RemoveItem(None, None, item))
         await self.inventory.propose(put("hat-XL"))
         self.assertIsNone(await self.rating("hat-XL"))
+
+        for item in SIZES:
+            await self.inventory.propose(put(item))
+        for item in SIZES:  # The group lives on, so its removed sizes count again.
+            await self.inventory.propose(RemoveItem(None, None, item))
+        rating = await self.rating("hat-XL")
+        self.assertEqual(rating and rating.count, 1)

@@ -185,6 +185,22 @@ def test_a_reused_name_starts_without_reviews(shop, way):
     assert shop.rating("hat-XL") == (1, 5)
 
 
+def test_a_product_that_came_back_keeps_its_rating_when_an_import_drops_a_size(shop):
+    shop.review("hat-S", 5)
+    shop.staff("change_items", remove=["hat-S", "hat-M"])
+    for size in "SM":
+        shop.put_hat(size)
+
+    shop.staff("begin_import", batch="b", replace=True)
+    shop.staff("add_import_items", batch="b", part=0, items=[{"item": "hat-M"}])
+    shop.staff("commit_import", batch="b", count=1)
+
+    assert shop.rating("hat-M") == (1, 5)
+    shop.run(3)
+    assert shop.staff("get_import", batch="b")["state"] == "done"
+    assert shop.rating("hat-M") == (1, 5)
+
+
 @pytest.mark.standard
 @pytest.mark.parametrize("seed", range(3))
 def test_lists_and_ratings_agree_with_a_model(shop, seed):
