@@ -9,6 +9,8 @@ from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.product_reviews.requests import shipments
 from cartnet.shop.product_reviews.requests.job import DAY_SECONDS, ReviewRequestJob
 from cartnet.shop.product_reviews.requests.tables import ReviewRequestRow
+from cartnet.tools.backup.reconcile import after_recovery
+from cartnet.tools.backup.working_copy import GroupCopy
 from tests.shop.books.bookshop import ADDRESS
 from tests.shop.consent.consent_shop import URL, ConsentShop
 from tests.shop.staff_orders.entries import CASH_SALE, MUG, enter
@@ -188,6 +190,21 @@ def test_objection_stops_a_request_that_waits_for_the_mail_server(shop):
 
     assert shop.asked_after(1) == [BO]
     assert shop.queued() == []
+
+
+def test_requests_wait_while_staff_review_a_restore(shop):
+    objected = shop.sell(ADA)
+    shop.sell(BO)
+    shop.asked_after(2)
+    (log,) = shop.groups["it"].members.values()
+    after_recovery(GroupCopy(log.group, log.cursor, log._index), log.now())
+    log._tables.clear_cache()
+
+    assert shop.asked_after(2) == []
+
+    shop.remove_consent(objected)
+    shop.staff("finish_restore_review")
+    assert shop.asked_after(0) == [BO]
 
 
 def test_request_that_has_waited_too_long_is_dropped(shop):

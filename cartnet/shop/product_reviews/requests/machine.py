@@ -7,6 +7,7 @@ from typing import Final
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.machine import Part
+from cartnet.shop.machines.restore_reviews import ReviewRow
 from cartnet.shop.product_reviews.requests.commands import (
     DeferReviewRequest,
     QueueReviewRequests,
@@ -27,7 +28,14 @@ def read_cursor(tables: Tables, shard: str) -> tuple[int, int]:
 
 
 def find_due(tables: Tables, shard: str, now: int) -> ReviewRequestRow | None:
-    """Return the request of a shard that has been due for the longest time."""
+    """Return the request of a shard that has been due for the longest time.
+
+    None is due while a restore is being reviewed, because staff have yet to repeat the
+    objections and erasures that it has undone.
+    """
+    restore = tables.get(ReviewRow, 1)
+    if restore is not None and restore.is_open(now):
+        return None
     condition = "shard = ? AND due_at <= ? ORDER BY due_at LIMIT 1"
     return next(iter(tables.select(ReviewRequestRow, condition, shard, now)), None)
 
