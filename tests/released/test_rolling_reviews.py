@@ -45,7 +45,7 @@ def test_review_after_an_upgrade(tmp_path, engine):
         link = {"order": order["id"], "access_key": order["access_key"]}
         review = as_operator("submit_product_review", **link, item="A", rating=2)
         as_operator("change_product_review", review=review["id"], status="published")
-        assert rating() == {"count": 1, "average": 2}
+        assert rating() == {"count": 1, "average": 2, "imported": 0}
 
         as_operator("erase_guest", email=BOB)
         cluster.stop()

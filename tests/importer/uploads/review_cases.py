@@ -62,4 +62,5 @@ def check_case(send: Send, case: str) -> None:
 
     send("PATCH", "/inventory/CANDLE-W", {"hidden": False})
     items = {"APRON-S" if p == "apron" else p: r for p, r in right["products"].items()}
-    assert send("POST", "/product-ratings", {"items": list(items)})["ratings"] == items
+    ratings = send("POST", "/product-ratings", {"items": list(items)})["ratings"]
+    assert ratings == {i: r | {"imported": r["count"]} for i, r in items.items()}

@@ -97,7 +97,7 @@ def test_split_product_is_found_by_its_sku_and_handle(send):
     for file in make_file("Warm", sku="HAT"), by_handle, make_file("No", sku="HA"):
         send("POST", PATH, file)
     ratings = send("POST", "/product-ratings", {"items": ["HAT~~s"]})["ratings"]
-    assert ratings == {"HAT~~s": {"count": 2, "average": 4.0}}
+    assert ratings == {"HAT~~s": {"count": 2, "average": 4.0, "imported": 2}}
 
 
 def test_variants_are_preferred_to_the_hidden_item_that_they_replaced(send):
