@@ -6,7 +6,7 @@ from importlib import import_module
 from pkgutil import iter_modules
 from typing import Final
 
-from cartnet.verification.simulator import checks
+from cartnet.verification.simulator import checks, product_reviews
 from tests.reference import format_table
 from tests.reference.passages import format_page, read_passage
 
@@ -33,7 +33,7 @@ runs check them."""
 
 def find_invariants() -> dict[str, str]:
     """Return the text of each invariant by its codes, such as ``I2, I6``."""
-    found: dict[str, str] = {}
+    found = dict(read_passage(product_reviews).entries("invariant"))
     for module in iter_modules(checks.__path__, f"{checks.__name__}."):
         found |= read_passage(import_module(module.name)).entries("invariant")
     return found

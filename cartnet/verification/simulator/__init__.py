@@ -18,6 +18,7 @@ Read in this order::
     stripe_disputes.py   the banks that dispute Stripe payments
     stripe_connection.py  one process's connection to the simulated Stripe
     withdrawals.py       withdrawals from purchases, and an unreliable mail server
+    product_reviews.py   checks reviews, consent and the requests for reviews
     offsite/             an unreliable bucket, its uploaders and their checks
     cluster.py           real replicas, one per simulated host
     catalogue_limits.py  lowers limits, so that a few items count as a large catalogue
@@ -54,14 +55,15 @@ import the simulator.
 
 Random simulations leave this code to unit tests and system tests:
 
-- guests' sessions, second factors, common passwords, password resets, changes and
+- the expiry of guests, second factors, common passwords, password resets, changes and
   deletions of accounts, changes of staff, and the removal and expiry of tokens;
 - payment limits: a method's minimum total and shipping methods, and the limit on unpaid
   units;
 - required contact details, ``merge_cart``, ``view_order``, moving an order back to the
   cart, and transfers' QR codes;
 - app keys, product ids, ``page_orders``, pages, redirects, webhooks, alerts, and mail
-  that is not about withdrawals;
+  that is not about withdrawals or reviews;
+- uploads of reviews, the public reads of reviews and ratings, and the file of consents;
 - the overview, takings, the stock summary, previews of sales, exports of personal data,
   and ``erase_order``;
 - ``list_items``, ``list_item_ids``, ``get_shop``, ``get_shop_id``, and the calls that

@@ -117,6 +117,9 @@ OFFERS_PROBABILITY: Final = 0.6
 and tax tables.
 """
 
+REVIEWS_PROBABILITY: Final = 0.8
+"""The probability that a simulation with an owner also has reviews of products."""
+
 BOOKS_PROBABILITY: Final = 0.7
 """The probability that the workload includes a simulated accountant. It applies only to
 simulations that pay and cancel orders.
@@ -188,7 +191,7 @@ class SimulationOptions:
     :ivar changes: whether members are added and removed. Ignored during an upgrade.
     :ivar shard_changes: whether shards are added, closed and reopened.
     :ivar sale: see :class:`LoadProfile`, also for ``roaming``, ``following``,
-        ``terms``, ``settings``, ``offers``, ``books`` and ``bulk_edits``.
+        ``terms``, ``settings``, ``offers``, ``reviews``, ``books`` and ``bulk_edits``.
     :ivar catalogue: the catalogue's limits, or None if the run has no import jobs.
     :ivar offsite: the limits and faults of the off-site backup, or None if the run has
         no off-site backup.
@@ -228,6 +231,7 @@ class SimulationOptions:
     terms: Terms | None = None
     settings: bool = False
     offers: bool = False
+    reviews: bool = False
     books: bool = False
     bulk_edits: bool = False
     catalogue: CatalogueLimits | None = None
@@ -272,6 +276,7 @@ class SimulationOptions:
             terms=self.terms,
             settings=self.settings,
             offers=self.offers and self.settings,
+            reviews=self.reviews and self.settings,
             books=self.books,
             bulk_edits=self.bulk_edits and not self.sale and not is_upgrade,
             scope=Scope(items=tuple("ABCED")) if has_fifth_item else Scope(),
@@ -368,6 +373,7 @@ def draw(seed: int, former: Path | None = None) -> SimulationOptions:
         terms=terms,
         settings=is_saved,
         offers=is_saved and Random(f"{seed} offers").random() < OFFERS_PROBABILITY,
+        reviews=is_saved and Random(f"{seed} reviews").random() < REVIEWS_PROBABILITY,
         books=books,
         catalogue=catalogue,
         offsite=OffsiteOptions.draw(random) if has_offsite else None,

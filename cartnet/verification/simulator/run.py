@@ -49,6 +49,7 @@ from cartnet.verification.simulator.faults.starvation import (
 )
 from cartnet.verification.simulator.faults.upgrade_finisher import UpgradeFinisher
 from cartnet.verification.simulator.offsite.backup import SimulatedBackup
+from cartnet.verification.simulator.product_reviews import SimulatedReviews
 from cartnet.verification.simulator.rare_paths import count_rare_paths
 from cartnet.verification.simulator.release import current_module, load
 from cartnet.verification.simulator.release_adapter import Importer
@@ -193,6 +194,10 @@ class Simulation:
             profile = replace(profile, withdrawal=True)
         self.workload = Workload(self.cluster, profile, self.tally)
         self.checks.track_history(self.workload.history)
+        self.reviews = None
+        if profile.reviews:
+            history = self.workload.history
+            self.reviews = SimulatedReviews(self.cluster, history, self.tally)
         self.nemesis = Nemesis(
             self.cluster, options, self.workload.hosts, self.tally, self._record
         )
@@ -235,6 +240,8 @@ class Simulation:
         self._shrink_limits(patches, current_module)
         if self.withdrawals is not None:
             self.withdrawals.add_to(patches)
+        if self.reviews is not None:
+            self.reviews.add_to(patches)
         if self.backup is not None:
             self.backup.add_to(patches)
         old = self.cluster.old_release
@@ -248,6 +255,8 @@ class Simulation:
                 self.checks.check_all(self.workload)
                 if self.withdrawals is not None:
                     self.withdrawals.check()
+                if self.reviews is not None:
+                    self.reviews.check()
                 gc.collect()
             self.cluster.check()
         except GuaranteeViolation as error:
@@ -426,6 +435,15 @@ class Simulation:
             finished = "S4 every replica learns that the upgrade is finished"
             self._wait_until(finished, FINISH_SECONDS_MAX, self.finisher.unfinished)
             self.finisher.check_refusal()
+        if self.reviews is not None:
+            # An upgrade, or dense faults, may have kept reviews turned off until now.
+            self.workload.review_again()
+            self._wait_until(
+                "S10 the reviewer gets responses",
+                RESPONSE_SECONDS_MAX,
+                self.workload.still_running,
+            )
+            healed = self.cluster.world.clock.seconds()
         equal = "S4 S8 O4 replicas converge and no order is pending"
         # The last checkouts' holds are in the tables only after convergence.
         self._wait_until(
@@ -460,6 +478,12 @@ class Simulation:
                 "W1 withdrawals are mailed and matched",
                 SCHEDULED_WORK_SECONDS_MAX if may_stall else CONVERGENCE_SECONDS_MAX,
                 self.withdrawals.unfinished,
+            )
+        if self.reviews is not None:
+            self._wait_until(
+                "O10 anonymised orders lose their reviews",
+                CONVERGENCE_SECONDS_MAX,
+                self.reviews.unerased,
             )
         self._wait_until(
             "I3 I7 unpaid orders release their stock 2 s after the deadline",

@@ -17,6 +17,7 @@ Read in this order::
     copier.py        a second clerk, who copies, replaces and exchanges orders
     maker.py         a third clerk, who offers and releases pre-orders
     shipper.py       a fourth clerk, who ships amid withdrawals, refunds and exchanges
+    reviewer.py      guests who consent and review, and staff who moderate and erase
     owner.py         the owner, who changes settings and discount codes
     offers.py        random selections, categories, tax tables and shipping regions
     marketer.py      a second owner, who runs sales and loads tax tables

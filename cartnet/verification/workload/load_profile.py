@@ -34,6 +34,8 @@ class LoadProfile:
         card payments.
     :ivar books: whether an accountant starts series of invoice numbers and issues
         invoices, and clerks enter, correct and copy orders.
+    :ivar reviews: whether guests consent to marketing and review products. It needs
+        ``settings``.
     :ivar withdrawal: whether the owner offers the withdrawal form.
     :ivar bulk_edits: whether the operator edits several items in one call.
     :ivar imports: whether an importer runs jobs that make the catalogue large.
@@ -54,6 +56,7 @@ class LoadProfile:
     offers: bool = False
     visit_stripe: Callable[[str], None] | None = None
     books: bool = False
+    reviews: bool = False
     withdrawal: bool = False
     bulk_edits: bool = False
     imports: bool = False

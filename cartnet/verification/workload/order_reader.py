@@ -29,6 +29,7 @@ to format version 7.
 
 CONTACT_FIELDS: Final = frozenset(
     {"contact", "address", "billing_address", "billing_label", "vat_id"}
+    | {"marketing_consent"}
 )
 """The order fields that staff can correct.
 

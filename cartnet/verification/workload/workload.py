@@ -21,6 +21,7 @@ from cartnet.verification.workload.operator import InventoryOperator
 from cartnet.verification.workload.order_reader import OrderFeedReader
 from cartnet.verification.workload.owner import Owner
 from cartnet.verification.workload.prober import Prober
+from cartnet.verification.workload.reviewer import Reviewer
 from cartnet.verification.workload.shipper import Shipper
 from cartnet.verification.workload.watcher import InventoryWatcher, ItemWatcher, Watcher
 
@@ -35,6 +36,8 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.load_profile import LoadProfile
 
 ITEM_WATCHER: Final = "item-watcher"
+
+LAST_REVIEWER_TURNS: Final = 6
 
 NEWCOMER_ACCOUNTS_MAX: Final = 20
 """The most accounts to create while trying to get one on a given shard.
@@ -63,7 +66,7 @@ class Workload:
     subscribers and a client that sends test writes. Options in the run's profile add
     more clients: ``terms`` adds a merchant and an order feed reader, ``settings`` an
     owner, ``offers`` a marketer, ``imports`` an importer and a subscriber to single
-    items, and ``books`` an accountant and up to four clerks.
+    items, ``reviews`` a reviewer, and ``books`` an accountant and up to four clerks.
 
     :ivar hosts: the names of the clients' hosts.
     :ivar scope: the accounts and items that the clients may use.
@@ -130,6 +133,10 @@ class Workload:
             for kind in (Clerk, Copier, *makers, Shipper):
                 context = self._context(self._register_host(kind.role))
                 self._clerks.append(kind(context, profile))
+        self._reviewer: Reviewer | None = None
+        if profile.reviews:
+            context = self._context(self._register_host("reviewer"))
+            self._reviewer = Reviewer(context, profile)
         self._importer: Importer | None = None
         if profile.imports:
             context = self._context(self._register_host("importer"))
@@ -173,6 +180,7 @@ class Workload:
         | Owner
         | Accountant
         | Clerk
+        | Reviewer
     ]:
         staff = (
             self.operator,
@@ -182,6 +190,7 @@ class Workload:
             self.marketer,
             self._accountant,
             *self._clerks,
+            self._reviewer,
             self._importer,
         )
         return [*self.devices, *(each for each in staff if each is not None)]
@@ -265,6 +274,11 @@ class Workload:
     def list_preorders(self) -> None:
         if self.maker is not None:
             self._spawn(self.maker.fetch_final_preorders())
+
+    def review_again(self) -> None:
+        """Give the reviewer some more turns, once the clients have stopped."""
+        if self._reviewer is not None:
+            self._spawn(self._reviewer.take_turns(LAST_REVIEWER_TURNS))
 
     def sell_out(self) -> None:
         """End a flash sale by making every shopper buy until the stock is gone."""

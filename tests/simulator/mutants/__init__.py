@@ -18,6 +18,7 @@ product has no switch for it. Read in this order::
     copies.py       mutants of copies, successors, exchanges and staff's discounts
     preorders.py    mutants of pre-orders and personal texts
     withdrawals.py  mutants of the acknowledgement of withdrawals
+    product_reviews.py  mutants of product reviews and the requests for them
     shipping_holds.py  mutants of the holds that keep orders from being shipped
     offsite.py      mutants of the off-site backup
     service.py      mutants of handlers, coordinators, clients and feeds

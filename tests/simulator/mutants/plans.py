@@ -80,6 +80,15 @@ PROFILES: dict[str, Profile] = {
     "owner": random_faults(
         seconds=8, sizes=SINGLE, terms=HOLD, users=3, stock=1_000, settings=True
     ),
+    "reviewer": random_faults(
+        seconds=8,
+        sizes=SINGLE,
+        terms=HOLD,
+        users=0,
+        stock=1_000,
+        settings=True,
+        reviews=True,
+    ),
     "accountant": random_faults(
         seconds=8, sizes=SINGLE, terms=HOLD, users=3, stock=1_000, books=True
     ),
@@ -462,4 +471,7 @@ PLANS = {
     "M521": Plan("statement on a dead shard", "O7"),
     "M522": Plan("refunded goods", "O7"),
     "M523": Plan("refunded goods", "O8"),
+    "M540": Plan("reviewer", "C10"),
+    "M541": Plan("reviewer", "O10"),
+    "M542": Plan("reviewer", "O11"),
 }

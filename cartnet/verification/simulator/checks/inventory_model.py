@@ -236,10 +236,7 @@ class InventoryModel(LogModel):
             case "record_app_use" | "warn_of_token_expiry":
                 pass
             case (
-                "store_product_review"
-                | "change_product_review"
-                | "erase_order_reviews"
-                | "add_uploaded_reviews"
+                "store_product_review" | "erase_order_reviews" | "add_uploaded_reviews"
             ):
                 pass  # Reviews have checks of their own.
             case (
@@ -248,7 +245,7 @@ class InventoryModel(LogModel):
                 pass  # So have the requests for them.
             case "number_documents" | "reconcile_ledger":
                 pass  # The ledger has checks of its own.
-            case "start_invoice_series":
+            case "start_invoice_series" | "change_product_review":
                 self.keys.setdefault(command["key"], kind)
             case "place_events":
                 group_id = command["group_id"]

@@ -1,0 +1,217 @@
+"""Checks product reviews and marketing consent, and receives the requests for reviews.
+
+For the manual:
+
+:invariant O9: An acknowledged review exists exactly once, unless a restore has dropped
+    it. It is erased only at the request of staff, or with its author.
+:invariant O10: Once faults have ended, no anonymised order has a review or a consent.
+:invariant O11: A request for a review goes only to the address of an order that has
+    consent when the attempt begins. No order gets two, except after a restore.
+:invariant C10: Each item's totals of ratings equal the sums of its published reviews.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, Any, Final
+
+from typing_extensions import override
+
+from cartnet.base.timeouts import pause
+from cartnet.shop.notifications.errors import Undelivered
+from cartnet.shop.product_reviews import erasure_job
+from cartnet.shop.product_reviews.requests import job
+from cartnet.verification.workload.orders import ERASED_USER
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from twisted.python.monkey import MonkeyPatcher
+
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.jobs.context import JobContext
+    from cartnet.shop.notifications.mails.mail_layout import MailMessage
+    from cartnet.verification.simulator.cluster import SimulatedCluster
+    from cartnet.verification.workload.findings import Tally
+    from cartnet.verification.workload.history import Operation, OperationHistory
+
+PAUSE_SECONDS: Final = 0.5
+"""The shortened pauses of both jobs, so that they work often amid a run's faults."""
+
+
+class SimulatedReviews:
+    """Acts as the mail server for review requests, and checks the tables at rest.
+
+    :ivar requests: the recipient of each request that the server has accepted, and the
+        logical time at which the job began to read its order.
+    """
+
+    def __init__(
+        self, cluster: SimulatedCluster, history: OperationHistory, tally: Tally
+    ) -> None:
+        self.requests: list[tuple[str, int]] = []
+        self._cluster = cluster
+        self._history = history
+        self._tally = tally
+        self._random = cluster.random("review requests")
+
+    def add_to(self, patches: MonkeyPatcher) -> None:
+        """Add patches that shorten a day to a second, and send the requests here."""
+        patches.addPatch(erasure_job, "PASS_SECONDS", PAUSE_SECONDS)
+        patches.addPatch(job, "IDLE_SECONDS", PAUSE_SECONDS)
+        patches.addPatch(job, "DAY_SECONDS", 1)
+        patches.addPatch(
+            job, "after_failure", lambda _error, _at, now: (False, now + 1)
+        )
+        patches.addPatch(job, "ReviewRequestJob", self._make_job)
+
+    def _make_job(self, context: JobContext, *_: object) -> _TimedJob:
+        async def send(message: MailMessage, _message_id: str) -> None:
+            # The process may crash before the mail is accepted, or just afterwards.
+            await pause(context.clock, self._random.expovariate(10))
+            if self._random.random() < 0.2:
+                self._tally.faults["a review request was deferred"] += 1
+                raise Undelivered("the server is down")
+            self._tally.reached["a review was requested"] += 1
+            self.requests.append((message.to, timed.began[message.to]))
+            await pause(context.clock, self._random.expovariate(10))
+
+        timed = _TimedJob(context, send, "shop@shop.example")
+        timed.history, timed.began = self._history, {}
+        return timed
+
+    def unerased(self) -> str | None:
+        """Name the anonymised orders that still have a review, if there are any."""
+        anonymised = {order for order, _ in self._anonymised()}
+        reviewing = {order for (order,) in self._select("order_id")}
+        return ", ".join(sorted(anonymised & reviewing)) or None
+
+    def check(self) -> None:
+        """Compare the operations with the tables and the requests.
+
+        :raises GuaranteeViolation: a check failed.
+        """
+        self._check_reviews()
+        self._check_totals()
+        self.check_requests()
+        kept = [o for o, contact in self._anonymised() if "consent" in (contact or "")]
+        self._tally.require(
+            "O10 no anonymised order has a review or a consent",
+            not kept and self.unerased() is None,
+            *(kept, " ", self.unerased()),
+        )
+
+    def _check_reviews(self) -> None:
+        rows = self._select("review, status, order_id, item, rating, text")
+        for submitted in self._calls("submit_product_review", "ok"):
+            args, review = submitted.args, submitted.response["id"]
+            content = tuple(args[name] for name in ("order", "item", "rating", "text"))
+            found = [row for row in rows if row[0] == review or row[2:] == content]
+            is_erased = [row[1:] for row in found] == [("erased", None, "", 0, None)]
+            self._tally.reached["a review was erased"] += is_erased
+            self._tally.require(
+                "O9 an acknowledged review exists once, unless it was erased",
+                self._may_be_erased(review, args["order"])
+                if is_erased
+                else [(row[0], row[2:]) for row in found] == [(review, content)],
+                *(submitted, " is stored as ", found),
+            )
+
+    def _may_be_erased(self, review: str, order: str) -> bool:
+        checkouts = self._calls("checkout", "ok")
+        contact = next(
+            e.args["contact"] for e in checkouts if e.response["id"] == order
+        )
+        return any(each.args == contact for each in self._calls("erase_guest")) or any(
+            (each.args["review"], each.args.get("status")) == (review, "erased")
+            for each in self._calls("change_product_review")
+        )
+
+    def _check_totals(self) -> None:
+        expected: dict[str, tuple[int, int]] = {}
+        for status, item, rating in self._select("status, item, rating"):
+            if status == "published":
+                count, stars = expected.get(item, (0, 0))
+                expected[item] = count + 1, stars + rating
+        sql = "SELECT item, reviews, stars FROM item_ratings WHERE reviews OR stars"
+        stored = {row[0]: row[1:] for row in self._inventory().execute(sql)}
+        self._tally.reached["a product had a rating"] += bool(expected)
+        self._tally.require(
+            "C10 an item's totals equal its published reviews",
+            stored == expected,
+            *(stored, " != ", expected),
+        )
+
+    def check_requests(self) -> None:
+        """Check the requests that have been accepted so far."""
+        consenting = {
+            each.args["contact"]["email"]: (each.response or {}).get("id")
+            for each in self._calls("checkout")
+            if "marketing_consent" in each.args
+        }
+        for email, began in self.requests:
+            ended = [
+                each
+                for each in self._ends_of_consent(email, consenting.get(email))
+                if (each.returned or began) < began
+            ]
+            self._tally.require(
+                "O11 a request goes only to an order with consent",
+                email in consenting and not ended,
+                *(email, " was asked at ", began, ", after ", [*map(str, ended)]),
+            )
+        counts = Counter(email for email, _ in self.requests)
+        repeated = [email for email, count in counts.items() if count > 1]
+        self._tally.require("O11 no order gets two requests", not repeated, repeated)
+
+    def _ends_of_consent(self, email: str, order: str | None) -> Iterator[Operation]:
+        """Yield the acknowledged calls that left an order without its consent."""
+        for each in self._calls("correct_order", "ok"):
+            is_objection = "marketing_consent" in each.args.get("remove", ())
+            is_readdressed = "email" in each.args.get("contact", ())
+            if each.args["order"] == order and (is_objection or is_readdressed):
+                yield each
+        for each in self._calls("erase_guest", "ok"):
+            if each.args["email"] == email:
+                yield each
+
+    def _calls(self, call: str, outcome: str | None = None) -> list[Operation]:
+        return [
+            each
+            for each in self._history.operations
+            if each.call == call and outcome in (None, each.outcome)
+        ]
+
+    def _anonymised(self) -> Iterator[Any]:
+        sql = "SELECT order_id, contact FROM orders WHERE username = ?"
+        for shard in self._cluster.topology.shards:
+            cursor = self._cluster.plain_cursor(shard.names[0])
+            yield from cursor.execute(sql, (ERASED_USER,))
+
+    def _select(self, columns: str) -> list[Any]:
+        sql = f"SELECT {columns} FROM product_reviews"  # noqa: S608
+        return list(self._inventory().execute(sql))
+
+    def _inventory(self) -> Any:
+        return self._cluster.plain_cursor(self._cluster.topology.inventory.names[0])
+
+
+class _TimedJob(job.ReviewRequestJob):
+    """Notes when it begins to read each recipient's order, and needs no public URL."""
+
+    history: OperationHistory
+    began: dict[str, int]
+
+    @override
+    def _can_send(self) -> bool:
+        return True
+
+    @override
+    async def _compose(
+        self, shard: Client, order_id: str, since: int
+    ) -> MailMessage | None:
+        began = self.history.tick()
+        message = await super()._compose(shard, order_id, since)
+        if message is not None:
+            self.began[message.to] = began
+        return message
