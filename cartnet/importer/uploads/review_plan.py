@@ -155,7 +155,7 @@ def _check_published(row: ReviewRow) -> None:
         raise Skipped(row.fault)
     status = row.cells.get("status", "ok").lower()
     if status not in _PUBLISHED:
-        raise Skipped("The row is not marked as published, with ok, published or 1.")
+        raise Skipped("The previous shop had not published this review.")
 
 
 class _Planner:

@@ -133,7 +133,7 @@ class CheckoutHandlers:
         """Build ``BeginCheckout``, normalising the customer's address and choices."""
         session, args = self._dispatcher.session_hash(context), context.args
         recipient = contact_arguments.merge(contacts.NO_CONTACT, args, label_version)
-        if args.marketing_consent is not None and args.has_email:
+        if (args.marketing_consent or "").strip() and args.has_email:
             # The wording is not compared with the setting, because a retry must send
             # the same arguments even if the setting has been edited since.
             recipient = replace(recipient, marketing_consent=args.marketing_consent)

@@ -43,6 +43,7 @@ def test_consent_needs_a_tick_and_an_email_address(shop):
     shop.place(session=shop.ada)
 
     assert "marketing_consent" not in shop.place(session=shop.ada, consent=None)
+    assert "marketing_consent" not in shop.place(session=shop.ada, consent=" ")
     assert "marketing_consent" not in shop.place(session=shop.ada, contact={})
     for wording in ("", "x" * 501, "a\x07", True):
         with pytest.raises(ApiError, match="marketing_consent must be text"):
