@@ -27,10 +27,17 @@ INSIDE = {
     "SalesJob",
     "DocumentMailJob",
     "ReviewJob",
+    "ReviewErasureJob",
     "HoldsJob",
     "WithdrawalsJob",
 }
-OUTSIDE = {"NoticeJob", "NotificationJob", "StripeJob", "WebhooksJob"}
+OUTSIDE = {
+    "NoticeJob",
+    "NotificationJob",
+    "ReviewRequestJob",
+    "StripeJob",
+    "WebhooksJob",
+}
 
 
 @pytest.mark.parametrize(
