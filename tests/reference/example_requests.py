@@ -108,7 +108,7 @@ EXAMPLES: Final = (
     ),
     Example(
         "put_discount",
-        "Create a code",
+        "Create a discount code",
         "creates a code for 10 % off, for 100 orders of at least 30.00.",
         "-X PUT $API/discounts/WELCOME",
         body='{"percent": "10", "minimum": 3000, "uses": 100}',
@@ -250,7 +250,7 @@ EXAMPLES: Final = (
     ),
     Example(
         "put_sale",
-        "Reduce a category",
+        "Put a category on sale",
         "starts the sale at once, because it has no `starts_at`.",
         "-X PUT $API/sales/kitchen-week",
         body='{"percent": "15", "categories": ["Kitchen"], "exclude_reduced": true}',

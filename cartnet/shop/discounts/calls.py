@@ -102,7 +102,8 @@ class PutDiscountArgs(SelectionArgs, frozen=True):
         valid at once.
     :ivar ends_at: The time at which the code is no longer valid.
     :ivar uses: The most orders that can use the code, including those that have already
-        used it. Without it, there is no limit.
+        used it. Without it, there is no limit. Cancelling an order frees its use. A
+        removed code keeps its count if you create it again.
     :ivar shipping_methods: Limits free shipping to these methods.
     :ivar once_per_customer: Limits the code to one use for each email address.
     :ivar if_absent: Fails with ``conflict`` if the code already exists.

@@ -37,7 +37,8 @@ class PutSaleArgs(SelectionArgs, frozen=True):
     :ivar sale: The sale's name, which customers do not see.
     :ivar percent: The percentage to take off each item's price. If several sales select
         an item, only the highest percentage applies.
-    :ivar starts_at: An absent or past start means now.
+    :ivar starts_at: An absent or past start means now, even for a sale that was
+        scheduled. A running sale keeps its start.
     :ivar ends_at: The time at which the sale no longer applies. Without it, the sale
         runs until you end it.
     :ivar excluded_categories: Leaves out the items in these categories and their

@@ -9,6 +9,7 @@ from playwright.sync_api import Browser, Locator, Page, expect
 
 from cartnet.shop.settings.field_types import SWATCHES_MAX
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
+from tests.browser.keyboard import type_into
 from tests.browser.operator_page import open_page, page_module
 from tests.browser.settings_page import GROUPS, change, click, field, save, saved
 from tests.system.clusters import temporary_cluster
@@ -86,9 +87,9 @@ def test_typed_name_fills_in_the_colour(browsers: Browsers, shop: ShopHelper) ->
     page = open_page(browsers, shop, "settings?show=filters")
     click(page, "Add swatch")
     name, colour = field(page, "Name of the colour"), field(page, "Colour")
-    name.press_sequentially("Rose gold")
+    type_into(name, "Rose gold")
     expect(colour).to_have_value("#d3a08e")
-    name.press_sequentially(" stripes")
+    type_into(name, " stripes")
     expect(colour).to_have_value("")
     colour.fill("#123456")
     name.fill("Black")

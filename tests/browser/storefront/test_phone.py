@@ -18,7 +18,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
-from tests.browser.keyboard import keyboard_problems, press
+from tests.browser.keyboard import focus, keyboard_problems, press
 from tests.browser.layout_shifts import PAINT, SUM_SHIFTS
 from tests.browser.storefront.clothes import set_up_clothes
 from tests.released import BEFORE_V13, source
@@ -99,7 +99,7 @@ def test_late_search_results_close_the_drawer(browsers: Browsers):
     with page.expect_request("**/search?*"):
         page.locator("#search").fill("coat")
     page.locator("#open-filters").click()
-    page.get_by_role("checkbox", name="M", exact=True).focus()
+    focus(page.get_by_role("checkbox", name="M", exact=True))
 
     held[0].continue_()
 

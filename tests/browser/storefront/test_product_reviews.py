@@ -18,6 +18,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
+from tests.browser.keyboard import focus
 from tests.browser.layout_shifts import PAINT, SUM_SHIFTS
 from tests.browser.order_pages import download, private_link
 from tests.browser.shops import EMAIL, change_settings, open_guest_checkout, shown_order
@@ -79,7 +80,7 @@ def test_buyer_reviews_with_the_keyboard(browsers, shop) -> None:
     name = hat.get_by_label("Public name")
     expect(name).to_be_hidden()
 
-    hat.get_by_role("radio", name="1 out of 5").focus()
+    focus(hat.get_by_role("radio", name="1 out of 5"))
     for key in ("Enter", "ArrowRight", "Tab"):
         page.keyboard.press(key)
     page.keyboard.type(f"{MARKUP}\nToo small")

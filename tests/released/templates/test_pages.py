@@ -194,6 +194,8 @@ def test_every_page(release, tmp_path, monkeypatch, request):
     shop.set(**SETTINGS)
     for item in ("lamp", "M-Red", "M-Red"):
         publish_review(shop.console, item, 4, name="Bo", text="Good", reply="Thanks")
+    old = {"fingerprint": "a" * 32, "item": "lamp", "created_at": 1, "rating": 2}
+    shop.call("add_uploaded_reviews", reviews=[old])
     monkeypatch.setattr(queries, "REVIEWS_PER_PAGE", 1)
     monkeypatch.setattr(listings, "HOME_CATEGORIES_MAX", 2)
     monkeypatch.setattr(listings, "CATEGORIES_PER_PAGE", 2)
