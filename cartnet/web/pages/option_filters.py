@@ -39,10 +39,10 @@ class Swatches:
 
         A value without a swatch has the colour ``""``.
         """
+        if not self._colours:
+            return {}
         own = {name: (value,) for name, value in product.options.items()}
-        for values in (
-            (product.variant_options or own).values() if self._colours else ()
-        ):
+        for values in (product.variant_options or own).values():
             if any(map(self.colour_of, values)):
                 return {value: self.colour_of(value) or "" for value in values}
         return {}
