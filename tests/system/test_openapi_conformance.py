@@ -52,7 +52,8 @@ include-operation-id = [
     "send_test_mail", "mark_order", "import_redirects", "confirm_refund",
     "import_tax_table", "import_shipments", "export_shipments", "annotate_order",
     "import_discounts", "change_password", "delete_account", "control_shard",
-    "correct_order", "propose_settings", "upload_picture",
+    "correct_order", "propose_settings", "upload_picture", "change_product_review",
+    "import_product_reviews",
 ]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 
