@@ -80,6 +80,10 @@ class Job(ABC):
         """Send a call that is safe to repeat, and retry for one request timeout."""
         return await send(group.call, call, resend=True, deadline=self._deadline())
 
+    def in_time(self, request: Deferred[T]) -> Deferred[T]:
+        """Limit a request to the inventory to one request timeout."""
+        return with_timeout(self._clock, self._request_timeout, request, timed_out)
+
     def _deadline(self) -> float:
         return self._clock.seconds() + self._request_timeout
 
@@ -103,10 +107,6 @@ class Job(ABC):
 
 class QueueJob(Job):
     """A job that works through a queue in the inventory's tables."""
-
-    def in_time(self, request: Deferred[T]) -> Deferred[T]:
-        """Limit a request to the inventory to one request timeout."""
-        return with_timeout(self._clock, self._request_timeout, request, timed_out)
 
     async def record(self, outcome: Command) -> None:
         """Propose an outcome until it is applied, so that no work is done twice."""

@@ -6,8 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from typing_extensions import override
 
-from cartnet.base.timeouts import pause, with_timeout
-from cartnet.shop.api.errors import timed_out
+from cartnet.base.timeouts import pause
 from cartnet.shop.jobs.base import ShardJob
 from cartnet.shop.product_reviews.calls import FIND_ANONYMISED_ORDERS
 from cartnet.shop.product_reviews.commands import EraseOrderReviews
@@ -38,9 +37,6 @@ class ReviewErasureJob(ShardJob):
             some = tuple(orders[start : start + _ORDERS_PER_CALL])
             found = await self.send(shard, FIND_ANONYMISED_ORDERS(some))
             if found.orders:
-                erasing = self._store.propose(EraseOrderReviews(found.orders))
-                await with_timeout(
-                    self._clock, self._request_timeout, erasing, timed_out
-                )
+                await self.in_time(self._store.propose(EraseOrderReviews(found.orders)))
         await pause(self._clock, PASS_SECONDS)
         return True

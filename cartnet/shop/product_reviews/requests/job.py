@@ -4,15 +4,14 @@ from __future__ import annotations
 
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.timeouts import pause, with_timeout
+from cartnet.base.timeouts import pause
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.api.errors import timed_out
 from cartnet.shop.jobs.base import ShardJob
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.jobs import make_mail_sender
@@ -26,8 +25,6 @@ from cartnet.shop.product_reviews.queries import list_ordered
 from cartnet.shop.product_reviews.requests import calls, commands, machine
 
 if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
-
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.notifications.jobs import SendMail
@@ -43,8 +40,6 @@ keeps older orders from being asked when requests are turned on.
 
 IDLE_SECONDS: Final = 60.0
 """The pause when a shard has no request to send, or the mail server accepts none."""
-
-T = TypeVar("T")
 
 
 def make_request_job(context: JobContext) -> ReviewRequestJob:
@@ -89,7 +84,7 @@ class ReviewRequestJob(ShardJob):
         since = until - REQUEST_LATE_SECONDS_MAX
         has_more = await self._queue_shipments(shard, since, until)
         find = partial(machine.find_due, shard=name, now=now)
-        if request := await self._in_time(self._store.read(find)):
+        if request := await self.in_time(self._store.read(find)):
             await self._attempt(shard, request, since)
             return False
         if not has_more:
@@ -121,11 +116,11 @@ class ReviewRequestJob(ShardJob):
         """Queue the next page of a period's shipments. Return whether more follow."""
         name = shard.group.name
         read = partial(machine.read_cursor, shard=name)
-        after = max(await self._in_time(self._store.read(read)), (since, 0))
+        after = max(await self.in_time(self._store.read(read)), (since, 0))
         page = await self.send(shard, calls.LIST_SHIPMENTS(*after, until))
         if page.shipments:
             command = commands.QueueReviewRequests(name, page.shipments, self._now())
-            await self._in_time(self._store.propose(command))
+            await self.in_time(self._store.propose(command))
         return page.has_more
 
     async def _attempt(
@@ -134,7 +129,7 @@ class ReviewRequestJob(ShardJob):
         assert self._send_mail is not None, "serve has checked this"
         order = request.order_id
         taking = self._store.propose(commands.TakeReviewRequest(order))
-        taken = await self._in_time(taking)
+        taken = await self.in_time(taking)
         if isinstance(taken, CommandRejected):
             return
         try:
@@ -164,7 +159,7 @@ class ReviewRequestJob(ShardJob):
             return None
         items = [line.item for line in order.lines]
         read = partial(list_ordered, order=order_id, ordered=items)
-        products = (await self._in_time(self._store.read(read))).products
+        products = (await self.in_time(self._store.read(read))).products
         if not products or any(each.review for each in products):
             return None
         names, now = [each.name for each in products], self._now()
@@ -189,12 +184,9 @@ class ReviewRequestJob(ShardJob):
             command = commands.DeferReviewRequest(
                 request.order_id, request.shard, request.queued_at, due_at
             )
-            await self._in_time(self._store.propose(command))
+            await self.in_time(self._store.propose(command))
         if isinstance(error, Undelivered):
             await pause(self._clock, IDLE_SECONDS)
 
     def _now(self) -> int:
         return int(self._wall())
-
-    def _in_time(self, request: Deferred[T]) -> Deferred[T]:
-        return with_timeout(self._clock, self._request_timeout, request, timed_out)
