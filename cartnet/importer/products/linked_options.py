@@ -1,4 +1,4 @@
-"""Makes Shopify's handles readable, such as ``navy-blue`` and ``2xl``.
+"""Turns Shopify's internal names of values, such as ``navy-blue``, into labels.
 
 If an option is linked to a metafield, the export has the handles of its values, and
 not the texts that customers saw. Wix has a similar habit: it can put a colour's name in

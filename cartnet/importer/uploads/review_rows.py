@@ -94,7 +94,7 @@ class ReviewRow(NamedTuple):
 
 @dataclass
 class ReviewFile:
-    """Reads a file, and remembers what it learns besides the rows.
+    """Reads an export's reviews, and records the parts that it leaves unread.
 
     :ivar variations: The SKUs or ids of a product's variations, by its post id.
     :ivar unread_rows: The places of the rows above a table's titles.

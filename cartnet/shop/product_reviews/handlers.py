@@ -17,7 +17,11 @@ if TYPE_CHECKING:
 
 
 class ProductReviewHandlers:
-    """Serves reviews and ratings, with the catalogue's revision if a page asks."""
+    """Serves the published reviews and ratings.
+
+    With the argument ``with_revision``, a response includes the catalogue's revision,
+    without which the web server could not cache the page that shows it.
+    """
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher

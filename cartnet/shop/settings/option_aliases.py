@@ -61,7 +61,7 @@ class OptionAliases:
         return self._values.get(self.names.key(name)) or Spellings()
 
     def group(self, alias: OptionAlias) -> tuple[str, ...]:
-        """Return all the spellings that an entry of the setting is merged with."""
+        """Return every spelling that counts as the same name or value as an alias."""
         spellings = self.names if alias.option is None else self.values(alias.option)
         return spellings.group(alias.spelling)
 

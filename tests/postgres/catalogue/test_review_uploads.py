@@ -1,4 +1,4 @@
-"""Uploads of reviews into real processes, and from two processes at once."""
+"""Uploading reviews to a shop on PostgreSQL, also through two processes at once."""
 
 from __future__ import annotations
 

@@ -15,8 +15,8 @@ from cartnet.shop.search.indexer import Indexer
 from cartnet.web.pages.lease import PAGE_LEASE_SECONDS, PAGE_LEASE_WAIT_SECONDS_MAX
 from cartnet.web.pages.templates import Templates
 from cartnet.web.site.request_queue import HTTP_ACTIVE_REQUESTS_MAX
-from tests.web.pages.caching import CachingTestCase
 from tests.web.pages.documents import Document
+from tests.web.pages.page_cache_fixture import CachingTestCase
 
 pytestmark = pytest.mark.full
 

@@ -9,8 +9,8 @@ import pytest
 from cartnet.shop.product_reviews import queries
 from cartnet.web.pages.catalogue import EXTRA_WAIT_SECONDS_MAX
 from cartnet.web.pages.lease import CACHED_PAGE_SECONDS_MAX
-from tests.web.pages.caching import CachingTestCase
 from tests.web.pages.documents import Document
+from tests.web.pages.page_cache_fixture import CachingTestCase
 from tests.web.pages.shop_fixture import publish_review
 
 pytestmark = pytest.mark.standard

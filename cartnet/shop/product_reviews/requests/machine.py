@@ -22,7 +22,10 @@ _TAKEN: Final = CommandRejected("conflict", "Another process is sending this req
 
 
 def read_cursor(tables: Tables, shard: str) -> tuple[int, int]:
-    """Return the time and the order's index of a shard's last examined shipment."""
+    """Return how far the job has read a shard's shipments.
+
+    The result is the last shipment's time in seconds, and its order's log index.
+    """
     row = tables.get(RequestCursorRow, shard) or RequestCursorRow(shard)
     return row.shipped_at, row.order_index
 
