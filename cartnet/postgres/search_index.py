@@ -72,6 +72,7 @@ _SETTINGS: Final = (
 )
 # A search for a common word is faster if it scans a table.
 _SETTINGS_FOR_READS: Final = b"SELECT set_config('enable_seqscan', 'on', true)"
+_ALLOW_LONG_PAUSES: Final = b"SET LOCAL idle_in_transaction_session_timeout = '1min'"
 
 _LIMIT_NEXT_STATEMENT: Final = (
     # The next statement gets what is left of the transaction's time limit, but at least
@@ -105,6 +106,7 @@ class DatabaseIndex:
         self._clock = clock
         self._schema = schema
         self._logger = logger
+        self._was_write_lost = False
 
     async def open(self) -> bool:
         def prepare(sql: Sql) -> bool:
@@ -190,6 +192,10 @@ class DatabaseIndex:
         def body(transaction: Transaction) -> T:
             transaction.queue(_SETTINGS.encode())
             if begin == BEGIN_WRITE:
+                if self._was_write_lost:
+                    # A slow host may compute a large update for longer than the usual
+                    # timeout, and would then be rolled back at every attempt.
+                    transaction.queue(_ALLOW_LONG_PAUSES)
                 return job(_Sql(transaction, self._schema))
             transaction.queue(_SETTINGS_FOR_READS)
             return job(_Sql(transaction, self._schema, SEARCH_SECONDS_MAX))
@@ -200,7 +206,7 @@ class DatabaseIndex:
         try:
             if begin == BEGIN_READ:
                 return await self._read_despite_stall(run)
-            return await self._pool.run(run, writes=True)
+            return await self._write_and_note_loss(run)
         except _DAMAGE as error:
             raise IndexDamaged(str(error).partition("\n")[0]) from None
         except (DatabaseLost, OperationalError) as error:
@@ -209,6 +215,16 @@ class DatabaseIndex:
             raise ApiError(
                 "unavailable", "the search index cannot be reached: try again"
             ) from None
+
+    async def _write_and_note_loss(self, job: Job[T]) -> T:
+        """Run a write, and remember whether it lost its connection."""
+        try:
+            result = await self._pool.run(job, writes=True)
+        except DatabaseLost:
+            self._was_write_lost = True
+            raise
+        self._was_write_lost = False
+        return result
 
     async def _read_despite_stall(self, job: Job[T]) -> T:
         """Run a read, and repeat it once if it fails before its time is up.

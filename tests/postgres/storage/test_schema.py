@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +17,7 @@ from cartnet.replication.cluster.topology import Topology, group_of_addresses
 from cartnet.shop.orders.tables import OrderRow
 from tests.postgres.server import Server
 from tests.postgres.shop import BY_HAND
+from tests.system.conditions import eventually
 
 TOPOLOGY = Topology(
     "shop",
@@ -91,6 +93,34 @@ def test_processes_start_together(is_migration: bool, engine: str) -> None:
             older.execute(VERSION_3_SCHEMA.read_bytes())
     with ThreadPoolExecutor(4) as threads:
         assert list(threads.map(start, range(4))) == [[(versions.NEWEST,)]] * 4
+
+
+def test_migration_keeps_its_progress_when_a_stall_rolls_a_step_back(
+    engine: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    read_version = schema._version
+    with psycopg.connect(engine, autocommit=True) as other:
+        other.execute(VERSION_3_SCHEMA.read_bytes())
+        columns = other.execute(COLUMNS).fetchall()
+
+        def stall_after_a_change(connection: Any, group: Any) -> int:
+            if other.execute(COLUMNS).fetchall() != columns:
+                query = "SELECT 1 FROM pg_stat_activity WHERE pid = %s"
+                pid = (connection.info.backend_pid,)
+                eventually(lambda: not other.execute(query, pid).fetchall(), "its end")
+            return read_version(connection, group)
+
+        with (
+            monkeypatch.context() as patched,
+            closing(psycopg.connect(engine, autocommit=True)) as stalled,
+        ):
+            patched.setattr(schema, "_version", stall_after_a_change)
+            with pytest.raises(psycopg.Error):
+                schema.create(TOPOLOGY, stalled)
+
+        assert other.execute(COLUMNS).fetchall() != columns
+        schema.create(TOPOLOGY, other)
+        assert schema.check(TOPOLOGY, other) == versions.NEWEST
 
 
 def test_interrupted_creation_is_resumed(connection: Any) -> None:

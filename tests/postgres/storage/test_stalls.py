@@ -14,18 +14,19 @@ from twisted.trial.unittest import TestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import Terms
-from cartnet.postgres import pictures, search_index
+from cartnet.postgres import bulk, pictures, search_index
 from cartnet.postgres.connection import DatabaseLost
 from cartnet.postgres.pictures import DatabasePictureStore
 from cartnet.postgres.search_index import DatabaseIndex
 from cartnet.postgres.transaction import BEGIN_WRITE, Transaction, configure
-from tests.postgres.shop import DatabaseShop
+from tests.postgres.shop import TOPOLOGY, DatabaseShop
 from tests.system.conditions import eventually
 
 IDLE = """
 SELECT count(*) FROM pg_stat_activity
 WHERE datname = current_database() AND state = 'idle in transaction'
 """
+IDLE_LIMIT = "SHOW idle_in_transaction_session_timeout"
 
 
 class StallTests(TestCase):
@@ -109,6 +110,29 @@ class StallTests(TestCase):
         await store.put("a.jpg", b"start")
 
         self.assertTrue(await store.has("a.jpg"))
+
+    async def test_slow_update_of_the_index_gets_more_time_when_it_is_repeated(self):
+        index = DatabaseIndex((await self.open_shop()).pool, "it", Clock(), Logger())
+
+        def update_slowly(sql):
+            if sql.rows(IDLE_LIMIT) == [("2500ms",)]:
+                self.stall_until_rolled_back()
+            return sql.rows(IDLE_LIMIT)
+
+        with self.assertRaises(ApiError):
+            await index.write(update_slowly)
+
+        self.assertEqual(await index.write(update_slowly), [("1min",)])
+        later = await index.write(lambda sql: sql.rows(IDLE_LIMIT))
+        self.assertEqual(later, [("2500ms",)])
+
+    def test_restore_may_pause_for_any_time(self):
+        with bulk.open_database(self.engine, writes=True) as database:
+            database.create(TOPOLOGY)
+
+            self.assertEqual(
+                database._connection.execute(IDLE_LIMIT).fetchone(), ("0",)
+            )
 
     async def search_with(self, stall, clock):
         """Run a search that stalls once, between two queries."""
