@@ -113,7 +113,11 @@ if [ -e "$copy/{password}" ]; then
     report=$(printf '%s\\n' "$report" |
         sed -e '/password is unchanged, but its file/d' -e '/^back into the data/d')
 fi
-printf '%s\\n' "$report"
+# The report was written for the restore of a backup.
+printf '%s\\n' "$report" |
+    sed -e '/^Once started, this copy acts as/d' -e '/^practise a restore, use/d' \\
+        -e 's/as in the backup/as before the upgrade/' \\
+        -e 's/after the backup was made/since the upgrade/'
 [ $numbers_raised = yes ] ||
     echo "Warning: new orders may get the numbers of orders that were placed since the \
 upgrade. Before customers can order, look up the highest number in your mail, and set \

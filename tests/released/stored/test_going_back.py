@@ -259,6 +259,9 @@ def test_raised_order_number_is_not_reused(cluster, has_orders):
     assert (done.returncode, done.stderr) == (0, "")
     assert "reset-operator-password" not in done.stdout
     assert "put that file" not in done.stdout
+    assert "rehearsal" not in done.stdout
+    assert "the backup" not in done.stdout
+    assert "since the upgrade, revoke them again" in done.stdout
     cluster.start_all()
     new = buy(cluster)
     with cluster.operator() as operator:
