@@ -15,6 +15,8 @@ Read in this order::
     updates.py       writes items to the index
     bulk.py          writes a whole catalogue to an empty index
     ranking.py       the classes of relevance, and the conditions on texts
+    hits.py          the results of a search in the index
+    group_details.py describes the variants of the products on a page
     finder.py        finds a page of products
     option_cache.py  remembers the options by which each list can be filtered
     forgiving.py     searches for other words if the typed ones find nothing

@@ -7,17 +7,16 @@ results.
 
 from __future__ import annotations
 
-from itertools import groupby
-from operator import itemgetter
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final
 
-import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.categories import CATEGORY_SEPARATOR, category_path
 from cartnet.base.folded_text import fold_option
 from cartnet.shop.search import cursors, options
 from cartnet.shop.search.cursors import Cursor
+from cartnet.shop.search.group_details import GroupDetails
+from cartnet.shop.search.hits import Hit, Hits
 from cartnet.shop.search.ranking import COARSE_RANKS, Rank, TextMatcher
 from cartnet.shop.search.schema import (
     HIDDEN,
@@ -37,9 +36,6 @@ if TYPE_CHECKING:
 RESULTS_COUNTED_MAX: Final = 1_000
 """The number of search results at which counting stops."""
 
-VARIANT_IDS_MAX: Final = 100
-"""The most variants of a product whose ids a search result lists."""
-
 _TESTED_FIRST: Final = 200
 """The number of products, taken in sort order, that a search tests at first."""
 
@@ -48,38 +44,6 @@ _TESTED_MAX: Final = 2_000
 
 _FEW_REDUCED: Final = 20_000
 """The most reduced items that a search tests one by one against its option filters."""
-
-_LISTED_OPTIONS_VARIANTS: Final = 250
-"""The most variants of a product for which a search lists ``variant_options``."""
-
-
-class Hit(msgspec.Struct):
-    """One result, before its item is read from the catalogue.
-
-    :ivar product: The product's number in the index.
-    :ivar group: The fields of :class:`~cartnet.shop.search.results.Product` that
-        describe its variants.
-    :ivar pictured: The id of a variant that has a picture.
-    """
-
-    item: str
-    product: int
-    cursor: Cursor
-    group: dict[str, Any] = {}
-    pictured: str | None = None
-
-
-class Hits(NamedTuple):
-    """A page of search results.
-
-    ``total`` is ``RESULTS_COUNTED_MAX + 1`` if there were too many to count.
-    ``has_positions`` says whether any item in the index has a position.
-    """
-
-    hits: list[Hit]
-    has_more: bool
-    total: int
-    has_positions: bool
 
 
 def find(sql: Sql, args: FindItemsArgs, *, coarse: bool = False) -> Hits:
@@ -169,7 +133,9 @@ class _Finder:
             hits = self._variants(self._products(limit + 2), limit + 1)
         else:
             hits = self._products(limit + 1)
-            self._describe_groups(hits[:limit])
+            GroupDetails(
+                self._args, self._rows, self._items, self._best_match, self._exact
+            ).add_to(hits[:limit])
             for hit in hits:
                 hit.group["position"] = self._positions.get(hit.product)
         return Hits(hits[:limit], len(hits) > limit, total, bool(self._positions))
@@ -606,107 +572,7 @@ class _Finder:
                 break
         return hits
 
-    def _describe_groups(self, hits: list[Hit]) -> None:
-        """For each product that has several variants, add the variants' details."""
-        groups = {h.product: h for h in hits if h.cursor.key.startswith(group_key(""))}
-        if not groups:
-            return
-        if self._exact and self._exact[1] in groups:
-            groups[self._exact[1]].item = self._exact[0]
-        included = "TRUE" if self._args.all else VISIBLE
-        same = (
-            "FROM search_items WHERE product = s.product"
-            " AND availability = s.availability"
-        )
-        rows = self._rows(
-            "SELECT product, sum(items), sum(stock), max(price), min(pictured) FROM"
-            f" (SELECT product, sum(items) AS items, sum(stock) AS stock,"
-            f" (SELECT max(price) {same}) AS price,"
-            f" (SELECT min(id) {same} AND pictured = 1) AS pictured"
-            f" FROM search_sums s WHERE product IN :products AND {included}"
-            " GROUP BY product, availability) AS sums GROUP BY product",
-            products=list(groups),
-        )
-        small = []
-        for product, variants, stock, price, pictured in rows:
-            if variants > 1:
-                hit = groups[product]
-                hit.pictured = pictured
-                hit.group = {
-                    "variants": variants,
-                    "price_max": price,
-                    "group_stock": stock,
-                }
-                if variants <= VARIANT_IDS_MAX:
-                    small.append(product)
-        if self._args.with_variant_options:
-            self._list_options(groups, included)
-        if self._args.options:
-            self._describe_matches({n: hit for n, hit in groups.items() if hit.group})
-            return
-        rows = self._rows(
-            "SELECT product, id FROM search_items"
-            f" WHERE product IN :products AND {included}",
-            products=small,
-        )
-        _add_variant_ids(groups, rows)
-
-    def _list_options(self, groups: dict[int, Hit], included: str) -> None:
-        sizes = {n: hit.group.get("variants", 0) for n, hit in groups.items()}
-        rows = self._rows(
-            "SELECT product, option_labels FROM search_items WHERE product IN :products"
-            f" AND {included} AND options <> '' ORDER BY product, option_key, id",
-            products=[n for n in sizes if 0 < sizes[n] <= _LISTED_OPTIONS_VARIANTS],
-        )
-        for product, variants in groupby(rows, itemgetter(0)):
-            values = options.list_values(map(itemgetter(1), variants))
-            groups[product].group["variant_options"] = values
-
-    def _describe_matches(self, groups: dict[int, Hit]) -> None:
-        """Narrow the details of products with several variants to those that match."""
-        items = self._items("i.product IN :products")
-        rows = self._rows(
-            f"SELECT p.number, {self._best_match('i.id')}, p.matches, p.price, p.stock"
-            " FROM (SELECT i.product AS number, count(*) AS matches,"
-            " max(i.price) AS price, CAST(sum(i.stock) AS BIGINT) AS stock"
-            f" {items} GROUP BY i.product) AS p",
-            products=list(groups),
-        )
-        small = []
-        for product, item, matches, price, stock in rows:
-            hit = groups[product]
-            hit.group |= {"price_max": price, "group_stock": stock}
-            if self._exact != (hit.item, product):
-                hit.item = item
-            if matches <= VARIANT_IDS_MAX:
-                small.append(product)
-        rows = self._rows(f"SELECT i.product, i.id {items}", products=small)
-        _add_variant_ids(groups, rows)
-        self._choose_pictures(groups)
-
-    def _choose_pictures(self, groups: dict[int, Hit]) -> None:
-        """For each shown variant without a picture, find a similar one that has one."""
-        unpictured = self._rows(
-            "SELECT product, options FROM search_items"
-            " WHERE id IN :ids AND pictured = 0",
-            ids=[hit.item for hit in groups.values() if hit.pictured],
-        )
-        siblings: dict[int, dict[str, str]] = {product: {} for product, _ in unpictured}
-        for product, item, lines in self._rows(
-            "SELECT product, id, options FROM search_items WHERE product IN :products"
-            f" AND pictured = 1 AND {'TRUE' if self._args.all else VISIBLE}",
-            products=list(siblings),
-        ):
-            siblings[product][item] = lines
-        for product, lines in unpictured:
-            groups[product].pictured = options.choose_similar(lines, siblings[product])
-
 
 def _estimate_needed(tested: int, found: int, wanted: int) -> int:
     """Estimate how many rows must be tested for ``wanted`` results, and add 50%."""
     return 3 * tested * wanted // (2 * max(found, 1))
-
-
-def _add_variant_ids(groups: dict[int, Hit], rows: list[tuple[int, str]]) -> None:
-    for product, variants in groupby(sorted(rows), itemgetter(0)):
-        groups[product].group["variant_ids"] = tuple(map(itemgetter(1), variants))

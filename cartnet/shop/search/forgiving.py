@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from cartnet.shop.search.calls import FindItemsArgs
+    from cartnet.shop.search.hits import Hits
     from cartnet.shop.search.samples import Sample
     from cartnet.shop.search.schema import Sql
 
@@ -73,7 +74,7 @@ class Rewrite(NamedTuple):
         return " ".join(spelled)
 
 
-def search(sql: Sql, args: FindItemsArgs) -> tuple[finder.Hits, Rewrite | None]:
+def search(sql: Sql, args: FindItemsArgs) -> tuple[Hits, Rewrite | None]:
     """Search for the typed words or, if the search is forgiving, for better ones."""
     found = None
     if args.forgiving:
@@ -85,7 +86,7 @@ def search(sql: Sql, args: FindItemsArgs) -> tuple[finder.Hits, Rewrite | None]:
     return finder.find(sql, args), found
 
 
-def search_plainly(sql: Sql, args: FindItemsArgs) -> finder.Hits:
+def search_plainly(sql: Sql, args: FindItemsArgs) -> Hits:
     """Search with the least work: for the exact words, and with the coarse ranking."""
     return finder.find(sql, replace(args, forgiving=False), coarse=True)
 

@@ -44,6 +44,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.search.hits import Hits
     from cartnet.shop.search.schema import Index, Sql
 
 SEARCHES_RUNNING_MAX: Final = 4
@@ -135,7 +136,7 @@ class SearchHandlers(Listener):
 
     async def _search(
         self, context: RequestContext, args: calls.FindItemsArgs
-    ) -> tuple[finder.Hits, bool, str | None]:
+    ) -> tuple[Hits, bool, str | None]:
         """Return the hits, whether the index was up to date, and the corrected query.
 
         The corrected query is None unless a ``forgiving`` search changed the text.

@@ -175,7 +175,10 @@ class State(msgspec.Struct):
 
     @property
     def has_older_rows(self) -> bool:
-        """True if an older release has written rows since the latest pass began."""
+        """Whether the index may have rows in an older release's format.
+
+        Such rows lack newer fields until a pass has rewritten them.
+        """
         is_current = self.text_version == TEXT_VERSION
         return not (is_current and self.has_reductions and self.has_options)
 

@@ -8,7 +8,7 @@ from unittest.mock import Mock
 import pytest
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.search import finder, options
+from cartnet.shop.search import finder, group_details, options
 from cartnet.shop.search.results import OptionValues
 from cartnet.shop.search.schema import too_much_work
 from tests.shop.market import Market
@@ -89,7 +89,7 @@ def test_a_variant_borrows_the_picture_of_its_own_colour(market):
 
 
 def test_a_product_lists_its_options_up_to_a_limit(market, monkeypatch):
-    monkeypatch.setattr(finder, "_LISTED_OPTIONS_VARIANTS", 3)
+    monkeypatch.setattr(group_details, "_LISTED_OPTIONS_VARIANTS", 3)
     for item in ("Shirt-Red-M", "Shirt-Red-S", "Shirt-Blue-S"):
         put(market, item)
     for size in "1234":

@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LINE_BYTES_MAX
-from cartnet.shop.search import finder, handlers, indexer, sqlite_index
+from cartnet.shop.search import group_details, handlers, indexer, sqlite_index
 from tests.shop.market import Market
 from tests.shop.search.memory_disk import INDEX_PATH, MemoryFile
 
@@ -196,7 +196,7 @@ class SearchTests(SynchronousTestCase):
         self.assertEqual(self.ids(after=page["next"]), ["C"])
 
     def test_a_large_group_lists_no_ids(self) -> None:
-        self.patch(finder, "VARIANT_IDS_MAX", 2)
+        self.patch(group_details, "VARIANT_IDS_MAX", 2)
         for n in range(3):
             self.put(f"v{n}", "Shirt", group="Shirt")
         (shirt,) = self.market.ask("find_items", text="shirt")["items"]

@@ -1,0 +1,149 @@
+"""Describes the variants of the products on a page of search results."""
+
+from __future__ import annotations
+
+from itertools import groupby
+from operator import itemgetter
+from typing import TYPE_CHECKING, Any, Final
+
+from cartnet.shop.search import options
+from cartnet.shop.search.schema import VISIBLE
+from cartnet.shop.search.updates import group_key
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from cartnet.shop.search.calls import FindItemsArgs
+    from cartnet.shop.search.hits import Hit
+
+VARIANT_IDS_MAX: Final = 100
+"""The most variants of a product whose ids a search result lists."""
+
+_LISTED_OPTIONS_VARIANTS: Final = 250
+"""The most variants of a product for which a search lists ``variant_options``."""
+
+
+class GroupDetails:
+    """Adds the number, prices, stock and pictures of their variants to a search's hits.
+
+    :param rows: Runs a query with the search's parameters, and any further ones.
+    :param items: Returns ``FROM`` and ``WHERE`` clauses for the matching items ``i``
+        that meet a condition.
+    :param best_match: Returns a subquery for a column of the matching variant that the
+        product ``p`` shows.
+    :param exact: The item whose id is the search text, and its product.
+    """
+
+    def __init__(
+        self,
+        args: FindItemsArgs,
+        rows: Callable[..., list[Any]],
+        items: Callable[[str], str],
+        best_match: Callable[[str], str],
+        exact: tuple[str, int] | None,
+    ) -> None:
+        self._args = args
+        self._rows = rows
+        self._items = items
+        self._best_match = best_match
+        self._exact = exact
+
+    def add_to(self, hits: list[Hit]) -> None:
+        """For each product that has several variants, add the variants' details."""
+        groups = {h.product: h for h in hits if h.cursor.key.startswith(group_key(""))}
+        if not groups:
+            return
+        if self._exact and self._exact[1] in groups:
+            groups[self._exact[1]].item = self._exact[0]
+        included = "TRUE" if self._args.all else VISIBLE
+        same = (
+            "FROM search_items WHERE product = s.product"
+            " AND availability = s.availability"
+        )
+        rows = self._rows(
+            "SELECT product, sum(items), sum(stock), max(price), min(pictured) FROM"
+            f" (SELECT product, sum(items) AS items, sum(stock) AS stock,"
+            f" (SELECT max(price) {same}) AS price,"
+            f" (SELECT min(id) {same} AND pictured = 1) AS pictured"
+            f" FROM search_sums s WHERE product IN :products AND {included}"
+            " GROUP BY product, availability) AS sums GROUP BY product",
+            products=list(groups),
+        )
+        small = []
+        for product, variants, stock, price, pictured in rows:
+            if variants > 1:
+                hit = groups[product]
+                hit.pictured = pictured
+                hit.group = {
+                    "variants": variants,
+                    "price_max": price,
+                    "group_stock": stock,
+                }
+                if variants <= VARIANT_IDS_MAX:
+                    small.append(product)
+        if self._args.with_variant_options:
+            self._list_options(groups, included)
+        if self._args.options:
+            self._describe_matches({n: hit for n, hit in groups.items() if hit.group})
+            return
+        rows = self._rows(
+            "SELECT product, id FROM search_items"
+            f" WHERE product IN :products AND {included}",
+            products=small,
+        )
+        _add_variant_ids(groups, rows)
+
+    def _list_options(self, groups: dict[int, Hit], included: str) -> None:
+        sizes = {n: hit.group.get("variants", 0) for n, hit in groups.items()}
+        rows = self._rows(
+            "SELECT product, option_labels FROM search_items WHERE product IN :products"
+            f" AND {included} AND options <> '' ORDER BY product, option_key, id",
+            products=[n for n in sizes if 0 < sizes[n] <= _LISTED_OPTIONS_VARIANTS],
+        )
+        for product, variants in groupby(rows, itemgetter(0)):
+            values = options.list_values(map(itemgetter(1), variants))
+            groups[product].group["variant_options"] = values
+
+    def _describe_matches(self, groups: dict[int, Hit]) -> None:
+        """Narrow the details of products with several variants to those that match."""
+        items = self._items("i.product IN :products")
+        rows = self._rows(
+            f"SELECT p.number, {self._best_match('i.id')}, p.matches, p.price, p.stock"
+            " FROM (SELECT i.product AS number, count(*) AS matches,"
+            " max(i.price) AS price, CAST(sum(i.stock) AS BIGINT) AS stock"
+            f" {items} GROUP BY i.product) AS p",
+            products=list(groups),
+        )
+        small = []
+        for product, item, matches, price, stock in rows:
+            hit = groups[product]
+            hit.group |= {"price_max": price, "group_stock": stock}
+            if self._exact != (hit.item, product):
+                hit.item = item
+            if matches <= VARIANT_IDS_MAX:
+                small.append(product)
+        rows = self._rows(f"SELECT i.product, i.id {items}", products=small)
+        _add_variant_ids(groups, rows)
+        self._choose_pictures(groups)
+
+    def _choose_pictures(self, groups: dict[int, Hit]) -> None:
+        """For each shown variant without a picture, find a similar one that has one."""
+        unpictured = self._rows(
+            "SELECT product, options FROM search_items"
+            " WHERE id IN :ids AND pictured = 0",
+            ids=[hit.item for hit in groups.values() if hit.pictured],
+        )
+        siblings: dict[int, dict[str, str]] = {product: {} for product, _ in unpictured}
+        for product, item, lines in self._rows(
+            "SELECT product, id, options FROM search_items WHERE product IN :products"
+            f" AND pictured = 1 AND {'TRUE' if self._args.all else VISIBLE}",
+            products=list(siblings),
+        ):
+            siblings[product][item] = lines
+        for product, lines in unpictured:
+            groups[product].pictured = options.choose_similar(lines, siblings[product])
+
+
+def _add_variant_ids(groups: dict[int, Hit], rows: list[tuple[int, str]]) -> None:
+    for product, variants in groupby(sorted(rows), itemgetter(0)):
+        groups[product].group["variant_ids"] = tuple(map(itemgetter(1), variants))
