@@ -178,4 +178,6 @@ def _list_problems(
         if kind == "certificate" and subject in expired:
             title, is_mild = "a certificate has expired", False
         text = sentence(f"{title} ({subject})" if subject else title)
+        if kind == "checkouts":
+            text += " The log gives the cause."
         yield (warning if is_mild else failed)("problems", f"{text} {advice}")

@@ -155,3 +155,16 @@ cartnet_certificate_expiry_timestamp_seconds{{kind="replica",name="s1r1"}} {2**4
         failed("problems", "A certificate has expired (replica s1r0). Act."),
         warning("problems", "A certificate expires (replica s1r1). Act."),
     ]
+
+
+def test_failing_checkouts_lead_to_the_log():
+    """The operator's page may be out of reach for the same reason."""
+    metrics = b"""
+# TYPE cartnet_problem gauge
+cartnet_problem{kind="checkouts",subject=""} 1
+"""
+    server = SimpleNamespace(get=lambda _: SimpleNamespace(status=200, body=metrics))
+
+    assert list(_list_problems(SimpleNamespace(engine=None), server, "Act.")) == [
+        failed("problems", "Checkouts are failing. The log gives the cause. Act.")
+    ]
