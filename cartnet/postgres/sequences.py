@@ -91,7 +91,8 @@ def behind_condition(topology: Topology, group: str, *, with_orders: bool) -> st
     """Return an SQL condition that is true if a command would use a stored value.
 
     :param with_orders: whether the command changes an order. Other commands do not
-        read the orders, so a lock on that table does not hold them up.
+        read the orders, so a lock on that table does not hold them up. Those that
+        do read every shard's orders, because all shards share the order numbers.
     """
     counters = [_log_indexes(group, with_orders=with_orders)]
     if with_orders:

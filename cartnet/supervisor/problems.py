@@ -150,13 +150,16 @@ For the manual:
     PostgreSQL.
 :kind checkouts: For at least a minute, a shard's checkouts have failed with
     ``unavailable``, ``overloaded``, ``timeout`` or ``internal``, and none has
-    succeeded.
+    succeeded. In a quiet shop, three failovers within hours can be enough. It misses
+    failures before the checkout, and those of one item while others sell. If the
+    process that mailed the alert restarts, nobody mails the end of the problem.
 :kind address: Before each ping to the outside monitor, cartnet requests ``[shop] url``.
     That request has worked before, but now fails.
 :kind replica: A replica is dead, paused, unreachable or not ready. Replicas of shards
     that were declared lost or have not opened yet do not count.
 :kind older_release: A process of an older release, which the shop has shut out, keeps
-    trying to connect. The subject is its host.
+    trying to connect. The subject is its host. On PostgreSQL 13 or behind a pooler, an
+    older process with its own balancer is not reported, but its ``/readyz`` fails.
 :kind recovery_warning: The data folder has a file with committed writes that
     ``cartnet recover`` has discarded.
 :kind disk: The disk of a host's data, log or backup folder has less than 10% and less
