@@ -16,6 +16,7 @@ _ROW: Final = re.compile(rb"<table:table-row(?=[\s/>])")
 _COLUMN: Final = re.compile(rb"<table:table-column\s")
 _CELL: Final = re.compile(r"<table:(?:covered-)?table-cell(?=[\s/>])")
 _COMMENT: Final = re.compile(r"<office:annotation[\s>].*?</office:annotation>", re.S)
+_EXPONENT_OR_QUOTE: Final = re.compile(r'(?<=\d)E[-+]\d|"')
 _STRIKE: Final = re.compile(r'text-line-through-style="(?!none)')
 
 
@@ -46,7 +47,7 @@ class OdsLayout:
         formats: NumberFormats = {}
         for rows, columns, xml in self._cells(sheet, ":value="):
             if "value" in (attributes := _tag_attributes(xml)):
-                shown = re.sub(r'E[-+]\d|"', "", text_of(xml.partition(">")[2]))
+                shown = _EXPONENT_OR_QUOTE.sub("", text_of(xml.partition(">")[2]))
                 code = f'"{shown or attributes.get("currency", "")}"'
                 code = "0%" if attributes.get("value-type") == "percentage" else code
                 formats |= {(row, at): code for row in rows for at in columns}

@@ -132,3 +132,31 @@ def with_unit(cell: Cell, find_unit: Callable[[str], str | None]) -> Cell:
     words = re.sub(r"[\d\s#?@.,'\u2019()/+-]+", " ", shown).strip()
     unit = "%" if "%" in words else find_unit(words)
     return f"{cell:f} {unit}" if unit else cell
+
+
+def as_shown_code(cell: Cell) -> Cell:
+    """Return a whole number with its format's letters and zeros, as in ``GV-0042``.
+
+    A format that only adds decimals or separates thousands is ignored.
+    """
+    if not isinstance(cell, FormattedNumber):
+        return cell
+    if not (whole := re.fullmatch(r"(\d+)(\.0*)?", f"{cell:f}")):
+        return cell
+    number_format = re.sub(r"General$", "#", cell.number_format)
+    shown = _fill_in_digits(number_format, whole[1])
+    is_plain_number = re.fullmatch(r"[\d\s.,'\u2019]*", shown) and not shown.isdigit()
+    has_all_digits = whole[1] in re.sub(r"\D", "", shown)
+    return shown if has_all_digits and not is_plain_number else cell
+
+
+def _fill_in_digits(number_format: str, digits: str) -> str:
+    """Put digits into a format's placeholders. The first one takes any surplus."""
+    parts = _FORMAT_PART.findall(number_format)
+    texts = ["".join(part) for part in parts]
+    places = [at for at, part in enumerate(parts) if part[-1] in ("0", "#", "@")]
+    for at in reversed(places):
+        count = len(digits) if at == places[0] else 1
+        padding = "0" if texts[at] == "0" else ""
+        texts[at], digits = digits[-count:] or padding, digits[:-count]
+    return "".join(texts).strip()

@@ -6,7 +6,8 @@ You can upload Shopify's discount export, the coupons in WordPress's export, or 
 of your own. A list is a CSV file or a workbook with some of these columns. The titles
 that databases use for them work too, such as ``min_order_amount`` or ``expiresAt``.
 
-:column Code: The code that customers enter. This column is required.
+:column Code: The code that customers enter. This column is required. A number
+    keeps the letters and zeros of its format, as in ``GV-0042``.
 :column Discount: ``10%`` or ``10 EUR``, as text or as a number with that format.
 :column Percent, Amount: The discount as a bare number. A number up to 1 always needs
     its unit, because 0.1 may mean 10%.
@@ -39,7 +40,7 @@ that databases use for them work too, such as ``min_order_amount`` or ``expiresA
 
 Sheet names, headings, comments and the columns ``Name``, ``Title``, ``Note``,
 ``Description``, ``Remark`` and ``Comment`` have no effect, so the preview quotes them
-for you to check.
+for you to check. Colours of cells are not read.
 
 A list may also have these columns of a database's table:
 
@@ -184,7 +185,7 @@ def find_platform(titles: list[str]) -> str:
 
 
 def by_column(titled: Iterable[tuple[str, str]], platform: str) -> Cells:
-    """Sort a code's texts by column. ``unknown`` gets a line for each other title."""
+    """Turn the titles and texts of one code into its :data:`Cells`."""
     cells = defaultdict(str, platform=platform)
     names: list[str] = []
     for title, text in titled:
@@ -226,9 +227,9 @@ def _relate_columns(cells: Cells, names: list[str]) -> None:
 
 
 def _read_list_cell(cells: Cells, title: str, text: str) -> str:
-    """Note in ``cells`` what a database's column implies. Return the text to sort.
+    """Record in ``cells`` what a database's column implies, and return its text.
 
-    The text is empty if nothing of it is left to check.
+    The text is empty if this has dealt with the column, so that it is not unknown.
     """
     name = _to_name(title)
     flag = _POSTGRESQL_FLAGS.get(text, text)

@@ -47,6 +47,13 @@ def list_notices(
                 f"{kind} have no effect, so check that they do not restrict a code:"
                 f" {_join(quotes, _TEXTS_SHOWN)}."
             )
+    doubtful = [cells for cells in rows if cells["possible titles row"]]
+    if below := join_created(cells["code"] for cells in doubtful):
+        yield (
+            f"Row {doubtful[0]['possible titles row']} has words instead of a discount."
+            " If such a row begins another table, give it titles such as Code and"
+            f" Amount, or the earlier titles will apply to the codes below it: {below}."
+        )
     unknown = (title for cells in rows for title in cells["unknown"].splitlines())
     if titles := _join(unknown, _TEXTS_SHOWN):
         yield f"Codes with a value in these unknown columns are skipped: {titles}."
@@ -59,6 +66,11 @@ def list_notices(
         yield (
             "Codes that work once per customer start afresh: customers who used one in"
             " the old shop can use it once more."
+        )
+    if join_created(cells["code"] for cells in rows if cells["workbook"]):
+        yield (
+            "Colours of cells are not read. If a colour marks codes that must no longer"
+            " work, delete their rows."
         )
     if unlimited := join_created(each.code for each in discounts if each.uses is None):
         yield f"Codes without a usage limit work any number of times: {unlimited}."

@@ -72,6 +72,7 @@ def plan_upload(
         return UnreadableFile(
             "it has no coupons, and no rows under the titles Code and Discount"
             + (f"; it begins with {start}" if start else "")
+            + "; put those two titles above your codes and their discounts"
         )
     discount_rows.limit_vouchers(rows)
     report = DiscountReport([], {}, [])
@@ -103,8 +104,15 @@ def _to_discount(code: str, cells: Cells, shop: Settings, now: float) -> Discoun
     discount = parse_terms(code, cells, shop, now)
     if not is_valid(code, DiscountCode) or SCIENTIFIC_ID.fullmatch(code):
         raise Skipped("A code can have 40 characters, and no spaces. Rename it.")
+    reduces_items = discount.percent or discount.amount
+    if not (reduces_items or discount.free_shipping):
+        raise Skipped("The code has no discount. Put one in a column titled Discount.")
+    if reduces_items and discount.free_shipping:
+        raise Skipped("A code cannot give both a discount and free shipping.")
+    if discount.ends_at is not None and discount.ends_at <= (discount.starts_at or 0):
+        raise Skipped("The code ends before it starts.")
     if not is_valid(to_arguments(discount), PutDiscountArgs):
-        raise Skipped("A code must give exactly one discount, and end after its start.")
+        raise Skipped("An amount, a limit or a date is too large.")
     return discount
 
 

@@ -183,6 +183,8 @@ def resolve_value(cells: Cells) -> None:
     # A table with a column for each kind of discount may have 0 in the other one.
     given = [c for c in given if not re.fullmatch("0[.,0]*", cells[c])] or given
     text = cells.pop(given[0]).removeprefix("-")
+    if with_off := re.fullmatch(r"(?i)(.*[^\d\s.,].*) off", text):  # 10% off
+        text = with_off[1]
     kind = f"{cells['value type']} {cells['type']}".lower()
     if re.fullmatch(r" *(percent(age)?(.off)?|pct)( | amount off)?", kind):
         column = "percent"

@@ -26,7 +26,12 @@ from cartnet.importer.fields.cells.currencies import currency_in
 from cartnet.importer.fields.cells.dates import names_month
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.rows.sheets import Cell, Sheet
-from cartnet.importer.rows.shown_cells import explain_error, shown_rows, with_unit
+from cartnet.importer.rows.shown_cells import (
+    as_shown_code,
+    explain_error,
+    shown_rows,
+    with_unit,
+)
 from cartnet.importer.rows.text import clean_cell, quoted, shorten
 from cartnet.importer.uploads.discount_columns import (
     NOTE_TITLE,
@@ -75,7 +80,8 @@ class TableReader:
         self._units: dict[int, str] = {}
         self._titles: list[str] = []
         self._columns: list[str] = []
-        self._platform = self._table = self._unknown_titles_row = ""
+        self._platform = self._table = ""
+        self._unknown_titles_row = self._possible_titles_row = ""
 
     def read(self) -> Iterator[Cells]:
         """Yield each code's cells."""
@@ -103,6 +109,8 @@ class TableReader:
             self._add_notes(row, found["code"])
             if may_be_titles and self._looks_like_titles(own, follows_gap):
                 self._distrust_columns(number, own)
+            elif may_be_titles and self._has_words_for_discount(own):
+                self._possible_titles_row = str(number)
             is_text = len(texts) == 1 or " " in found["code"] or found["label"]
             if is_text or not (self._platform or self._has_discount(row)):
                 self._add_remark(HEADINGS, ", ".join(texts))
@@ -123,7 +131,9 @@ class TableReader:
     def _to_text(self, at: int, cell: Cell) -> str:
         """Return a cell's text. A discount or a minimum gets its unit."""
         column = self._columns[at] if at < len(self._columns) else ""
-        if column == "percent":
+        if column == "code":
+            cell = as_shown_code(cell)
+        elif column == "percent":
             cell = with_unit(cell, currency_in)
         elif column in (*_VALUES, "minimum"):  # 3 items must not become money.
             cell = with_unit(cell, lambda words: currency_in(words) or words)
@@ -151,7 +161,7 @@ class TableReader:
             return False
         self._titles, self._columns, self._units = titles, columns, {}
         self._platform, self._table = platform, f"{self._sheet.name}:{number}"
-        self._unknown_titles_row = ""
+        self._unknown_titles_row = self._possible_titles_row = ""
         return True
 
     def _looks_like_titles(self, row: list[str], follows_gap: bool) -> bool:
@@ -165,11 +175,20 @@ class TableReader:
         if self._looks_like_data(row, code):
             return any(_is_title(text) for text in discounts)
         other_cells = set(row) - set(self._select(row, *_WORDS))
+        if any(map(PLACEHOLDER.fullmatch, discounts)):
+            other_cells.discard(code)  # In VOUCHER,tbd, it is a code and no title.
         return (
             follows_gap
             or any(_is_title(text) for text in other_cells)
             or any(_are_capitalised_alike(code, text) for text in discounts)
         )
+
+    def _has_words_for_discount(self, row: list[str]) -> bool:
+        """Return whether a row such as ``Ticket,size`` could be titles after all."""
+        discounts = filter(None, self._select(row, *_VALUES))
+        has_words = not all(map(PLACEHOLDER.fullmatch, discounts))
+        code = "".join(self._select(row, "code"))
+        return has_words and not self._looks_like_data(row, code)
 
     def _looks_like_data(self, row: list[str], code: str) -> bool:
         """Return whether a row's code has a digit, or one of its terms has a value."""
@@ -222,6 +241,8 @@ class TableReader:
         cells["label"] = code if is_total or _LABEL.fullmatch(code) else ""
         cells["table"] = self._table
         cells["unknown titles row"] = self._unknown_titles_row
+        cells["possible titles row"] = self._possible_titles_row
+        cells["workbook"] = "yes" if self._sheet.name else ""
         main = (at for at, c in enumerate(self._columns) if c in ("code", *_VALUES))
         is_hidden = self._sheet.is_hidden or number in self._hidden
         if is_hidden or number in self._struck_rows(tuple(main)):

@@ -7,6 +7,7 @@ from collections import defaultdict
 from contextlib import suppress
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
+from typing import Final
 from zoneinfo import ZoneInfo
 
 from msgspec import UNSET
@@ -33,11 +34,17 @@ These keys are not columns:
 - ``table``: a name that tells the tables of a file apart.
 - ``unknown``: a line for each unknown column that has a value.
 - ``unknown titles row``: the number of a row above that may begin another table.
+- ``possible titles row``: the number of a row above that is more likely a code without
+  a discount than the titles of another table.
+- ``workbook``: set if the code is in a workbook, whose cells may have colours.
 - ``label``: the code, if it seems to be the label of a total or a remark instead.
 - ``used as``: ``count`` under a title such as Times used, or ``mark`` under one such as
   Redeemed, where a number may be money. It is empty under Used, which can be either.
 - ``voucher``: set if the code got a limit of one use because it is ticked off.
 """
+
+_NO_LIMIT: Final = re.compile(r"(?i)unlimited|no limit|unbegrenzt")
+_NO_END: Final = re.compile(r"(?i)never|no (expiry|expiration|end)( date)?|unbefristet")
 
 
 class Skipped(Exception):
@@ -58,7 +65,7 @@ def parse_terms(code: str, cells: Cells, shop: Settings, now: float) -> Discount
             raise Skipped("The code is for a single use, but has another usage limit.")
         cells["usage limit"] = "1"
     uses = None
-    if cells["usage limit"]:
+    if cells["usage limit"] and not _NO_LIMIT.fullmatch(cells["usage limit"]):
         if not (limit := _parse_count(cells["usage limit"])):
             raise Skipped("The usage limit is 0. For no limit, leave its cell empty.")
         used = cells["used"] or "0"
@@ -117,7 +124,8 @@ def _parse_flag(cells: Cells, column: str) -> bool:
 
 
 def _parse_time(cells: Cells, column: str, shop: Settings) -> int | None:
-    if not (text := cells[column]):
+    text = cells[column]
+    if not text or (column != "start" and _NO_END.fullmatch(text)):
         return None
     if re.fullmatch("@[0-9]{1,11}", text):  # Unix seconds
         return int(text[1:])

@@ -10,10 +10,12 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.importer.fields.notices import abbreviate
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import Sheet, read_sheets
 from cartnet.importer.rows.shown_cells import shown_rows
 from cartnet.importer.rows.text import quoted
+from cartnet.importer.uploads.discount_notices import quote
 from cartnet.importer.uploads.tax_notices import list_notices
 from cartnet.importer.uploads.tax_rows import (
     RateRow,
@@ -79,11 +81,13 @@ class _RateTable:
     """Collects a file's rates, and finds the rows that contradict each other.
 
     :ivar errors: The reasons why rows are bad, by sheet name and row number.
+    :ivar headings: The texts above the titles, in the sheets that have rates.
     """
 
     def __init__(self) -> None:
         self.errors: dict[tuple[str, int], str] = {}
         self.postcodes: _Postcodes = defaultdict(list)
+        self.headings: list[str] = []
         self._count = 0
         self.rows: list[tuple[str, RateRow]] = []
         # By country, tax class and postcode, and then by region.
@@ -92,9 +96,12 @@ class _RateTable:
     def add_sheet(self, sheet: Sheet) -> list[int]:
         """Add a sheet's rates, and return the numbers of their rows."""
         numbers = []
-        for row in read_rates(shown_rows(sheet)):
+        headings: list[str] = []
+        for row in read_rates(shown_rows(sheet), headings):
             self._add(sheet.name or "", row)
             numbers.append(row.row)
+        if numbers:
+            self.headings += headings
         return numbers
 
     def _add(self, sheet: str, row: RateRow | TaxRowError) -> None:
@@ -193,6 +200,11 @@ def plan_upload(data: bytes, settings: Settings) -> TaxPlan | UnreadableFile:
         return UnreadableFile(f"it has more than {TAX_PLACE_CLASSES_MAX} tax classes")
     if len(sheets) > 1:
         notices.append(f"The rates of all these sheets apply: {', '.join(sheets)}.")
+    if table.headings and not table.errors:
+        notices.append(
+            "Headings have no effect, so check that they do not restrict the rates:"
+            f" {abbreviate(map(quote, table.headings), len(table.headings))}."
+        )
     table.check_priorities()
     table.check_local_parts()
     errors = [

@@ -142,8 +142,13 @@ def column_of(title: str) -> str:
     return _COLUMNS.get(re.sub(r"[\W_]", "", title.lower()), "")
 
 
-def read_rates(rows: Iterable[ShownRow]) -> Iterator[RateRow | TaxRowError]:
-    """Parse a sheet. It may have several rows of titles, as concatenated files do."""
+def read_rates(
+    rows: Iterable[ShownRow], headings: list[str]
+) -> Iterator[RateRow | TaxRowError]:
+    """Parse a sheet. It may have several rows of titles, as concatenated files do.
+
+    :param headings: gets the text of each row above the first titles.
+    """
     columns: list[str] = []
     bad_titles: TaxRowError | None = None
     cleaned = ((row, list(map(clean_cell, row.cells))) for row in rows if any(row.own))
@@ -156,7 +161,10 @@ def read_rates(rows: Iterable[ShownRow]) -> Iterator[RateRow | TaxRowError]:
             columns = titled
             if any(columns.count(each) > 1 for each in set(columns) - {""}):
                 yield TaxRowError(number, "Two titles mean the same. Remove one.")
-        elif columns and filled:
+            continue
+        if filled and not columns:
+            headings.append(", ".join(filled))
+        if filled and columns:
             if row.is_continuation(at for at, c in enumerate(columns) if c in _MAIN):
                 continue
             for at, column in enumerate(columns[: len(cells)]):

@@ -21,6 +21,7 @@ _FORMATS = {
     "€ or more": '"ab "0" €"',
     "order": '"Order "0',
     "date": "d/m/yy",
+    "voucher": '"GV-"0000',
 }
 
 
@@ -40,6 +41,8 @@ class Cell:
 
     @property
     def shown(self):
+        if self.unit == "voucher":
+            return f"GV-{self.value:04}"
         return f"{self.value} {self.unit}".strip()
 
     @property

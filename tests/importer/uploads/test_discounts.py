@@ -141,6 +141,9 @@ CREATED = [
     (plain(usage_limit="", used="") + "b;5%;;n/a", {}),
     (plain(usage_limit="", redeemed="0") + "b;5%;;50", {"uses": 1}),
     (plain() + "Total;10%\nTOTAL;10 EUR", {}),
+    (plain(discount="10% off", usage_limit="Unlimited", end="no expiry"), {}),
+    (plain(discount="€10 OFF", usage_limit="no limit", last_day="Never"), AMOUNT),
+    ("Code;Amount;Note\nVOUCHER;tbd;x\na;10;", AMOUNT),
     (plain(last_day="02.06.2030"), {"ends_at": utc("2030-06-02 22:00")}),
 ]
 SKIPPED = [
@@ -168,7 +171,11 @@ SKIPPED = [
     (plain(discount="10"), "unit"),
     (plain(amount="5"), "one discount"),
     (plain(discount="101%"), "up to 100"),
-    (plain(discount="0%"), "one discount"),
+    (plain(discount="0%"), "has no discount"),
+    (plain(free_shipping="yes"), "both a discount and free shipping"),
+    (plain(start="2031-01-02", end="2031-01-01"), "ends before"),
+    (table(code="a", percent="10 off"), "up to 100"),
+    (plain(start="never"), "unclear"),
     (plain(discount="10 USD"), "currency"),
     (plain(discount="1.000 EUR"), "currency"),
     (table(code="a", percent="0.1"), "unit"),
@@ -263,6 +270,18 @@ def test_text_between_codes_is_quoted(text):
     report = plan(f"Code,Amount\na,5\n{text}\nb,5 EUR")
     assert [each.code for each in report.discounts] == ["A", "B"]
     assert text.strip(",").replace(",", ", ") in report.notices[0]
+
+
+def test_codes_below_possible_titles_are_named():
+    file = "Code,Percent\na,5\nTicket,size\nb,75\nCode,Amount\nc,5"
+    notice = plan(file).notices[1]
+    assert notice.startswith("Row 3 has words instead of a discount")
+    assert notice.endswith("below it: B.")
+    assert "has words" not in str(plan(file.replace("size", "tbd")).notices)
+
+
+def test_list_without_titles_is_told_to_add_them():
+    assert "put those two titles above" in str(plan("SAVE10,10%\nSAVE20,20%"))
 
 
 def test_all_unknown_columns_are_named():

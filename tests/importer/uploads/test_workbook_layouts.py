@@ -1,4 +1,4 @@
-"""Merged cells, errors and further tables in tax rates, redirects and parcels."""
+"""Merged cells, errors and further tables in the workbooks of all uploads."""
 
 from __future__ import annotations
 
@@ -6,12 +6,12 @@ from decimal import Decimal
 
 import pytest
 
-from cartnet.importer.uploads import tax_plan
+from cartnet.importer.uploads import discount_plan, tax_plan
 from cartnet.importer.uploads.redirect_table import read_redirects
 from cartnet.importer.uploads.shipment_rows import read_parcels
 from cartnet.shop.settings.model import Settings
 from tests.importer.files import items
-from tests.importer.uploads.layouts import Cell, Page, as_ods, as_xlsx
+from tests.importer.uploads.layouts import Cell, Page, as_csv, as_ods, as_xlsx
 
 pytestmark = pytest.mark.parametrize("save", [as_xlsx, as_ods])
 
@@ -41,6 +41,28 @@ def test_unseen_tax_rates_get_notices(save):
     notices = tax_plan.plan_upload(save(new, old), Settings()).report.notices
     assert "hidden or struck-out rates, first in row 2" in notices[0]
     assert '"Now", "Until 2020"' in notices[1]
+
+
+def test_headings_above_tax_rates_are_quoted(save):
+    rows = [["Valid from 2040"], ["Draft", "Anna"], TAX_TITLES, ["US", "OH", "", 7]]
+    notices = tax_plan.plan_upload(save(Page(rows)), Settings()).report.notices
+    assert '"Valid from 2040", "Draft, Anna"' in notices[0]
+
+
+def plan_codes(data):
+    return discount_plan.plan_upload(data, Settings(), set(), 0, True, None)
+
+
+def test_numeric_code_is_stored_as_it_is_shown(save):
+    rows = [["Code", "Percent"], [Cell(42, "voucher"), 10], [43, 10]]
+    report = plan_codes(save(Page(rows)))
+    assert [each.code for each in report.discounts] == ["GV-0042", "43"]
+
+
+def test_only_a_workbook_of_codes_gets_a_notice_about_colours(save):
+    page = Page([["Code", "Percent"], ["A", 10]])
+    assert "Colours" in str(plan_codes(save(page)).notices)
+    assert "Colours" not in str(plan_codes(as_csv(page)).notices)
 
 
 def test_redirects(save):
