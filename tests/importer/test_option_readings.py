@@ -10,6 +10,7 @@ import msgspec
 import pytest
 
 from cartnet.importer.plan import comparison
+from cartnet.importer.plan.report import format_report
 from cartnet.importer.products.choices import IMPORT_ROW_VARIANTS_MAX, split_item
 from cartnet.importer.products.linked_options import make_readable
 from cartnet.importer.writer import CsvExport
@@ -17,7 +18,7 @@ from cartnet.shop.api.field_types import ItemId, is_valid
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
 from tests import cases
-from tests.importer.files import csv_text, read
+from tests.importer.files import compare, csv_text, read
 from tests.importer.importing_shop import ImportingShop, texts
 
 
@@ -61,6 +62,11 @@ LINKED = SHOPIFY + (
     "bag,Bag,Style,Sky Blue,,BAG,shopify,4,5.00,red; sky-blue\n"
     "pin,Pin,Finish,matt-black,,PIN,shopify,4,2.00,\n"
 )
+COPIES = SHOPIFY + (
+    "top,Top,Color,black-1,color-pattern,TOP,shopify,4,9.00,black-1; red\n"
+    "dye,Dye,Color,red-1,color-pattern,DYE-1,shopify,4,9.00,red-1; red-2\n"
+    "dye,,,red-2,,DYE-2,shopify,4,9.00,\n"
+)
 SHEET = "SKU,Name,Size,Price,Stock\nB1,Boot,38,39.00,3\nB2,Boot,39,39.00,2\n"
 ETSY = (
     "TITLE,PRICE,CURRENCY_CODE,QUANTITY,VARIATION 1 NAME,VARIATION 1 VALUES\n"
@@ -72,6 +78,7 @@ FILES = {
     "any size": (ANY_SIZE, ""),
     "fixed": (FIXED, ""),
     "linked": (LINKED, ""),
+    "copies": (COPIES, ""),
     "sheet": (SHEET, "option=Size"),
     "Etsy": (ETSY, "stock="),
 }
@@ -188,6 +195,13 @@ def test_only_linked_handles_are_made_readable(shop):
     }
 
 
+def test_colour_keeps_its_number_only_if_that_tells_variants_apart(shop):
+    shop.import_text(COPIES)
+
+    names = [each.name for each in shop.items.values()]
+    assert names == ["Dye - Red 1", "Dye - Red 2", "Top - Black"]
+
+
 @pytest.mark.parametrize(
     ("handle", "text"),
     [
@@ -302,10 +316,11 @@ def test_unsplit_row_beside_a_split_one_is_not_duplicated(shop):
     assert [each for each in shop.items if "BLUE" in each] == ["BLUE"]
 
 
-def test_file_without_the_linked_columns_brings_no_handles_back(shop):
-    shop.import_text(LINKED)
+@pytest.mark.parametrize("text", [LINKED, COPIES], ids=["linked", "copies"])
+def test_file_without_the_linked_columns_brings_no_handles_back(shop, text):
+    shop.import_text(text)
     before = shop.items
-    rows = [row[:4] + row[5:-1] for row in csv.reader(io.StringIO(LINKED))]
+    rows = [row[:4] + row[5:-1] for row in csv.reader(io.StringIO(text))]
 
     shop.import_text(csv_text(rows))
 
@@ -329,6 +344,37 @@ def test_later_file_reaches_the_variants(shop, sku, was_updated, later):
     assert {(each.price, each.track_stock) for each in variants} == {(2500, False)}
     assert {each.description for each in variants} == {"Soft."}
     assert "stock of 1 item was left out" in texts(report)
+
+
+@pytest.mark.parametrize("stock", ["InStock", "5"])
+@pytest.mark.parametrize("replace", [False, True])
+def test_variant_rows_warn_of_the_product_that_stays_on_sale(shop, stock, replace):
+    shop.import_text(wix(stock=stock))
+    later, _ = FILES["Wix with rows"]
+
+    report = shop.import_text(later, replace=replace)
+
+    warnings = [each.text for each in report.notices if each.warning]
+    assert ("stay on sale" in str(warnings)) == (not replace)
+
+
+def test_namesake_in_the_same_file_gets_no_warning(shop):
+    other = wix(sku="OTHER").partition("\n")[2].replace("p1,", "p2,")
+    text = FILES["Wix with rows"][0] + other
+    shop.import_text(text)
+
+    assert "stay on sale" not in texts(shop.import_text(text))
+
+
+def test_terminal_explains_the_number_for_untracked_stock():
+    untracked, counted = (
+        list(format_report(compare(read(wix(stock=each))).report("items.csv")))
+        for each in ("InStock", "5")
+    )
+
+    assert untracked[1].endswith("22.00  stock 1000000000")
+    assert "stock 1000000000 means that the stock is not tracked" in untracked
+    assert "1000000000" not in str(counted)
 
 
 def test_skipped_row_keeps_its_variants_in_a_replacement(shop):

@@ -233,6 +233,7 @@ class Comparison:
         self._similar_ids.add_old(unlisted)
         for item_id in () if self.replaces else unlisted:
             self._spellings.add(items[item_id].options)
+            self._source.warn_of_duplicate(items[item_id])
         if self._protected_ids is not None:
             for item_id in unlisted:
                 ids = item_id, stem_of_variant(item_id)

@@ -10,7 +10,7 @@ from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.damage import is_damaged
 from cartnet.importer.plan.findings import Findings
 from cartnet.importer.products.edits import merge_edits
-from cartnet.importer.products.linked_options import make_readable
+from cartnet.importer.products.linked_options import make_readable, without_copy_number
 from cartnet.importer.products.values.categories import (
     TOO_MANY_CATEGORIES,
     those_that_fit,
@@ -317,18 +317,24 @@ class ItemReview:
 
 def _keep_options(old: DescribedItem, item: StagedItem) -> StagedItem:
     """Keep the fixed options and readable values, if a file lacks their columns."""
-    known, given = old.options or {}, item.options or {}
-    if not given or given == known or not known.keys() >= given.keys():
+    stored, given = old.options or {}, item.options or {}
+    if not given or given == stored:
         return item
-    if any(known[name] not in (v, make_readable(v)) for name, v in given.items()):
+    if not all(_is_same_value(stored.get(name), given[name]) for name in given):
         return item
-    label = " / ".join(known[name] for name in given)
+    label = " / ".join(stored[name] for name in given)
     if (old.option or "") not in (label, item.option):
-        return item
+        return item  # The owner has changed the label, so the file overwrites it.
     name = item.name
     if name and item.option and name.endswith(item.option):
         name = name.removesuffix(item.option) + (old.option or "")
     return replace(item, name=name, option=None, options=None)
+
+
+def _is_same_value(stored: str | None, given: str) -> bool:
+    """Return whether a stored value is a file's value, or was made readable from it."""
+    handles = given, without_copy_number(given)
+    return stored in (given, *map(make_readable, handles))
 
 
 def _regular_price(item: DescribedItem) -> int:

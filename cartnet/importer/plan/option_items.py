@@ -1,4 +1,7 @@
-"""Gives a file's items the options and variants that the survey allows."""
+"""Adds options to a file's items, and splits rows with choices into variants.
+
+Products that are already in the shop may keep their options. See ``option_survey.py``.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +13,7 @@ from msgspec.structs import replace
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.findings import Findings
 from cartnet.importer.plan.option_survey import State
-from cartnet.importer.products.choices import split_item
+from cartnet.importer.products.choices import split_item, stem_of_variant
 from cartnet.importer.products.item_table import InvalidItem
 from cartnet.importer.products.scratch import create_empty, pack, unpack
 from cartnet.shop.catalogue.commands import StagedItem
@@ -23,6 +26,7 @@ if TYPE_CHECKING:
     from cartnet.importer.plan.option_survey import OptionSurvey
     from cartnet.importer.products.item_table import Entry
     from cartnet.importer.products.parsed_file import ParsedFile
+    from cartnet.shop.catalogue.results import DescribedItem
 
 _UPDATE: Final = ("update_options", "true")
 
@@ -70,6 +74,17 @@ _STOCK_LEFT_OUT: Final = Note(
     " Enter the stock of each variant",
     is_warning=True,
 )
+_LEFT_BESIDE: Final = Note(
+    "The shop already has a product with the name of each of these, but with other ids."
+    " Both will stay on sale, each with its own price and stock. If they are the same"
+    " product, hide or remove the old one",
+    is_warning=True,
+)
+
+_VARIANT_FIELDS: Final = (
+    *("name", "title", "group", "option", "options", "gtin", "variant_position"),
+)
+"""The fields that a row does not pass on to the variants that were made from it."""
 
 
 class OptionItems:
@@ -82,6 +97,7 @@ class OptionItems:
         self._parsed = parsed
         self._survey = survey
         self._execute = scratch.execute
+        self._duplicate_rows: set[int] = set()
         create_empty(scratch, "split_rows", "row INTEGER PRIMARY KEY")
         create_empty(scratch, "row_items", "id TEXT UNIQUE, row, item BLOB")
 
@@ -105,6 +121,23 @@ class OptionItems:
         found = ID_SEPARATOR in item_id and self._execute(query, (item_id,)).fetchone()
         return found[0] if found else 0
 
+    def warn_of_duplicate(self, unlisted: DescribedItem) -> None:
+        """Warn if variant rows make a second product beside an item of the shop.
+
+        Wix writes such rows only once a product's variants differ in price or stock.
+        They have other ids than the product's own row, which was imported before.
+        """
+        table, stem = self._parsed.table, stem_of_variant(unlisted.id)
+        if unlisted.hidden or self._parsed.header.platform.structure != "position":
+            return
+        if stem and table.find_id(stem):
+            return  # The file still has the row from which this variant was made.
+        name = unlisted.title if stem else unlisted.name
+        row = table.first_row_of_group(name) if name else None
+        if row is not None and row not in self._duplicate_rows:
+            self._duplicate_rows.add(row)
+            self.findings.add(_LEFT_BESIDE, row, name or "")
+
     def _whole_rows(self) -> Iterator[tuple[int, StagedItem]]:
         """Yield the items of the rows that are not split."""
         query = "SELECT 1 FROM split_rows WHERE row = ?"
@@ -113,11 +146,12 @@ class OptionItems:
                 yield entry.row, self._with_options(entry)
 
     def _with_options(self, entry: Entry) -> StagedItem:
+        """Return a row's item with its further options, if its product may get them."""
         row, item, _, reading = entry
         if reading is None:
             return item
         state = self._survey.state_of(entry)
-        if self._survey.keeps(state):
+        if self._survey.keeps_options(state):
             note = _INDIVISIBLE if state is State.INDIVISIBLE else _NOT_SPLIT
             self.findings.add(note if reading.choices else _NOT_UPDATED, row)
             return item
@@ -128,6 +162,7 @@ class OptionItems:
         return read
 
     def _split_product(self, product: str) -> None:
+        """Replace each of a product's rows that has choices with its variants."""
         entries = self._parsed.table.entries_of(product)
         has_invalid_row = any(isinstance(each.item, InvalidItem) for each in entries)
         # In WooCommerce, "Red in any size" may stand beside "Red in XL", which wins.
@@ -136,7 +171,7 @@ class OptionItems:
         for entry in sorted(entries, key=_count_open_options):
             row, item, _, reading = entry
             state = self._survey.state_of(entry)
-            if reading is None or not reading.choices or self._survey.keeps(state):
+            if not (reading and reading.choices) or self._survey.keeps_options(state):
                 continue
             existing = self._survey.variants_of(item.item)
             if has_invalid_row:
@@ -163,16 +198,7 @@ class OptionItems:
             self._replace_row(row, map(InvalidItem, ids))
             return
         self.findings.add(_REACHED, row)
-        own = (
-            "name",
-            "title",
-            "group",
-            "option",
-            "options",
-            "gtin",
-            "variant_position",
-        )
-        item = replace(item, **dict.fromkeys(own))
+        item = replace(item, **dict.fromkeys(_VARIANT_FIELDS))
         if self._parsed.header.is_platform_export:
             # The row's description would list the choices again.
             item = replace(item, description=None, description_markdown=None)
@@ -182,6 +208,7 @@ class OptionItems:
         self._replace_row(row, (replace(item, item=each) for each in ids))
 
     def _replace_row(self, row: int, items: Iterable[StagedItem]) -> None:
+        """Store the items that take the place of a row's own item."""
         self._execute("INSERT INTO split_rows VALUES (?)", (row,))
         for item in items:
             # A variant's own row takes precedence.

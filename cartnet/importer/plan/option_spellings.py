@@ -24,22 +24,26 @@ class OptionSpellings:
         self._pairs: dict[tuple[str, str], bool] = {}
 
     def add(self, options: Mapping[str, str] | None, *, is_new: bool = False) -> None:
+        """Add an item's options. ``is_new`` says that the import sets them."""
         if options and len(self._pairs) < _PAIRS_MAX:
             for pair in options.items():
                 self._pairs[pair] = is_new or self._pairs.get(pair, False)
 
     def notices(self) -> Iterator[Notice]:
+        """Yield a notice if the import adds a second spelling of a name or a value."""
         names: dict[str, bool] = {}
         for (name, _), is_new in self._pairs.items():
             names[name] = is_new or names.get(name, False)
-        first = {
+        # The values of Color and of Colour are compared as those of one option.
+        main_names = {
             fold_option(name): fold_option(spellings[0])
             for spellings in find_spellings(names)
             for name in spellings
         }
         values: dict[str, dict[str, bool]] = {}
         for (name, value), is_new in self._pairs.items():
-            known = values.setdefault(first.get(key := fold_option(name), key), {})
+            folded = fold_option(name)
+            known = values.setdefault(main_names.get(folded, folded), {})
             known[value] = is_new or known.get(value, False)
         found = [
             " = ".join(map(quoted, spellings))

@@ -71,8 +71,10 @@ class OptionSurvey:
         execute("CREATE INDEX IF NOT EXISTS by_parent ON variants (product)")
 
     def add_items(self, items: Sequence[DescribedItem]) -> None:
-        """Look at some of the shop's items."""
-        for item in () if self._is_complete else items:
+        """Record the states of the file's products that these stored items are in."""
+        if self._is_complete:
+            return
+        for item in items:
             origin = self._origin(item)
             if not (origin or self._parsed.has_option_readings):
                 continue
@@ -87,6 +89,7 @@ class OptionSurvey:
         return self._table.find_id(stem) if is_variant else None
 
     def _record(self, item: DescribedItem, origin: str | None, match: Match) -> None:
+        """Record a stored item's state for its row and its product, and its options."""
         has_choices = match.reading is not None and bool(match.reading.choices)
         if origin or (has_choices and match.label is None and item.options):
             values = item.id, origin, match.product, pack(item.options)
@@ -123,15 +126,17 @@ class OptionSurvey:
 
     def state_of(self, entry: Entry) -> State:
         """Return the state of a row's own items if it has choices, or its product's."""
+        if not self._is_complete:
+            return State.ABSENT
         query = "SELECT state FROM product_states WHERE product = ?"
         has_choices = entry.reading and entry.reading.choices
         keys = [_row_key(entry.item.item)] if has_choices else []
-        for key in (*keys, entry.product) if self._is_complete else ():
+        for key in (*keys, entry.product):
             if found := self._execute(query, (key,)).fetchone():
                 return State(found[0])
         return State.ABSENT
 
-    def keeps(self, state: State) -> bool:
+    def keeps_options(self, state: State) -> bool:
         """Return whether a product in this state keeps its old options."""
         return state in self._kept_states
 
@@ -152,10 +157,12 @@ class OptionSurvey:
         return {frozenset(unpack(options).items()) for (options,) in found}
 
     def _select(self, query: str, *values: str) -> Iterator[tuple[Any, ...]]:
+        """Run a query, which finds nothing until the survey is complete."""
         return self._execute(query, values) if self._is_complete else iter(())
 
 
 def _row_key(item_id: str) -> str:
+    """Return the key of one row's state. A product's key begins with g or i."""
     return f"r{item_id}"
 
 

@@ -9,6 +9,7 @@ from typing import Final, Literal
 
 import msgspec
 
+from cartnet.base.limits import STOCK_MAX
 from cartnet.importer.fields.notices import Column, Notice, Remark, abbreviate
 from cartnet.importer.fields.preview import Preview
 from cartnet.importer.rows.text import printable, quoted
@@ -36,6 +37,7 @@ class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
     """An item that the import adds or changes.
 
     :ivar price: the price in major units, such as ``49.90``.
+    :ivar stock: the stock after the import, or 1000000000 if it is not tracked.
     :ivar hidden: whether the item is not for sale.
     :ivar stock_before: the item's present stock, if the import changes it.
     :ivar price_before: the item's present price, if the import changes it.
@@ -119,10 +121,14 @@ def format_report(report: Report) -> Iterator[str]:
     }
     if any(counts.values()):
         yield ", ".join(f"{count} {name}" for name, count in counts.items() if count)
-    for item in () if report.imported else report.items:
+    items = () if report.imported else report.items
+    for item in items:
         sign = "+" if item.change == "added" else " "
         line = f"{sign} {item.id}  {item.name}  {item.price}  stock {item.stock}"
         yield f"{line}  hidden" if item.hidden else line
+    if any(item.stock == STOCK_MAX for item in items):
+        # Scripts may read the items' lines, so those keep the number.
+        yield f"stock {STOCK_MAX} means that the stock is not tracked"
     kind = ", ".join(filter(None, (report.format, report.encoding)))
     source = f", from {report.source}" if report.source else ""
     titles: dict[str, list[str]] = {}

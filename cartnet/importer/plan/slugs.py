@@ -80,10 +80,9 @@ class SlugImport:
             # The file may lack the variations, and items that shared a SKU have ids
             # that were derived from their names.
             name = derive_id(item.title or item.group) if item.group else item.id
-            ids = item.id, stem_of_variant(item.id)
-            keys = (
-                f"{kind} {each}" for each in ids if each for kind in ("sku", "post")
-            )
+            keys = [f"sku {item.id}", f"post {item.id}"]
+            if stem := stem_of_variant(item.id):
+                keys += [f"sku {stem}", f"post {stem}"]
             by_id = next(filter(None, map(find, keys)), None)
             slug = self._slugs.get(by_id or find(f"name {name}") or "none")
             if slug and (by_id or item.handle in (None, slug)):

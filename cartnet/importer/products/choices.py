@@ -89,7 +89,10 @@ def read_choices(item: ItemRow, header: Header) -> Choices:
         ]
     else:
         return {}
-    choices = {_label(plain_line(name)): _clean(values) for name, values in pairs}
+    choices = {
+        _shorten_label(plain_line(name)): _clean_values(values)
+        for name, values in pairs
+    }
     is_complete = len(choices) == len(pairs) and all(choices) and all(choices.values())
     return choices if is_complete else {}
 
@@ -110,11 +113,13 @@ def _attribute_cells(row: ProductRow) -> list[tuple[str, str]]:
     return [(name, cell) for name, cell in zip(names, cells, strict=False) if name]
 
 
-def _clean(values: Sequence[str]) -> list[str]:
-    return list(dict.fromkeys(_label(v) for v in map(option_value, values) if v))
+def _clean_values(cells: Sequence[str]) -> list[str]:
+    """Return the distinct values that are not empty, without their colour codes."""
+    values = filter(None, map(option_value, cells))
+    return list(dict.fromkeys(map(_shorten_label, values)))
 
 
-def _label(text: str) -> str:
+def _shorten_label(text: str) -> str:
     return shorten(text, LABEL_CHARACTERS_MAX)
 
 
@@ -161,7 +166,7 @@ def split_item(
             name=shorten(f"{title} - {label}", ITEM_NAME_CHARACTERS_MAX),
             group=group,
             title=item.title if item.group else title,
-            option=_label(label),
+            option=_shorten_label(label),
             options={**options, **fixed},
             gtin=None,
         )

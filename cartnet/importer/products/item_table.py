@@ -58,7 +58,10 @@ _HAS_REPEATED_OPTION: Final = "count(DISTINCT label) < count(*)"
 _HAS_SEVERAL_BRANDS: Final = "count(DISTINCT nullif(brand, '')) > 1"
 
 _PRODUCT: Final = "iif(product != '', 'g' || product, 'i' || id)"
-"""SQL for the key that the rows of one product share."""
+"""SQL for the key that the rows of one product share.
+
+It is ``g`` and the group for a variant, and ``i`` and the id for any other item.
+"""
 
 _ENTRIES: Final = f"SELECT row, id, item, {_PRODUCT}, reading FROM items"  # noqa: S608 (a constant)
 _READING: Final = (
@@ -88,6 +91,7 @@ class Entry(NamedTuple):
 class Match(NamedTuple):
     """The row that belongs to one of the shop's items.
 
+    :ivar product: the key of the row's product, as ``_PRODUCT`` gives it.
     :ivar label: the row's label in lower case, or None if the row is only in the
         item's group.
     """
@@ -356,7 +360,15 @@ class ItemTable:
         product, reading, label = found
         return Match(product, reading and _decode_reading(reading), label)
 
+    def first_row_of_group(self, group: str) -> int | None:
+        """Return the position of a group's first variant, if the file has any."""
+        self.index_products()
+        query = f"SELECT min(row) FROM items WHERE {_PRODUCT} = ?"  # noqa: S608
+        row: int | None = self._execute(query, (f"g{group}",)).fetchone()[0]
+        return row
+
     def has_readings(self, product: str) -> bool:
+        """Return whether any row of a product has an :class:`OptionReading`."""
         return self._execute(_READING, (product,)).fetchone() is not None
 
     def has_valid_item(self) -> bool:

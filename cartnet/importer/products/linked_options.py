@@ -21,6 +21,9 @@ if TYPE_CHECKING:
 
 _HANDLE: Final = re.compile(r"[^\W_]+(-[^\W_]+)*")
 _CSS_COLOUR: Final = re.compile(r"\A[a-z]+:(?=[^\W\d][^:]*\Z)")
+_COPY_NUMBER: Final = re.compile(r"-\d{1,2}\Z")
+"""Matches the number that Shopify adds to a handle that is taken, as in ``grey-2``."""
+
 _LETTER_SIZE: Final = re.compile(r"\d?x{0,5}[sl]|m|uk|us|eu|\d[ty]|\d\d[a-h]{1,3}")
 _HALF_SIZE: Final = re.compile(r"\b([5-9]|\d\d)-5\b")
 """Matches the handle of a size such as 38.5. As a range, it would run backwards."""
@@ -30,7 +33,7 @@ _EXTRA: Final = re.compile(r"(x+)-(small|large)")
 _WORD_BREAK: Final = re.compile(r"(?<!\d)-|-(?!\d)")
 
 
-def linked_names(
+def find_linked_names(
     product: ProductRow, options: Mapping[str, str], header: Header
 ) -> list[str]:
     """Return the names of those of a variant's options that must be made readable.
@@ -44,7 +47,37 @@ def linked_names(
     names = product.numbered("option name", header)
     numbers = product.numbered("option link", header)
     linked = {plain_line(names.get(number, "")) for number in numbers}
-    return [n for n, v in options.items() if n in linked and v != make_readable(v)]
+    return [
+        name
+        for name, value in options.items()
+        if name in linked and value != make_readable(value)
+    ]
+
+
+def find_copy_names(
+    product: ProductRow, options: Mapping[str, str], header: Header
+) -> list[str]:
+    """Return the names of the options whose colour has a needless copy number.
+
+    The number is needed if the product has both ``black`` and ``black-1``.
+    """
+    numbered = [name for name, value in options.items() if _COPY_NUMBER.search(value)]
+    if not numbered:
+        return []
+    cells = product.titled("standard attribute", header)
+    listed = next((cell for title, cell in cells if "color-pattern" in title), "")
+    handles = [each.strip() for each in listed.split(";")]
+    colours = list(map(without_copy_number, handles))
+    return [
+        name
+        for name in numbered
+        if options[name] in handles
+        and colours.count(without_copy_number(options[name])) == 1
+    ]
+
+
+def without_copy_number(handle: str) -> str:
+    return _COPY_NUMBER.sub("", handle)
 
 
 def without_css_colour(text: str) -> str:
@@ -52,6 +85,7 @@ def without_css_colour(text: str) -> str:
 
 
 def is_handle(text: str) -> bool:
+    """Return whether a text has the form of a Shopify handle, such as ``navy-blue``."""
     return text == text.lower() and _HANDLE.fullmatch(text) is not None
 
 

@@ -11,7 +11,8 @@ A product that comes in only one size or colour gets it as an option, so that fi
 find it. The value comes from an attribute, from Shopify's standard metafields, or from
 the one column that you choose as ``option``. Of several colours in Shopify's metafield,
 the first is used. The product's id and name stay the same.
-Shopify's linked options hold handles such as ``navy-blue``, which are made readable.
+Shopify's linked options hold handles such as ``navy-blue``, which are made readable. A
+colour such as ``black-1`` loses its number, unless the product has another black.
 
 A product that is already in the shop without such options or variants stays as it is,
 and so do its new rows. ``--update-options`` changes that. If it splits an item, that
@@ -42,7 +43,12 @@ from cartnet.importer.products.choices import (
 )
 from cartnet.importer.products.completion import CHOICES_LEFT_OUT
 from cartnet.importer.products.fixed_options import read_fixed_options
-from cartnet.importer.products.linked_options import linked_names, make_readable
+from cartnet.importer.products.linked_options import (
+    find_copy_names,
+    find_linked_names,
+    make_readable,
+    without_copy_number,
+)
 from cartnet.importer.products.options import Option
 from cartnet.importer.products.values.descriptions import description_fields
 from cartnet.importer.rows.text import one_line, quoted, shorten
@@ -75,12 +81,14 @@ class OptionReading(msgspec.Struct, omit_defaults=True):
 
     :ivar fixed: the options to add, which change neither the item's name nor its label.
     :ivar linked: the names of the options whose values are Shopify's handles.
+    :ivar copies: the names of the linked options whose values lose their copy number.
     :ivar choices: the choices by which the item is split into variants.
     :ivar descriptions: the variants' description fields, which do not list the choices.
     """
 
     fixed: dict[str, str] = {}
     linked: list[str] = []
+    copies: list[str] = []
     choices: Choices = {}
     descriptions: dict[str, str | None] = {}
 
@@ -89,10 +97,7 @@ class OptionReading(msgspec.Struct, omit_defaults=True):
         options = item.options or {}
         name, label = item.name, item.option or ""
         if self.linked:
-            options = {
-                option: make_readable(value) if option in self.linked else value
-                for option, value in options.items()
-            }
+            options = {each: self._reword(each, options[each]) for each in options}
             readable = shorten(" / ".join(options.values()), LABEL_CHARACTERS_MAX)
             if name and name.endswith(f" - {label}"):
                 name = name.removesuffix(label) + readable
@@ -100,6 +105,12 @@ class OptionReading(msgspec.Struct, omit_defaults=True):
             label = readable
         # The empty label keeps the shop from deriving one, which orders would show.
         return replace(item, name=name, option=label, options=options | self.fixed)
+
+    def _reword(self, name: str, value: str) -> str:
+        if name not in self.linked:
+            return value
+        handle = without_copy_number(value) if name in self.copies else value
+        return make_readable(handle)
 
 
 class OptionReader:
@@ -120,6 +131,7 @@ class OptionReader:
         self._column_name = shorten(title, LABEL_CHARACTERS_MAX) if is_named else ""
 
     def read(self, row: ItemRow, item: StagedItem) -> OptionReading | None:
+        """Return the options that a row gives beyond its item's, if there are any."""
         if self._header.is_platform_export:
             return self._read_export(row, item)
         if not item.option or self._header.is_own_export:
@@ -146,8 +158,9 @@ class OptionReader:
         if fixed and not is_valid(options | fixed, Options):
             fixed = {}
         product = row.parents[0] if row.parents else row.row
-        linked = linked_names(product, options, self._header)
-        return OptionReading(fixed, linked) if fixed or linked else None
+        linked = find_linked_names(product, options, self._header)
+        copies = find_copy_names(product, options, self._header) if linked else []
+        return OptionReading(fixed, linked, copies) if fixed or linked else None
 
     def _can_split(
         self, row: ItemRow, item: StagedItem, count: int, choices: Choices
@@ -198,4 +211,5 @@ class OptionReader:
 
 
 def _drop_warning(row: ProductRow) -> None:
+    """Remove a row's warning that its choices were left out."""
     row.notes = [note for note in row.notes if note not in CHOICES_LEFT_OUT]
