@@ -24,6 +24,9 @@ if TYPE_CHECKING:
 _TAX_ADDED_AT_CHECKOUT: Final = ("CA", "PR", "US")
 """The countries whose shops show prices without tax."""
 
+_PRICED_IN_DOLLARS: Final = ("PA", "ZW")
+"""The countries whose shops use US dollars, although they have their own currency."""
+
 _MAIN_ZONES: Final = {
     "AU": "Australia/Sydney",
     "BR": "America/Sao_Paulo",
@@ -90,6 +93,8 @@ def propose_settings(
 
 def _currency(country: str) -> str | None:
     """Return a currency that has no end date, preferably the country's own."""
+    if country in _PRICED_IN_DOLLARS:
+        return "USD"
     codes = get_territory_currencies(country, date.max)
     own = [code for code in codes if code.startswith(country)]
     return next(iter(own or codes), None)

@@ -30,6 +30,8 @@ def propose(market, **args):
         ("BE", None, ("BE", "EUR", "Europe/Brussels", "fr-BE", True)),
         ("BR", None, ("BR", "BRL", "America/Sao_Paulo", "en", True)),
         ("NA", None, ("NA", "NAD", "Africa/Windhoek", "en-NA", True)),
+        ("PA", None, ("PA", "USD", "America/Panama", "es-PA", True)),
+        ("ZW", None, ("ZW", "USD", "Africa/Harare", "en-ZW", True)),
         (None, "Europe/Zurich", ("CH", "CHF", "Europe/Zurich", "de-CH", True)),
         (None, "UTC", (None, None, "UTC", "en", True)),
     ],
