@@ -122,7 +122,8 @@ async def category_page(
     is_first = is_home and not visit.query.get("after")
     has_hero = is_first and bool(visit.shop.headline or visit.shop.home_picture)
     has_tiles = is_first and visit.shop.home_categories
-    links, listed = await _category_links(visit, levels, filters, is_home, has_tiles)
+    kept = _with_options(filters, selection)
+    links, listed = await _category_links(visit, levels, kept, is_home, has_tiles)
     tiles = _in_menu_order(visit, listed) if has_tiles and len(listed) > 1 else ()
     offers = await _home_offers(visit) if is_first and visit.shop.home_offers else []
     text = visit.shop.home_text if is_first else None
@@ -182,7 +183,7 @@ async def search_page(visit: Visit) -> Page:
     text = words.strip()[:SEARCH_CHARACTERS_MAX]
     selection = OptionSelection(visit.shop, visit.query)
     found, filters = await _find(visit, selection, text=text or None)
-    links, _listed = await _category_links(visit, (), filters)
+    links, _listed = await _category_links(visit, (), _with_options(filters, selection))
     return Page(
         "listing.html",
         _("Search for “%(text)s”") % {"text": text} if text else _("Search results"),
@@ -277,6 +278,14 @@ def _filters(query: Mapping[str, str]) -> dict[str, str]:
     if query.get("in_stock") in ("1", "true"):
         filters["in_stock"] = "1"
     return filters
+
+
+def _with_options(
+    filters: Mapping[str, str], selection: OptionSelection
+) -> dict[str, str]:
+    """Return the query that keeps a list's filters in a link to another category."""
+    ticked = () if selection.error else selection.ticked
+    return {**filters, "options": OPTIONS_SEPARATOR.join(ticked)}
 
 
 async def _find(

@@ -104,6 +104,13 @@ class OptionFilterTests(PagesTestCase):
         self.assertEqual(len(page.values(f"{DOTS}/svg/circle", "fill")), 5)
         self.assertEqual(page.texts(DOTS), ["+5"])
 
+    def test_links_to_categories_keep_the_selection(self):
+        for size in ("M", "L"):
+            self.put(f"Vest-{size}", options={"Size": size}, category="Tops > Vests")
+        for url in ("/?", "/search?q=shirt&"):
+            tops = self.page(self.page(f"{url}options=Size:M").link("Tops"))
+            self.assertEqual(self.page(tops.link("Vests")).cards, ["Vest-M"])
+
     def test_the_next_page_keeps_the_selection(self):
         self.put("Apron", options={"Size": "L"})
         self.patch(listings, "PRODUCTS_PER_PAGE", 1)
@@ -136,7 +143,7 @@ class OptionFilterTests(PagesTestCase):
     def test_crawlers_are_kept_away(self):
         page = self.page("/?options=Size:M")
         self.assertEqual(page.meta["robots"], "noindex")
-        self.assertNotIn("options=", " ".join(page.values("a", "href")))
+        self.assertNotIn("options=", " ".join(self.page("/").values("a", "href")))
         self.assertIn(b"Disallow: /*?*options=\n", self.get("/robots.txt"))
 
     def test_order_and_repetition_do_not_change_the_query(self):
