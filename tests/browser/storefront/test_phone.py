@@ -92,6 +92,19 @@ def test_drawer_works_by_keyboard_on_the_smallest_phone(browsers: Browsers):
     expect(page).to_have_url("/categories/Women")
 
 
+def test_drawer_begins_with_the_sort_order(browsers: Browsers):
+    page = visit(browsers, "/categories/Women")
+    controls = page.locator("#filters :is(select, input)")
+    page.locator("#open-filters").click()
+    expect(controls.first).to_have_id("sort")
+    controls.first.select_option("-price")
+    expect(page).to_have_url("/categories/Women?sort=-price")
+
+    page.keyboard.press("Escape")
+
+    expect(controls.last).to_have_id("sort")
+
+
 def test_late_search_results_close_the_drawer(browsers: Browsers):
     page = visit(browsers, "/categories/Women")
     held: list[Route] = []

@@ -30,6 +30,10 @@ export function listControls(list) {
 
   function openDrawer(/** @type {HTMLElement} */ opener) {
     const [form] = all("#filters");
+    // The sort order comes first in the drawer, because the open filters can fill many screens.
+    const [order] = all("#filters > .list-order");
+    const afterOrder = order?.nextSibling;
+    if (order) form.prepend(order);
     const clear = () => untick(all("#filters [type=checkbox]:checked"));
     const closeButton = { class: "button quiet icon-only", "aria-label": gettext("Close") };
     const dialog = /** @type {HTMLDialogElement} */ (
@@ -57,6 +61,7 @@ export function listControls(list) {
     closeDrawer = () => {
       closeDrawer = null;
       dialog.close();
+      if (order) form.insertBefore(order, afterOrder);
       opener.after(form);
       dialog.remove();
       // Safari does not focus a button that is tapped, so it has nothing to return the focus to.
