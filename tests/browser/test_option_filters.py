@@ -123,6 +123,37 @@ def test_card_moves_on_from_a_sold_out_variant(browsers: Browsers, shop: ShopHel
     assert pictures["XL-D"] in card.locator("img").evaluate(shown)
 
 
+def test_second_photo_is_not_another_colours_main_one(browsers, shop):
+    black, back, white = (
+        upload(shop.cluster, shop.operator.session, encode(noise(width, 30), "PNG"))
+        for width in (40, 41, 42)
+    )
+    for item, pictures in (
+        ("S-S", [black, back, white]),
+        ("S-W", [white, black, back]),
+    ):
+        shop.operator.call("change_item", {"item": item, "pictures": pictures})
+
+    def has_pictures():
+        items = shop.operator.call("find_items", {"group": "Hemd"})["items"]
+        return {black, white} <= {item.get("picture") for item in items}
+
+    eventually(has_pictures, "the index")
+    page = browsers.page()
+    card = page.locator("#items .item")
+    page.goto("/?options=Farbe:Schwarz&options=Größe:S")
+    expect(page.locator("#connection")).to_have_text("Aktuell")
+    card.hover()
+    expect(card.locator(f".second-picture[src*='{back}']")).to_be_visible()
+
+    page.mouse.move(0, 0)
+    page.goto("/?options=Farbe:Weiß&options=Größe:S")
+    expect(page.locator("#connection")).to_have_text("Aktuell")
+    card.hover()
+    expect(card.locator("[data-second]")).to_have_count(0)
+    expect(card.locator("img")).to_have_count(1)
+
+
 def test_card_keeps_the_variant_whose_sku_was_searched(browsers, shop):
     page = browsers.page()
     page.goto("/search?q=XL-S")

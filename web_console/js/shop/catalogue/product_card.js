@@ -2,6 +2,7 @@
 
 import { THUMBNAIL_WIDTHS } from "../../../generated/constants.js";
 import { announce } from "../../lib/announce.js";
+import { api } from "../../lib/api.js";
 import { h, setAttribute, setText } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
 import { interpolate, ngettext } from "../../lib/i18n.js";
@@ -9,7 +10,7 @@ import { cartForm } from "../cart/cart_form.js";
 import { findOffer, showLiveValues } from "../items/live_values.js";
 import { showPreorderDate } from "../items/preorders.js";
 import { image, pictureUrl } from "../picture.js";
-import { itemUrl } from "../router.js";
+import { itemUrl, withQuery } from "../router.js";
 import { itemIds } from "../server_page.js";
 
 /** Adopt the card of one product. */
@@ -24,11 +25,16 @@ export function productCard(shop, element) {
   showPreorderDate(element, element.dataset.preorder);
   const frame = element.querySelector(".item-picture");
   let shownId = id;
+  let mainPictures = null; // A promise, from the first time that they are needed.
 
   // Only a mouse can reveal the second photo, so no other device loads it.
-  element.addEventListener("pointerenter", ({ pointerType }) => {
-    const second = frame?.dataset.second;
-    if (pointerType !== "mouse" || !second || frame.querySelector(".second-picture")) return;
+  element.addEventListener("pointerenter", async ({ pointerType }) => {
+    if (pointerType !== "mouse" || !frame?.dataset.second) return;
+    mainPictures ??= loadMainPictures(group);
+    // Variants often share their photos, so the second one may show another colour.
+    if ((await mainPictures).includes(frame.dataset.second)) delete frame.dataset.second;
+    const { second } = frame.dataset;
+    if (!second || frame.querySelector(".second-picture")) return;
     const src = pictureUrl(second, THUMBNAIL_WIDTHS.medium);
     const onload = ({ target }) => setAttribute(target, "data-loaded", true);
     frame.append(h("img", { class: "second-picture", src, alt: "", onload }));
@@ -76,4 +82,10 @@ export function productCard(shop, element) {
       buying?.update();
     },
   };
+}
+
+/** Resolve to the main pictures of a group's variants, or to none if they cannot be loaded. */
+async function loadMainPictures(group) {
+  const found = group && (await api("GET", withQuery("/search", { group })).catch(() => null));
+  return found ? found.items.map((item) => item.picture) : [];
 }
