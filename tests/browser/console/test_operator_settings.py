@@ -85,6 +85,20 @@ def browsers(chromium: Browser, own_shop: ShopHelper) -> Iterator[Browsers]:
 # --- Settings ------------------------------------------------------------------------
 
 
+def test_missing_rates_replace_a_blank_row(browsers: Browsers, shop: ShopHelper):
+    change(shop, shipping_methods=[PARCEL])
+    page = open_page(browsers, shop, "settings?show=tax")
+    tax = section(page, "Tax")
+    click(tax, "Add tax rate")
+
+    click(tax, "Add the missing rates")
+
+    expect(tax.locator(".tax-row")).to_have_count(1)
+    fill(tax.get_by_role("group", name="Germany"), {"Standard rate": "19"})
+    save(page)
+    assert [rate["country"] for rate in saved(shop)["tax_rates"]] == ["DE"]
+
+
 def test_german_shop(browsers: Browsers, shop: ShopHelper) -> None:
     """An owner follows the setup guide, and ships to three countries at two rates."""
     page = open_page(browsers, shop, "")

@@ -66,7 +66,7 @@ export function taxSection({ countries, draft }) {
   const showUntaxed = (codes) => {
     if (warning.dataset.codes === String(codes)) return;
     warning.dataset.codes = codes;
-    const add = (named) => rates.add(named.map(placeIn));
+    const add = (named) => rates.addMissing(named.map(placeIn));
     setChildren(warning, codes.length > 0 && untaxedNotice(codes, countries, draft.country, add));
   };
   return {
@@ -222,6 +222,14 @@ class TaxRates extends FieldList {
     super.showValue(
       mergeEuRows(rows).map(({ rates: byClass, ...place }) => ({ ...place, ...byClass })),
     );
+  }
+
+  /** Add a row for each place. Blank rows are removed, because they would prevent saving. */
+  addMissing(places) {
+    const isBlank = ({ fields }) => fields.every(({ value }) => value === undefined);
+    for (const row of this.rows.filter(isBlank)) row.element.remove();
+    this.rows = this.rows.filter((row) => !isBlank(row));
+    this.add(places);
   }
 
   find([index, name]) {
