@@ -127,7 +127,8 @@ class SettingsHandlers(Listener):
             by,
             by_kind=context.by_kind,
         )
-        if changed := payment_details.compare(before, settings):
+        changed = payment_details.compare(before, settings)
+        if changed and not payment_details.adds_only_sample(before, changed):
             saved = await self._save_and_report(command, changed, context.deadline)
         else:
             saved = await self._dispatcher.propose(command, context.deadline)

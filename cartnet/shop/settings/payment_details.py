@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
-if TYPE_CHECKING:
-    from cartnet.shop.settings.model import Settings
+from cartnet.shop.settings.model import Settings
+from cartnet.shop.settings.sample import SAMPLE_PAYMENT_METHODS
 
 MAIL_TEXT_SUFFIX: Final = "_email_text"
 """Ends the name of each of the ``mail_texts``, which could name a bank account."""
@@ -25,6 +25,15 @@ def compare(before: Settings, after: Settings) -> tuple[DetailChange, ...]:
     old, new = _details(before), _details(after)
     pairs = (DetailChange(n, old.get(n) or "", new.get(n) or "") for n in old | new)
     return tuple(each for each in pairs if each.old != each.new)
+
+
+def adds_only_sample(before: Settings, changed: tuple[DetailChange, ...]) -> bool:
+    """Return whether a first save only adds the sample's payment on delivery.
+
+    That method names no account, so the owner needs no warning of it.
+    """
+    sample = Settings(payment_methods=SAMPLE_PAYMENT_METHODS)
+    return not before.version and changed == compare(Settings(), sample)
 
 
 def _details(settings: Settings) -> dict[str, str | None]:

@@ -27,8 +27,8 @@ from tests.shop.market import PASSWORD, Market
 class NoticeShop(Market):
     """:ivar replies: The mail server's next errors, or Deferreds to stall it."""
 
-    def __init__(self, events, has_owner=True, version=versions.NEWEST):
-        config = ShopConfig(payment_text="Pay Ann", url="https://shop.test")
+    def __init__(self, events, has_owner=True, version=versions.NEWEST, text="Pay Ann"):
+        config = ShopConfig(payment_text=text, url="https://shop.test")
         super().__init__(config, version=version)
         self.events = events
         self.store = self.groups["it"].members["it0"]
@@ -124,6 +124,27 @@ def test_a_change_that_is_undone_at_once_is_still_reported(shop, change):
     shop.change_settings(**dict.fromkeys(change))
     [mail] = shop.mails()
     assert mail.count("DE89") == str(shop.audited()).count("DE89") == 2
+
+
+SAMPLE_METHOD = {"id": "on_delivery", "name": "Pay on delivery (sample)"}
+
+
+@pytest.mark.parametrize("shop", [{"text": None}], indirect=True)
+def test_the_sample_payment_method_is_reported_only_after_the_first_save(shop):
+    shop.change_settings(payment_methods=[SAMPLE_METHOD])
+    assert shop.mails() == []
+
+    shop.change_settings(payment_methods=[])
+    shop.change_settings(payment_methods=[SAMPLE_METHOD])
+    [mail] = shop.mails()
+    assert mail.count("changed how customers pay") == 2
+
+
+@pytest.mark.parametrize("shop", [{"text": None}], indirect=True)
+def test_the_sample_payment_method_hides_no_other_change(shop):
+    shop.change_settings(payment_methods=[SAMPLE_METHOD], invoice_note="Pay Eve")
+    [mail] = shop.mails()
+    assert "Pay Eve" in mail
 
 
 def test_other_changes_and_rejected_ones_send_nothing(shop):
