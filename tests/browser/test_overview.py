@@ -53,6 +53,7 @@ def test_dismissed_mail_returns_with_the_next_refusal(busy: BusyShop) -> None:
     row.click()
     expect(page.get_by_text("the address is unknown")).to_be_visible()
     assert violations(page) == []
+    expect(page.get_by_text("in this browser only")).to_be_visible()
     page.get_by_role("button", name="I have dealt with these").click()
     expect(row).to_be_hidden()
 

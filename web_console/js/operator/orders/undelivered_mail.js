@@ -57,11 +57,12 @@ export function undeliveredNotice(shop) {
   const title = h("span", {});
   const advice = h("p", {}, SUPPRESSED_ADVICE);
   const dismiss = h("button", { type: "button", class: "button small" }, "I have dealt with these");
+  const hint = h("span", { class: "hint" }, "This hides the reminder in this browser only.");
   const row = todoRow({
     title,
     text: "A customer may be missing a confirmation or payment details.",
     label: "Show the emails",
-    details: [advice, mail.element, h("div", {}, dismiss)],
+    details: [advice, mail.element, h("div", { class: "row-s" }, dismiss, hint)],
   });
   mail.onChange = (mails) => {
     const keys = mails.map(dismissalKey);
