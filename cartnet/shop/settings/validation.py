@@ -97,8 +97,8 @@ def reject_mail_features(current: Settings, changes: Mapping[str, Any]) -> None:
         if changes.get(name) and not getattr(current, name):
             raise ApiError(
                 "bad_request",
-                f"{reason}, which needs a [mail] section in cartnet.ini. Add one, and"
-                " restart cartnet.",
+                f"{reason}, which needs a [mail] section in cartnet.ini. Ask whoever"
+                " runs your server to add one, and to restart cartnet.",
                 {"field": name},
             )
 

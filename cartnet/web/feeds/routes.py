@@ -132,7 +132,7 @@ class FeedHandlers:
     async def _get(self) -> Feed:
         shop, url = await self._settings.get(), self._settings.config.url
         if url is None:
-            advice = "Set [shop] url in cartnet.ini."
+            advice = "Ask whoever runs your server to set [shop] url in cartnet.ini."
             raise ApiError("not_found", f"The feed needs the shop's address. {advice}")
         if shop.currency is None and not self._settings.is_loading:
             advice = "Choose one under Settings."

@@ -134,6 +134,12 @@ class CallTests(SmtpTestCase):
         self.market.clock.advance(3600)
         self.assertEqual(self.send("another")["to"], SENDER)
 
+    def test_a_shop_without_a_mail_server_is_told_whom_to_ask(self):
+        self.open()
+        self.assertIn(
+            "whoever runs", self.assertRaises(ApiError, self.send, "k").message
+        )
+
     def test_refused_calls(self):
         self.open()
         self.assertEqual(self.refusal("k"), "conflict")

@@ -156,7 +156,7 @@ def test_only_staff_see_statements_and_they_outlast_the_form(shop):
 @pytest.mark.parametrize("setting", ["withdrawal", "mail_invoices"])
 def test_setting_needs_a_mail_server(setting):
     market = Market()
-    with pytest.raises(ApiError, match=r"\[mail\]") as raised:
+    with pytest.raises(ApiError, match=r"\[mail\].*whoever runs") as raised:
         market.change_settings(**{setting: True})
     assert raised.value.details == {"field": setting}
     market.stop()

@@ -357,4 +357,4 @@ class UnconfiguredTests(PagesTestCase):
     def test_the_feed_needs_an_address(self):
         response = self.console.request("GET", "/feeds/google.xml")
         self.assertEqual(response.status, 404)
-        self.assertIn(b"[shop] url", response.body)
+        self.assertIn(b"whoever runs your server to set [shop] url", response.body)

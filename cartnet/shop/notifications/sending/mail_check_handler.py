@@ -64,8 +64,8 @@ class MailCheckHandler(Listener):
         if self._checker is None:
             raise ApiError(
                 "conflict",
-                "The shop has no mail server. Add a [mail] section to cartnet.ini, and"
-                " restart cartnet.",
+                "The shop has no mail server. Ask whoever runs your server to add a"
+                " [mail] section to cartnet.ini, and to restart cartnet.",
             )
         to = context.args.to or self._checker.default_recipient
         by = context.args.by or "staff"
