@@ -365,6 +365,12 @@ def padded(keys: Sequence[Any]) -> list[Any]:
     return [*keys, *[keys[-1]] * (length - len(keys))]
 
 
+def among(column: str, values: Sequence[Any]) -> tuple[str, list[Any]]:
+    """Return the SQL and the parameters for a column that has one of some values."""
+    parameters = padded(values) if values else [None]
+    return f"{column} IN ({', '.join('?' * len(parameters))})", parameters
+
+
 def _count(objects: _ByKind) -> int:
     return sum(map(len, objects.values()))
 

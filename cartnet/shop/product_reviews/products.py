@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import TYPE_CHECKING
 
-from cartnet.replication.objects.tables import padded
+from cartnet.replication.objects.tables import among
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.details import ID_SEPARATOR
 from cartnet.shop.catalogue.tables import EndedItemRow, ItemRow
@@ -27,12 +27,6 @@ def product_of(item: ItemRow) -> Product:
 def name_of(item: ItemRow) -> str:
     """Return the name that all variants of an item's product share."""
     return item.title or item.item_group or item.name
-
-
-def among(column: str, values: Sequence[str]) -> tuple[str, list[str]]:
-    """Return the SQL and the parameters for a column that has one of some values."""
-    parameters = padded(values) if values else [""]
-    return f"{column} IN ({', '.join('?' * len(parameters))})", parameters
 
 
 def find_reviewed_items(

@@ -12,11 +12,11 @@ from msgspec.structs import asdict
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import among
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.product_reviews.products import (
     Product,
-    among,
     find_reviewed_items,
     name_of,
     product_of,

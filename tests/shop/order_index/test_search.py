@@ -171,7 +171,10 @@ def test_steps_of_a_read_do_not_grow_with_the_shop(monkeypatch):
 def test_scan_returns_only_likely_matches(monkeypatch, filters):
     """Fetching every order by its key is so slow that a large shop would time out."""
     group, fetched, among = shard(), set(), conditions.among
-    monkeypatch.setattr(conditions, "among", lambda k: fetched.update(k) or among(k))
+    for module in (conditions, finder):
+        monkeypatch.setattr(
+            module, "among", lambda c, keys: fetched.update(keys) or among(c, keys)
+        )
     for statement in [*add_orders(1, 50), "UPDATE orders SET lookup_revision = 0"]:
         group.replica.cursor.execute(statement)
     if "numbers" in filters:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
-from cartnet.replication.objects.tables import padded
+from cartnet.replication.objects.tables import among, padded
 from cartnet.shop.orders import contacts, exchanges
 from cartnet.shop.orders.contacts import buyer_email, fold_email, fold_term, normalise
 from cartnet.shop.orders.holds.reads import build_held_query
@@ -147,12 +147,6 @@ def join(operator: str, conditions: list[Sql]) -> Sql:
     return f"({joined})", [value for _, values in conditions for value in values]
 
 
-def among(indexes: list[int]) -> Sql:
-    """Select the orders that have one of these log indexes."""
-    values = padded(indexes or [0])
-    return f"log_index IN ({', '.join('?' * len(values))})", values
-
-
 def with_email(tables: Tables, email: str, scope: list[Sql]) -> Sql:
     """Return the condition for a buyer's orders in a scope. SQL cannot fold case."""
     where, values = join("AND", scope)
@@ -161,7 +155,8 @@ def with_email(tables: Tables, email: str, scope: list[Sql]) -> Sql:
         [*values, containing(normalise(email))],
     )
     rows, folded = tables.cursor.fetchall(), fold_email(email)
-    return among([index for index, contact in rows if buyer_email(contact) == folded])
+    indexes = [index for index, contact in rows if buyer_email(contact) == folded]
+    return among("log_index", indexes)
 
 
 def with_phone(tables: Tables, ending: str, scope: list[Sql]) -> Sql:
@@ -170,7 +165,8 @@ def with_phone(tables: Tables, ending: str, scope: list[Sql]) -> Sql:
     sql = f"SELECT log_index, contact FROM orders WHERE {where}"  # noqa: S608
     tables.cursor.execute(sql, values)
     found = {i: contacts.decode_stored(each) for i, each in tables.cursor.fetchall()}
-    return among([i for i, each in found.items() if contacts.has_phone(each, ending)])
+    indexes = [i for i, each in found.items() if contacts.has_phone(each, ending)]
+    return among("log_index", indexes)
 
 
 def with_digits(digits: str) -> Sql:

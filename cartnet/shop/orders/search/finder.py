@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import among
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.exchanges import has_problem, with_problem
@@ -105,7 +106,7 @@ def find_rows(
     elif criteria.text is not None or criteria.buyer is not None:
         sources, scans = _choose_sources(criteria, filters, version)
         indexes, end = slices.read(tables, sources, scans, before)
-        scope.append(conditions.among(indexes))
+        scope.append(among("log_index", indexes))
     elif criteria.before is not None:
         scope.append((_PLACED_BEFORE, [*before]))
     matching = _match_buyer_and_text(tables, criteria, scope)
