@@ -8,7 +8,7 @@ from cartnet.base import versions
 from cartnet.base.limits import ITEM_IDS_MAX, STOCK_MAX
 from cartnet.replication.objects import group
 from cartnet.shop.accounts.tables import ApiTokenRow
-from cartnet.shop.catalogue import fields, sale_prices, size, view
+from cartnet.shop.catalogue import emptied_groups, fields, sale_prices, size, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem, given_fields
 from cartnet.shop.catalogue.tables import ItemRow
@@ -69,7 +69,7 @@ def apply(tables: Tables, index: int, command: ChangeItems) -> CommandRejected |
     app = _app_to_record(tables, command.session)
     for change in changes:
         catalogue.put(tables, index, change, skip_size_check=True, app=app)
-    catalogue.end_groups(tables, removed)
+    emptied_groups.record_changes(tables, rows.values())
     return None
 
 

@@ -22,7 +22,14 @@ from cartnet.base.categories import category_path
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import minimum_version
-from cartnet.shop.catalogue import fields, price_history, sale_prices, size, view
+from cartnet.shop.catalogue import (
+    emptied_groups,
+    fields,
+    price_history,
+    sale_prices,
+    size,
+    view,
+)
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
@@ -457,23 +464,27 @@ def _merge_rows(tables: Tables, job: ImportJobRow) -> None:
     ids = view.next_ids(tables, row, row.merged_until, IMPORT_STEP_ROWS, stored=stored)
     tables.load(ItemRow, ids)
     descriptions = view.description_rows(tables, ids)
-    merged, removed = job.merged, []
+    merged, old_rows = job.merged, []
     for item in ids:
         current = view.get(tables, item)
         assert current is not None, "the id belongs to a stored row or an import row"
         before = tables.get(ItemRow, item)
         merged += job.renames is not None and current != before
-        if current.removed and before is not None and not before.removed:
-            removed.append(item)
+        old_rows.append(before)
         tables.put(current)
         catalogue.set_description(tables, item, descriptions.get(item))
         if (imported := tables.get(ImportedItemRow, (job.number, item))) is not None:
             tables.remove(imported)
             merged += imported.change is not None
-    catalogue.clear_endings(tables, removed)
-    is_done = len(ids) < IMPORT_STEP_ROWS
+    row = replace(row, merged_until=ids[-1] if ids else row.merged_until)
+    tables.put(row)
+    emptied_groups.record_changes(tables, old_rows)
+    is_done = len(ids) < IMPORT_STEP_ROWS and emptied_groups.examine_postponed(
+        tables, IMPORT_STEP_ROWS
+    )
     tables.put(replace(job, merged=merged, state="done" if is_done else "merging"))
-    tables.put(replace(row, merged_until=None if is_done else ids[-1]))
+    if is_done:
+        tables.put(replace(row, merged_until=None))
 
 
 def _discard_rows(tables: Tables) -> None:

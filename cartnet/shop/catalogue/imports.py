@@ -13,6 +13,7 @@ import msgspec
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import (
+    emptied_groups,
     fields,
     import_jobs,
     sale_prices,
@@ -91,7 +92,7 @@ def apply(
         catalogue.remove(tables, index, each.item)
     for item in items:
         catalogue.put(tables, index, item, skip_size_check=True)
-    catalogue.end_groups(tables, removed)
+    emptied_groups.record_changes(tables, [*existing.values(), *removed])
     for part in staged:
         tables.remove(part)
     done = _encode(outcome).decode()

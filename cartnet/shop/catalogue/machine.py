@@ -23,6 +23,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.catalogue import (
     bulk_changes,
+    emptied_groups,
     fields,
     import_jobs,
     imports,
@@ -49,13 +50,14 @@ from cartnet.shop.catalogue.rules import find
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
     DescriptionRow,
-    EndedItemRow,
     ImportedItemRow,
     ImportJobRow,
     ItemRow,
+    OrphanedItemRow,
     ReloadRow,
     RenamedCategoryRow,
     SalesRow,
+    ShrunkGroupRow,
     StagedItemsRow,
 )
 from cartnet.shop.machines import idempotency
@@ -161,7 +163,9 @@ def _change_catalogue(
             if rejection := bulk_changes.check_positions(tables, [command]):
                 return rejection
             change = sale_prices.resolve(tables, old, command)
-            return catalogue.put(tables, index, change)
+            if rejection := catalogue.put(tables, index, change):
+                return rejection
+            emptied_groups.record_changes(tables, [old])
         case ChangeItems():
             return bulk_changes.apply(tables, index, command)
         case RemoveItem():
@@ -169,7 +173,7 @@ def _change_catalogue(
             if not removed:
                 return ITEM_UNKNOWN
             catalogue.remove(tables, index, command.item)
-            catalogue.end_groups(tables, removed)
+            emptied_groups.record_changes(tables, removed)
         case ChangeStock():
             item = find(tables, command.item)
             if item is None:
@@ -245,7 +249,8 @@ INVENTORY: Final = Part(
         ImportedItemRow,
         SalesRow,
         RenamedCategoryRow,
-        EndedItemRow,
+        OrphanedItemRow,
+        ShrunkGroupRow,
     ),
     rules=(_apply_once, _import, _rename, _continue_import, _set_stock),
     opening_rules=(_initialise,),

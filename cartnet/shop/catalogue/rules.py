@@ -8,15 +8,20 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 from msgspec.structs import asdict, replace
 
-from cartnet.base import versions
 from cartnet.base.limits import (
     REVISIONS_BEHIND_MAX,
     SMALL_CATALOGUE_ITEMS_MAX,
     STOCK_MAX,
 )
-from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.catalogue import fields, price_history, sale_prices, size, view
+from cartnet.shop.catalogue import (
+    emptied_groups,
+    fields,
+    price_history,
+    sale_prices,
+    size,
+    view,
+)
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import DETAILS, ItemChange
 from cartnet.shop.catalogue.results import (
@@ -30,7 +35,6 @@ from cartnet.shop.catalogue.results import (
 from cartnet.shop.catalogue.sale_periods import SalePeriods
 from cartnet.shop.catalogue.tables import (
     DescriptionRow,
-    EndedItemRow,
     ImportedItemRow,
     ItemRow,
 )
@@ -314,27 +318,6 @@ def remove(tables: Tables, index: int, item: str) -> None:
     set_description(tables, item, None)
 
 
-def clear_endings(tables: Tables, ids: Sequence[str]) -> None:
-    """Forget that the groups of some newly removed items had ended before."""
-    if ids and group.version(tables) >= versions.V13:
-        tables.load(EndedItemRow, ids)
-        for row in filter(None, [tables.get(EndedItemRow, item) for item in ids]):
-            tables.remove(row)
-
-
-def end_groups(tables: Tables, removed: Sequence[ItemRow]) -> None:
-    """Record which groups a command has emptied by removing these items."""
-    if group.version(tables) < versions.V13:
-        return
-    clear_endings(tables, [row.item for row in removed])
-    for name in sorted({row.item_group for row in removed if row.item_group}):
-        if not view.has_group(tables, name):
-            members = tables.select(ItemRow, "item_group = ? ORDER BY item", name)
-            tables.load(EndedItemRow, [row.item for row in members])
-            for row in members:
-                tables.put(EndedItemRow(row.item, name))
-
-
 def is_demo_item(item: Item) -> bool:
     """Return whether an item has the id, name and price of a demo item."""
     price = item.regular_price or item.price
@@ -361,6 +344,7 @@ def reset(tables: Tables, index: int) -> None:
                 index,
                 StagedItem(item, sample.name, sample.price, sample.stock),
             )
+    emptied_groups.record_changes(tables, rows)
 
 
 def sell(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> None:

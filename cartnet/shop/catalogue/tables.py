@@ -129,16 +129,36 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
         return app if tax_class == self.tax_class else None
 
 
-@stored("ended_items", "item")
-class EndedItemRow(msgspec.Struct, frozen=True, gc=False):
-    """A removed item whose group has lost its last item since.
+@stored(
+    "orphaned_items",
+    "item",
+    indexes=(
+        "orphaned_items_by_successor ON orphaned_items (successor)"
+        " WHERE successor IS NOT NULL",
+    ),
+)
+class OrphanedItemRow(msgspec.Struct, frozen=True, gc=False):
+    """A removed variant whose group has lost its last item since.
 
-    A later product with the group's name does not inherit this item's reviews. If the
-    item is put back, the row means nothing, and the item's next removal deletes it.
+    If the item is put back, the row means nothing, and its next removal deletes it.
+
+    :ivar successor: The group for which its reviews count now, or null if its product
+        no longer exists.
     """
 
     item: str
+    successor: str | None
+
+
+@stored("shrunk_groups", "item_group")
+class ShrunkGroupRow(msgspec.Struct, frozen=True, gc=False):
+    """A group that has lost items, and may be empty. It is stored only during a merge.
+
+    :ivar successor: The group to which its items have last moved, or null.
+    """
+
     item_group: str
+    successor: str | None
 
 
 @stored(

@@ -146,14 +146,6 @@ def find_by_handle(
     return next((r for r in rows if (r.handle, r.hidden) == (handle, hidden)), None)
 
 
-def has_group(tables: Tables, name: str) -> bool:
-    """Return whether a group may have items. Any unfinished merge could add some."""
-    catalogue = tables.get(CatalogueRow, 1)
-    if catalogue is not None and catalogue.merged_until is not None:
-        return True
-    return bool(tables.select(ItemRow, "item_group = ? AND removed = 0 LIMIT 1", name))
-
-
 def has_extra_categories(tables: Tables) -> bool:
     """Return whether any item has extra categories.
 

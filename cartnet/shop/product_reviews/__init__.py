@@ -1,8 +1,9 @@
 """Buyers' reviews of products, which only the inventory group stores.
 
 A review belongs to the item that was bought. A product's rating is derived from the
-items that its group has at the moment, so regrouping needs no code here. These reviews
-have nothing to do with the review of a restore.
+items that its group has at the moment, so a review moves with its item. For removed
+items, see :mod:`cartnet.shop.catalogue.emptied_groups`. These reviews have nothing to
+do with the review of a restore.
 
 Read in this order::
 

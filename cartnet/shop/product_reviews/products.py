@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING
 from cartnet.replication.objects.tables import among
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.details import ID_SEPARATOR
-from cartnet.shop.catalogue.tables import EndedItemRow, ItemRow
+from cartnet.shop.catalogue.emptied_groups import find_orphan
+from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.product_reviews.tables import ItemRatingRow
 
 if TYPE_CHECKING:
@@ -17,11 +18,22 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 Product = tuple[str, str]
-"""``("group", name)`` for a product with variants, or else ``("item", id)``."""
+"""``("group", name)`` for a product with variants, or else ``("item", id)``.
+
+A product whose variants have all been removed is ``("former group", name)``.
+"""
 
 
-def product_of(item: ItemRow) -> Product:
-    return ("group", item.item_group) if item.item_group else ("item", item.item)
+def product_of(tables: Tables, item: ItemRow) -> Product:
+    """Return the product for which an item's reviews count."""
+    if not item.item_group:
+        return "item", item.item
+    orphan = find_orphan(tables, item)
+    if orphan is None:
+        return "group", item.item_group
+    if orphan.successor is None:
+        return "former group", item.item_group
+    return "group", orphan.successor
 
 
 def name_of(item: ItemRow) -> str:
@@ -34,36 +46,31 @@ def find_reviewed_items(
 ) -> dict[Product, list[ItemRatingRow]]:
     """Return the totals of every reviewed item of some items' products.
 
-    A removed variant still counts, unless its whole group has been removed since. While
-    an import is being merged, an item that it moves into a group may not count yet.
+    A removed variant still counts, and follows its group when that is renamed. While an
+    import is being merged, an item that it moves into a group may not count yet.
     """
-    groups = sorted({item.item_group for item in items if item.item_group})
+    groups = sorted({product_of(tables, item)[1] for item in items if item.item_group})
     in_groups, names = among("item_group", groups)
+    adopted, _ = among("successor", groups)
     # An import that splits an item into variants hides it, and gives it no group.
     split = {i.item.rpartition(ID_SEPARATOR)[0]: i for i in items if i.item_group}
     listed, ids = among("item", [*(item.item for item in items), *split])
-    members = f"item IN (SELECT item FROM items WHERE {in_groups})"  # noqa: S608
+    members = (
+        f"item IN (SELECT item FROM items WHERE {in_groups}"  # noqa: S608
+        f" UNION ALL SELECT item FROM orphaned_items WHERE {adopted})"
+    )
     rows = {
         row.item: row
-        for condition, parameters in ((members, names), (listed, ids))
+        for condition, parameters in ((members, names * 2), (listed, ids))
         for row in tables.select(ItemRatingRow, condition, *parameters)
     }
     tables.load(ItemRow, list(rows))
     found: dict[Product, list[ItemRatingRow]] = defaultdict(list)
     for row in rows.values():
         item = view.get(tables, row.item)
-        if item is None or _has_ended(tables, item):
+        if item is None:
             continue
         if item.item in split and not item.item_group and (item.hidden or item.removed):
-            found[product_of(split[item.item])].append(row)
-        found[product_of(item)].append(row)
+            found[product_of(tables, split[item.item])].append(row)
+        found[product_of(tables, item)].append(row)
     return found
-
-
-def _has_ended(tables: Tables, item: ItemRow) -> bool:
-    if not (item.removed and item.item_group):
-        return False
-    stored = tables.get(ItemRow, item.item)
-    if stored is None or not stored.removed:
-        return False  # An import has removed it, and is still being merged.
-    return tables.get(EndedItemRow, item.item) is not None

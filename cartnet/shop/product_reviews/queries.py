@@ -71,7 +71,7 @@ def get_ratings(tables: Tables, ids: Sequence[str]) -> ProductRatings:
     reviewed = find_reviewed_items(tables, items)
     ratings = {}
     for item in items:
-        totals = reviewed.get(product_of(item), ())
+        totals = reviewed.get(product_of(tables, item), ())
         if count := sum(each.reviews for each in totals):
             stars = sum(each.stars for each in totals)
             imported = sum(each.imported for each in totals)
@@ -89,7 +89,7 @@ def list_published(tables: Tables, item_id: str, after: str | None) -> ProductRe
 
 
 def _reviewed_ids(tables: Tables, item: ItemRow) -> list[str]:
-    found = find_reviewed_items(tables, [item]).get(product_of(item), ())
+    found = find_reviewed_items(tables, [item]).get(product_of(tables, item), ())
     return [each.item for each in found]
 
 
@@ -162,7 +162,9 @@ def find_own(
 
     :param ordered: The ids of the order's items.
     """
-    return _review_of(tables, order, _by_product(tables, ordered)[product_of(item)])
+    return _review_of(
+        tables, order, _by_product(tables, ordered)[product_of(tables, item)]
+    )
 
 
 def list_ordered(tables: Tables, order: str, ordered: Sequence[str]) -> OrderedProducts:
@@ -181,7 +183,7 @@ def _by_product(tables: Tables, ids: Sequence[str]) -> dict[Product, list[ItemRo
     tables.load(ItemRow, ids)
     products = defaultdict(list)
     for item in filter(None, (view.get(tables, each) for each in ids)):
-        products[product_of(item)].append(item)
+        products[product_of(tables, item)].append(item)
     return products
 
 

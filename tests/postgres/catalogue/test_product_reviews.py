@@ -3,7 +3,15 @@
 from __future__ import annotations
 
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.catalogue.commands import PutItem, RemoveItem
+from cartnet.shop.catalogue.commands import (
+    AddImportItems,
+    BeginImport,
+    CommitImport,
+    ContinueImport,
+    PutItem,
+    RemoveItem,
+    StagedItem,
+)
 from cartnet.shop.product_reviews import queries
 from cartnet.shop.product_reviews.commands import (
     ChangeProductReview,
@@ -16,8 +24,8 @@ from tests.postgres.two_processes import TwoProcessTestCase, concurrently
 SIZES = ("hat-S", "hat-M")
 
 
-def put(item: str) -> PutItem:
-    return PutItem(None, None, item, "Hat", 900, 9, group="Hat", option=item)
+def put(item: str, group: str = "Hat") -> PutItem:
+    return PutItem(None, None, item, "Hat", 900, 9, group=group, option=item)
 
 
 class ProductReviewTests(TwoProcessTestCase):
@@ -64,3 +72,28 @@ class ProductReviewTests(TwoProcessTestCase):
             await self.inventory.propose(RemoveItem(None, None, item))
         rating = await self.rating("hat-XL")
         self.assertEqual(rating and rating.count, 1)
+
+    async def test_a_removed_size_follows_its_group_until_a_job_empties_it(
+        self,
+    ) -> None:
+        await self.open()
+        propose = self.inventory.propose
+        for item in SIZES:
+            await propose(put(item))
+        stored = await propose(StoreProductReview("s1id-1", SIZES, "hat-S", 5))
+        await propose(ChangeProductReview(None, None, stored.id, "published"))
+
+        await propose(RemoveItem(None, None, "hat-S"))
+        await propose(put("hat-M", "Cap"))
+        await propose(put("hat-XL"))
+
+        self.assertEqual(await self.rating("hat-M"), ProductRating(1, 5))
+        self.assertIsNone(await self.rating("hat-XL"))
+
+        await propose(BeginImport(None, None, "b", True, 1))
+        await propose(AddImportItems(None, None, "b", 0, (StagedItem("hat-XL"),)))
+        await propose(CommitImport(None, None, "b", 1))
+        await propose(ContinueImport())
+        await propose(put("cap-XL", "Cap"))
+
+        self.assertIsNone(await self.rating("cap-XL"))

@@ -1,0 +1,135 @@
+"""Records what becomes of a group's removed variants when it loses its last item.
+
+A group is only a name that items share, and a removed item keeps that name. Its reviews
+must follow the product if the group is renamed, and must not pass to another product
+that takes the name later. So when a group is emptied, its removed variants become
+orphans. Their successor is the group to which its last items have moved, if any.
+
+An import job may refill a group in a later step of its merge. During a merge, the
+groups that lose items are therefore only listed, and its last steps examine them.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from cartnet.base import versions
+from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import among
+from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.tables import (
+    CatalogueRow,
+    ItemRow,
+    OrphanedItemRow,
+    ShrunkGroupRow,
+)
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from cartnet.replication.objects.tables import Tables
+
+
+def record_changes(tables: Tables, old_rows: Iterable[ItemRow | None]) -> None:
+    """Record the groups that a command has emptied, once it has written all its items.
+
+    :param old_rows: The rows that those items had before. None stands for a new item.
+    """
+    if group.version(tables) < versions.V13:
+        return
+    successors: dict[str, str | None] = {}
+    removed = []
+    for old in old_rows:
+        if old is None or old.removed or not old.item_group:
+            continue
+        new = view.get(tables, old.item)
+        assert new is not None, "a removed item keeps its row"
+        if new.removed:
+            removed.append(old.item)
+            successors.setdefault(old.item_group, None)
+        elif new.item_group != old.item_group:
+            successors[old.item_group] = new.item_group or successors.get(
+                old.item_group
+            )
+    # These rows date from before the items were put back.
+    tables.load(OrphanedItemRow, removed)
+    for row in filter(None, [tables.get(OrphanedItemRow, item) for item in removed]):
+        tables.remove(row)
+    if not successors:
+        return
+    shrunk = [ShrunkGroupRow(*each) for each in sorted(successors.items())]
+    catalogue = tables.get(CatalogueRow, 1)
+    if catalogue is None or catalogue.merged_until is None:
+        _orphan_variants(tables, shrunk)
+    else:
+        _postpone(tables, shrunk)
+
+
+def _postpone(tables: Tables, shrunk: Sequence[ShrunkGroupRow]) -> None:
+    tables.load(ShrunkGroupRow, [row.item_group for row in shrunk])
+    for row in shrunk:
+        if row.successor or tables.get(ShrunkGroupRow, row.item_group) is None:
+            tables.put(row)
+
+
+def examine_postponed(tables: Tables, limit: int) -> bool:
+    """Examine some of the groups that have lost items during a merge.
+
+    All items must have been merged. Return whether no groups are left to examine.
+    """
+    if group.version(tables) < versions.V13:
+        return True
+    shrunk = tables.select(ShrunkGroupRow, "TRUE ORDER BY item_group LIMIT ?", limit)
+    for row in shrunk:
+        tables.remove(row)
+    if shrunk:
+        _orphan_variants(tables, shrunk)
+    return len(shrunk) < limit
+
+
+def _orphan_variants(tables: Tables, shrunk: Sequence[ShrunkGroupRow]) -> None:
+    """Give successors to the removed variants of those groups that are now empty."""
+    names = {name for row in shrunk for name in (row.item_group, row.successor) if name}
+    in_use = _find_in_use(tables, sorted(names))
+    successors = {
+        row.item_group: row.successor if row.successor in in_use else None
+        for row in shrunk
+        if row.item_group not in in_use
+    }
+    if not successors:
+        return
+    condition, emptied = among("successor", list(successors))
+    adopted = tables.select(OrphanedItemRow, f"{condition} ORDER BY item", *emptied)
+    condition, emptied = among("item_group", list(successors))
+    members = tables.select(ItemRow, f"{condition} ORDER BY item", *emptied)
+    tables.load(OrphanedItemRow, [member.item for member in members])
+    for orphan in adopted:
+        tables.put(replace(orphan, successor=successors[orphan.successor or ""]))
+    for member in members:
+        # An earlier orphan belongs to an earlier product with this group's name.
+        if tables.get(OrphanedItemRow, member.item) is None:
+            successor = successors[member.item_group or ""]
+            tables.put(OrphanedItemRow(member.item, successor))
+
+
+def _find_in_use(tables: Tables, names: Sequence[str]) -> set[str]:
+    """Return those of some groups that have an item which is not removed."""
+    condition, parameters = among("item_group", names)
+    tables.flush()
+    tables.cursor.execute(
+        f"SELECT DISTINCT item_group FROM items WHERE {condition} AND removed = 0",  # noqa: S608
+        parameters,
+    )
+    return {name for (name,) in tables.cursor.fetchall()}
+
+
+def find_orphan(tables: Tables, item: ItemRow) -> OrphanedItemRow | None:
+    """Return the row of a removed variant whose group has been emptied, or None."""
+    if not (item.removed and item.item_group):
+        return None
+    stored = tables.get(ItemRow, item.item)
+    if stored is None or not stored.removed:
+        return None  # An import has removed it, and is still being merged.
+    return tables.get(OrphanedItemRow, item.item)
