@@ -518,7 +518,8 @@ class Settings(msgspec.Struct, frozen=True):
         customer agrees to marketing emails. Null shows no box.
     :ivar review_request_days: The days after an order's first shipment at which a
         customer who has agreed to marketing emails is asked for a review. It needs
-        ``product_reviews``. Null sends no requests.
+        ``product_reviews``. Null sends no requests. A request is never repeated, so it
+        is lost if a server crashes just before sending it.
     """
 
     version: int = 0

@@ -295,6 +295,7 @@ def test_upload_while_reviews_are_off(browsers: Browsers, shop: ShopHelper) -> N
     choose_files(page, {"reviews.csv": file.encode()})
     preview = page.get_by_role("region", name="Preview")
     expect(preview).to_contain_text("Too dim")
+    expect(preview).to_contain_text("An upload cannot be undone")
     assert stored(shop) == {}
     assert violations(page) == []
     click(preview, "Publish 1 review")
@@ -429,6 +430,25 @@ def test_a_guests_data_includes_reviews(
 
     click(page, "Erase data …")
     expect(page.get_by_role("dialog")).to_contain_text("product reviews are erased too")
+
+
+def test_settings_say_why_no_requests_are_sent(browsers, shop) -> None:
+    change_settings(shop, {"review_request_days": 7, "footer_contact": None})
+    page = open_page(browsers, shop, "items")
+    mail = {"name": "mail to customers", "waiting": 0, "stopped": False}
+    receivers = {"receivers": [mail], "loses_replies": True}
+    page.route("**/api/v1/receivers", lambda route: route.fulfill(json=receivers))
+
+    page.evaluate("location.hash = 'settings?show=reviews'")
+
+    no_objection = page.get_by_text("Customers could not object")
+    expect(no_objection).to_be_visible()
+    expect(page.get_by_text("does not know its web address")).to_be_visible()
+    expect(page.get_by_text("The shop cannot send email")).to_be_hidden()
+    assert violations(page) == []
+
+    field(page, "Ask for a review by email after").fill("")
+    expect(no_objection).to_be_hidden()
 
 
 def test_owner_uploads_reviews(browsers, shop):

@@ -2,6 +2,7 @@
 // The section of the Settings view for product reviews, and for the emails that ask for them.
 
 import { REVIEW_REQUEST_DAYS_MAX } from "../../../generated/constants.js";
+import { api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { integerField } from "../widgets/fields.js";
@@ -12,9 +13,10 @@ import { sendsMail } from "../widgets/shop.js";
 /**
  * @param {object} context
  * @param {Partial<Api.Settings>} context.draft
+ * @param {import("../widgets/shop.js").Shop} context.shop
  * @param {{ hasPermission(name: string): boolean }} [context.account]
  */
-export function reviewsSection({ draft, account }) {
+export function reviewsSection({ draft, shop, account }) {
   const isOn = new CheckboxField("product_reviews", "Let buyers review products", {
     hint: "Products show their published reviews and stars. Turning this off erases nothing.",
   });
@@ -35,16 +37,12 @@ export function reviewsSection({ draft, account }) {
       "wording for marketing consent.",
     h("a", { class: "button small", href: "#settings?show=checkout" }, "Open Checkout"),
   );
-  const noMail = warningNotice(
-    "The shop cannot send email",
-    "So it sends no requests. Ask whoever runs your server to set up email.",
-  );
-  let lacksMail = false;
+  const mail = mailWarnings(draft, shop);
   const update = () => {
     const asks = draft.product_reviews && draft.review_request_days;
     days.element.hidden = !draft.product_reviews;
     noConsent.hidden = !asks || (draft.marketing_consent_text && draft.ask?.includes("email"));
-    noMail.hidden = !asks || !lacksMail;
+    mail.update(Boolean(asks));
   };
   return {
     description:
@@ -55,14 +53,54 @@ export function reviewsSection({ draft, account }) {
       isOn.element,
       days.element,
       noConsent,
-      noMail,
+      ...mail.elements,
       account?.hasPermission("catalogue") &&
         h("p", {}, h("a", { href: "#product-reviews" }, "View or upload reviews")),
     ],
     update,
     async opened() {
-      lacksMail = account?.hasPermission("orders") === true && (await attempt(sendsMail)) === false;
+      if (account?.hasPermission("orders")) await attempt(mail.load);
       update();
+    },
+  };
+}
+
+/**
+ * Create the warnings that say why the server would send no requests.
+ *
+ * @param {Partial<Api.Settings>} draft
+ * @param {import("../widgets/shop.js").Shop} shop
+ */
+function mailWarnings(draft, shop) {
+  const noMail = warningNotice(
+    "The shop cannot send email",
+    "So it sends no requests. Ask whoever runs your server to set up email.",
+  );
+  const noLink = warningNotice(
+    "The shop does not know its web address",
+    "So it sends no requests, because they need a link. Ask whoever runs your server to set " +
+      "[shop] url in cartnet.ini.",
+  );
+  const noObjection = warningNotice(
+    "Customers could not object",
+    "So the shop sends no requests. Its emails come from an address that takes no replies. Add " +
+      "your contact details under Footer.",
+  );
+  /** @type {boolean | undefined} */
+  let hasMail;
+  let losesReplies = false;
+  return {
+    elements: [noMail, noLink, noObjection],
+    async load() {
+      const [sends, status] = await Promise.all([sendsMail(), api("GET", "/receivers")]);
+      hasMail = sends;
+      losesReplies = status.loses_replies ?? false;
+    },
+    update(/** @type {boolean} */ asks) {
+      const mailsLinks = shop.info?.mail; // That needs both email and a web address.
+      noMail.hidden = !(asks && hasMail === false);
+      noLink.hidden = !(asks && hasMail && mailsLinks === false);
+      noObjection.hidden = !(asks && losesReplies && !draft.footer_contact);
     },
   };
 }

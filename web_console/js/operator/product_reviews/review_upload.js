@@ -34,7 +34,10 @@ export function reviewUpload(app, onUploaded) {
         h(
           "p",
           { class: "muted" },
-          'Uploaded reviews are marked "From our previous shop, not verified here".',
+          'Uploaded reviews are marked "From our previous shop, not verified here". An upload ' +
+            "cannot be undone: you can only hide or erase its reviews one by one, in a list " +
+            "that has no search. If a large upload is interrupted, repeat it. No review is " +
+            "added twice.",
         ),
         file.confirmButton(`Publish ${count}`, () => publish(content)),
         exampleTable(app, report.examples),
