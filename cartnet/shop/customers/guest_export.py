@@ -1,7 +1,9 @@
 """Collects a page of a guest's data for ``export_guest`` or ``export_order``.
 
-The pages list the orders with their documents first, and then the withdrawals. The
-cursor is therefore one of ``find_orders``, or one of ``list_withdrawals``.
+The pages list the orders with their documents and reviews first, and then the
+withdrawals. The cursor is therefore one of ``find_orders``, or one of
+``list_withdrawals``. Reviews that do not fit beside their order follow it on pages of
+their own, which have a third kind of cursor.
 """
 
 from __future__ import annotations
@@ -28,6 +30,7 @@ from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.search.criteria import OrderPosition
 from cartnet.shop.orders.views import for_customer
 from cartnet.shop.product_reviews.calls import LIST_ORDER_REVIEWS
+from cartnet.shop.product_reviews.results import OrderReviews
 from cartnet.shop.withdrawals.calls import (
     HASH_DIGITS,
     LIST_WITHDRAWALS,
@@ -47,6 +50,9 @@ T = TypeVar("T")
 
 _WITHDRAWALS_CURSOR: Final = re.compile(rf"[0-9]{{1,15}}-[0-9a-f]{{{HASH_DIGITS}}}")
 
+_REVIEWS_CURSOR: Final = re.compile(r"r([0-9]{0,19})-([0-9]{1,15}-(.+))")
+"""The last review's id, if any, and its order's position, which ends with its id."""
+
 _ALL_WITHDRAWALS: Final = f"{'9' * 15}-{'f' * HASH_DIGITS}"
 """The cursor that precedes the newest withdrawal."""
 
@@ -63,15 +69,17 @@ class GuestExport:
         before = self._args.before
         if before is not None and _WITHDRAWALS_CURSOR.fullmatch(before):
             return await self._add_withdrawals(GuestData((), before))
+        if before is not None and (cursor := _REVIEWS_CURSOR.fullmatch(before)):
+            return await self._continue_reviews(cursor[3], cursor[1] or None)
         if isinstance(self._args, ExportOrderArgs):
             order = await self._fetch(GET_ORDER, GetOrderArgs(self._args.order))
             documents = tuple(await self._read_documents(order))
-            page = GuestData(
-                (for_customer(order),),
-                _ALL_WITHDRAWALS,
-                documents,
-                product_reviews=await self._read_reviews(order),
-            )
+            page = GuestData((for_customer(order),), _ALL_WITHDRAWALS, documents)
+            written = await self._read_reviews(order)
+            is_full = _size([page, written]) > ORDERS_PAGE_BYTES_MAX
+            if written.next or (written.reviews and is_full):
+                return replace(page, next=_reviews_cursor(order))
+            page = replace(page, product_reviews=written.reviews)
         else:
             page = await self._read_orders(self._args.email, before)
         if page.next != _ALL_WITHDRAWALS:
@@ -99,32 +107,49 @@ class GuestExport:
                 continue
             of_order = await self._read_documents(order)
             written = await self._read_reviews(order)
-            bytes_left -= _size([order, of_order, written])
+            bytes_left -= _size([order, of_order, written.reviews])
             if orders and bytes_left < 0:
                 cursor = str(OrderPosition.of(orders[-1]))
                 break
             orders.append(for_customer(order))
             documents += of_order
-            reviews += written
+            if written.next or (written.reviews and bytes_left < 0):
+                cursor = _reviews_cursor(order)
+                break
+            reviews += written.reviews
         return GuestData(
             tuple(orders), cursor, tuple(documents), product_reviews=tuple(reviews)
         )
 
-    async def _read_reviews(self, order: Order) -> tuple[OwnProductReview, ...]:
+    async def _continue_reviews(self, order_id: str, after: str | None) -> GuestData:
+        """Return a page that has nothing but reviews of one order."""
+        args = self._args
+        order = await self._fetch(GET_ORDER, GetOrderArgs(order_id))
+        if isinstance(args, ExportOrderArgs):
+            is_own, following = order.id == args.order, _ALL_WITHDRAWALS
+        else:
+            is_own = is_guest_with(order.user, order.contact, args.email)
+            following = str(OrderPosition.of(order))
+        written = await self._read_reviews(order, after) if is_own else OrderReviews(())
+        cursor = _reviews_cursor(order, written.next) if written.next else following
+        return GuestData((), cursor, product_reviews=written.reviews)
+
+    async def _read_reviews(
+        self, order: Order, after: str | None = None
+    ) -> OrderReviews:
         if order.first_shipped_at() is None:
-            return ()
+            return OrderReviews(())
         try:
-            found = await send(
+            return await send(
                 self._routes.forwarder.inventory.call,
-                LIST_ORDER_REVIEWS(order.id),
+                LIST_ORDER_REVIEWS(order.id, after),
                 resend=True,
                 deadline=self._context.deadline,
             )
         except ApiError as error:
             if not error.needs_upgrade:
                 raise
-            return ()
-        return found.reviews
+            return OrderReviews(())
 
     async def _read_documents(self, order: Order) -> list[Document]:
         return await gather(
@@ -156,6 +181,10 @@ class GuestExport:
     async def _fetch(self, call: Call[A, T], args: A) -> T:
         response = await self._routes.call(call, args, self._context)
         return call.decode_response(msgspec.json.encode(response))
+
+
+def _reviews_cursor(order: Order, after: str = "") -> str:
+    return f"r{after}-{OrderPosition.of(order)}"
 
 
 def _size(value: object) -> int:

@@ -15,7 +15,8 @@ class GuestData(Orders, frozen=True):
 
     :ivar documents: The invoices and credit notes of this page's orders.
     :ivar withdrawals: Statements of withdrawal from the guest's address.
-    :ivar product_reviews: The reviews that this page's orders have written.
+    :ivar product_reviews: The reviews that this page's orders have written. If those of
+        an order do not fit, they follow on pages without orders.
     """
 
     documents: tuple[Document, ...] = ()

@@ -75,7 +75,7 @@ HidingReason = Annotated[
 ]
 
 
-class OwnReviewsArgs(Arguments, frozen=True):
+class OwnOrderArgs(Arguments, frozen=True):
     """Names the caller's own order.
 
     :ivar access_key: The secret in the order's private link. Without it, the call needs
@@ -86,7 +86,16 @@ class OwnReviewsArgs(Arguments, frozen=True):
     access_key: LinkSecret | None = None
 
 
-class SubmitReviewArgs(OwnReviewsArgs, frozen=True, kw_only=True):
+class ListOwnReviewsArgs(OwnOrderArgs, frozen=True):
+    """The arguments of ``list_own_product_reviews``.
+
+    :ivar after: The value of ``next`` from the previous page.
+    """
+
+    after: ItemId | None = None
+
+
+class SubmitReviewArgs(OwnOrderArgs, frozen=True, kw_only=True):
     """The arguments of ``submit_product_review``.
 
     :ivar item: The id of one of the order's items.
@@ -160,7 +169,7 @@ SUBMIT_PRODUCT_REVIEW: Final = Call(
 
 LIST_OWN_PRODUCT_REVIEWS: Final = Call(
     "list_own_product_reviews",
-    OwnReviewsArgs,
+    ListOwnReviewsArgs,
     "anyone",
     "List the products of your own order, each with your review of it. This also works"
     " while the setting `product_reviews` is off",
@@ -239,6 +248,14 @@ class OrderedItemsArgs(OrderArgs, frozen=True):
     items: tuple[ItemId, ...]
 
 
+class ListOrderedArgs(OrderedItemsArgs, frozen=True):
+    after: ItemId | None = None
+
+
+class ListOrderReviewsArgs(OrderArgs, frozen=True):
+    after: ReviewId | None = None
+
+
 class StoreReviewArgs(OrderedItemsArgs, frozen=True):
     item: ItemId
     rating: Rating
@@ -261,22 +278,22 @@ STORE_PRODUCT_REVIEW: Final = Call(
 
 LIST_ORDERED_PRODUCTS: Final = Call(
     "list_ordered_products",
-    OrderedItemsArgs,
+    ListOrderedArgs,
     "replica",
     response=OrderedProducts,
     is_large=True,
     group="inventory",
-    query=lambda tables, args: queries.list_ordered(tables, args.order, args.items),
+    query=lambda tables, a: queries.page_of_ordered(tables, a.order, a.items, a.after),
 )
 
 LIST_ORDER_REVIEWS: Final = Call(
     "list_order_reviews",
-    OrderArgs,
+    ListOrderReviewsArgs,
     "replica",
     response=OrderReviews,
     is_large=True,
     group="inventory",
-    query=lambda tables, args: queries.list_of_order(tables, args.order),
+    query=lambda tables, args: queries.page_of_order(tables, args.order, args.after),
 )
 
 FIND_ANONYMISED_ORDERS: Final = Call(

@@ -22,7 +22,7 @@ _ORDERS_PER_CALL: Final = 256
 
 
 class ReviewErasureJob(ShardJob):
-    """Asks each shard which orders with reviews it has anonymised, and erases those.
+    """Erases the reviews of the orders that a shard has anonymised.
 
     Each pass starts afresh, so it also finds a review that was stored during its
     author's erasure, or that a restore has brought back.

@@ -2,21 +2,22 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from bisect import bisect_right
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final, cast
+from itertools import accumulate
+from typing import TYPE_CHECKING, Final, TypeVar, cast
 
 import msgspec
 from msgspec.structs import asdict
 
 from cartnet.base import versions
+from cartnet.base.limits import LINE_BYTES_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import among
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.product_reviews.products import (
-    Product,
     find_reviewed_items,
     name_of,
     product_of,
@@ -48,6 +49,11 @@ ITEM_UNKNOWN: Final = CommandRejected("not_found", "There is no item with this i
 
 _LISTED_STATUSES: Final = ("pending", "published", "hidden")
 
+_PAGE_BYTES_MAX: Final = LINE_BYTES_MAX // 2
+"""The size of a page of one order's reviews. All of them might not fit in one line."""
+
+T = TypeVar("T")
+
 
 def _has_tables(tables: Tables) -> bool:
     """Return whether the inventory has been upgraded far enough to store reviews.
@@ -67,6 +73,7 @@ def digest_of(*identity: object) -> str:
 
 
 def get_ratings(tables: Tables, ids: Sequence[str]) -> ProductRatings:
+    """Return the ratings of some items' products, except those of hidden items."""
     items = [item for item in view.get_many(tables, ids) if not item.hidden]
     reviewed = find_reviewed_items(tables, items)
     ratings = {}
@@ -89,6 +96,7 @@ def list_published(tables: Tables, item_id: str, after: str | None) -> ProductRe
 
 
 def _reviewed_ids(tables: Tables, item: ItemRow) -> list[str]:
+    """Return the ids of the items whose reviews count for an item's product."""
     found = find_reviewed_items(tables, [item]).get(product_of(tables, item), ())
     return [each.item for each in found]
 
@@ -157,41 +165,69 @@ def to_own(row: ProductReviewRow) -> OwnProductReview:
 
 def find_own(
     tables: Tables, order: str, ordered: Sequence[str], item: ItemRow
-) -> ProductReviewRow | None:
-    """Return an order's review of any variant of an item's product, even if erased.
+) -> list[ProductReviewRow]:
+    """Return an order's reviews of an item's product, including erased ones.
+
+    There can be several if products have been merged since they were reviewed.
 
     :param ordered: The ids of the order's items.
     """
-    return _review_of(
-        tables, order, _by_product(tables, ordered)[product_of(tables, item)]
-    )
+    product = product_of(tables, item)
+    return [
+        row
+        for variant, row in _with_reviews(tables, order, ordered)
+        if row is not None and product_of(tables, variant) == product
+    ]
 
 
-def list_ordered(tables: Tables, order: str, ordered: Sequence[str]) -> OrderedProducts:
-    """Return the products of an order's items, each with its review."""
+def list_ordered(
+    tables: Tables, order: str, ordered: Sequence[str]
+) -> list[OrderedProduct]:
+    """Return an entry for each of an order's reviews, and for each unreviewed product.
+
+    :param ordered: The ids of the order's items, whose sequence the entries keep.
+    """
     if not _has_tables(tables):
-        return OrderedProducts(())
-    products = []
-    for variants in _by_product(tables, ordered).values():
-        row, first = _review_of(tables, order, variants), variants[0]
-        review = None if row is None else to_own(row)
-        products.append(OrderedProduct(first.item, name_of(first), review))
-    return OrderedProducts(tuple(products))
+        return []
+    found = _with_reviews(tables, order, ordered)
+    listed = {product_of(tables, item) for item, row in found if row is not None}
+    entries = []
+    for item, row in found:
+        product = product_of(tables, item)
+        if row is not None or product not in listed:
+            listed.add(product)
+            review = None if row is None else to_own(row)
+            entries.append(OrderedProduct(item.item, name_of(item), review))
+    return entries
 
 
-def _by_product(tables: Tables, ids: Sequence[str]) -> dict[Product, list[ItemRow]]:
-    tables.load(ItemRow, ids)
-    products = defaultdict(list)
-    for item in filter(None, (view.get(tables, each) for each in ids)):
-        products[product_of(tables, item)].append(item)
-    return products
+def page_of_ordered(
+    tables: Tables, order: str, ordered: Sequence[str], after: str | None
+) -> OrderedProducts:
+    """Return a page of :func:`list_ordered`, which follows the item ``after``."""
+    items = list(dict.fromkeys(ordered))
+    later = items[items.index(after) + 1 :] if after in items else items
+    entries = [e for e in list_ordered(tables, order, ordered) if e.item in later]
+    page = _fit_in_page(entries)
+    is_last = len(page) == len(entries)
+    return OrderedProducts(page, next=None if is_last else page[-1].item)
 
 
-def _review_of(
-    tables: Tables, order: str, variants: Sequence[ItemRow]
-) -> ProductReviewRow | None:
-    rows = (tables.get(ProductReviewRow, digest_of(order, v.item)) for v in variants)
-    return next(filter(None, rows), None)
+def _with_reviews(
+    tables: Tables, order: str, ordered: Sequence[str]
+) -> list[tuple[ItemRow, ProductReviewRow | None]]:
+    """Return each of an order's items, with the order's review of that very item."""
+    digests = {item: digest_of(order, item) for item in ordered}
+    tables.load(ItemRow, list(digests))
+    tables.load(ProductReviewRow, list(digests.values()))
+    items = filter(None, (view.get(tables, each) for each in digests))
+    return [(item, tables.get(ProductReviewRow, digests[item.item])) for item in items]
+
+
+def _fit_in_page(entries: Sequence[T]) -> tuple[T, ...]:
+    """Return as many of the first entries as fit in one response."""
+    sizes = accumulate(len(msgspec.json.encode(each)) for each in entries)
+    return tuple(entries[: bisect_right(list(sizes), _PAGE_BYTES_MAX)])
 
 
 def select_of_orders(tables: Tables, orders: Sequence[str]) -> list[ProductReviewRow]:
@@ -200,9 +236,13 @@ def select_of_orders(tables: Tables, orders: Sequence[str]) -> list[ProductRevie
     return tables.select(ProductReviewRow, f"{condition} ORDER BY digest", *ids)
 
 
-def list_of_order(tables: Tables, order: str) -> OrderReviews:
+def page_of_order(tables: Tables, order: str, after: str | None) -> OrderReviews:
+    """Return a page of an order's reviews, which follows the review ``after``."""
     rows = select_of_orders(tables, [order]) if _has_tables(tables) else []
-    return OrderReviews(tuple(map(to_own, rows)))
+    rows.sort(key=lambda row: row.review)
+    reviews = [to_own(row) for row in rows if row.review > (after or "")]
+    page = _fit_in_page(reviews)
+    return OrderReviews(page, None if len(page) == len(reviews) else page[-1].id)
 
 
 def list_reviewing_orders(tables: Tables) -> list[str]:
@@ -222,6 +262,7 @@ def list_reviewing_orders(tables: Tables) -> list[str]:
 def find(
     tables: Tables, status: str | None, item_id: str | None, after: str | None
 ) -> FoundProductReviews:
+    """Return a page of reviews for staff. A filter that is None selects all."""
     if not _has_tables(tables):
         return FoundProductReviews((), None, 0)
     items = None

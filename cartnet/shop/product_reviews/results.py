@@ -105,7 +105,10 @@ class ProductRatings(msgspec.Struct, frozen=True):
 class OrderedProduct(msgspec.Struct, frozen=True):
     """A product of an order, with that order's review of it, if there is one.
 
-    :ivar item: The id of the product's first item in the order.
+    If reviewed products have been merged since, each review still has its own entry.
+
+    :ivar item: The id of the reviewed item, or else of the product's first item in the
+        order.
     """
 
     item: str
@@ -114,20 +117,26 @@ class OrderedProduct(msgspec.Struct, frozen=True):
 
 
 class OrderedProducts(msgspec.Struct, frozen=True):
-    """The products of an order.
+    """A page of the products of an order. Only very long reviews need a second page.
 
     :ivar refusal: The reason why the order cannot write reviews now: ``turned_off``,
         ``not_shipped``, ``test_payment`` or ``free_order``. It is null if it can.
+    :ivar next: The value of ``after`` for the next page, or null on the last page.
     """
 
     products: tuple[OrderedProduct, ...]
     refusal: str | None = None
+    next: str | None = None
 
 
 class OrderReviews(msgspec.Struct, frozen=True):
-    """The reviews that an order has written."""
+    """A page of the reviews that an order has written.
+
+    :ivar next: The value of ``after`` for the next page, or null on the last page.
+    """
 
     reviews: tuple[OwnProductReview, ...]
+    next: str | None = None
 
 
 class AnonymisedOrders(msgspec.Struct, frozen=True):

@@ -30,7 +30,11 @@ T = TypeVar("T")
 
 
 class ProductReviewRoutes:
-    """Lets only an order's customer review it, and keeps its id from other staff."""
+    """Checks who may write and read reviews, before it asks the inventory.
+
+    Only an order's customer may review its products. Staff see a review's order only if
+    they have the right ``orders``.
+    """
 
     def __init__(self, routes: Routes, settings: SettingsCache) -> None:
         self._routes = routes
@@ -69,12 +73,12 @@ class ProductReviewRoutes:
         return await self._ask_inventory(review, context)
 
     async def _list_own(
-        self, context: RequestContext[calls.OwnReviewsArgs]
+        self, context: RequestContext[calls.ListOwnReviewsArgs]
     ) -> OrderedProducts:
         order = await self._read_order(context)
         items = tuple(line.item for line in order.lines)
         try:
-            call = calls.LIST_ORDERED_PRODUCTS(order.id, items)
+            call = calls.LIST_ORDERED_PRODUCTS(order.id, items, context.args.after)
             found = await self._ask_inventory(call, context)
         except ApiError as error:
             if not error.needs_upgrade:
@@ -88,7 +92,7 @@ class ProductReviewRoutes:
 
         The route of ``get_order`` would also give staff their customers' orders.
         """
-        args: calls.OwnReviewsArgs = context.args
+        args: calls.OwnOrderArgs = context.args
         if args.access_key is not None:
             link = ViewOrderArgs(args.order, args.access_key)
             response = await self._routes.call(VIEW_ORDER, link, context)

@@ -39,9 +39,11 @@ def store(
         return queries.ITEM_UNKNOWN
     earlier = queries.find_own(tables, command.order, command.items, item)
     content = (command.rating, command.name, command.text)
-    if earlier is not None:
-        is_repeat = (earlier.rating, earlier.name, earlier.text) == content
-        return queries.to_own(earlier) if is_repeat else _ALREADY_REVIEWED
+    for each in earlier:
+        if (each.rating, each.name, each.text) == content:
+            return queries.to_own(each)
+    if earlier:
+        return _ALREADY_REVIEWED
     row = ProductReviewRow(
         queries.digest_of(command.order, item.item),
         str(index),

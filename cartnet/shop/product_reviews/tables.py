@@ -9,7 +9,7 @@ import msgspec
 from cartnet.replication.objects.layout import stored
 
 NOT_ERASED: Final = "rating > 0"
-"""The SQL condition without which a query cannot use the index by status.
+"""The SQL condition that excludes erased reviews. The index by status requires it.
 
 A query for some items leaves it out. Otherwise SQLite would prefer that index, and read
 all the shop's reviews.

@@ -59,7 +59,7 @@ class AddUploadedReviews(Command, frozen=True, tag="add_uploaded_reviews"):
 
 
 def _digest_of(fingerprint: str) -> str:
-    """Return an uploaded review's key. No fingerprint gives that of a buyer's."""
+    """Return an uploaded review's key, which never equals that of a buyer's review."""
     return queries.digest_of(["upload", fingerprint])
 
 

@@ -160,6 +160,23 @@ def test_download_has_reviews_while_they_are_off(browsers, shop) -> None:
     )
 
 
+def test_download_has_reviews_that_fill_several_pages(browsers, shop) -> None:
+    user, text = shop.create_account(), "\U00020bb7" * 2_000
+    items = [shop.put_item(shop.unique_name("CUP"), "Cup") for _ in range(35)]
+    order = buy(shop, user, *items)
+    for item in items:
+        change = {"review": submit(shop, order, item, text=text), "reply": text}
+        shop.operator.call("change_product_review", change)
+    for item in items[:2]:
+        shop.operator.call("change_item", {"item": item, "group": "Merged cups"})
+    page = account_page(browsers, user, "Your data")
+
+    file = download(page.get_by_role("button", name="Download"))
+
+    reviews = json.loads(file.read_bytes())["product_reviews"]
+    assert sorted(each["item"] for each in reviews) == sorted(items)
+
+
 @pytest.mark.parametrize("scripts", [True, False])
 def test_visitor_pages_through_reviews(browsers, shop, scripts: bool) -> None:
     item, user = shop.put_item(shop.unique_name("VASE"), "Vase"), shop.create_account()

@@ -274,7 +274,7 @@ def test_a_shop_that_is_not_upgraded_still_exports_and_lists():
 
     own = shop.ask("list_own_product_reviews", shop.ada, order=order["id"])
 
-    assert own == {"products": [], "refusal": "turned_off"}
+    assert own == {"products": [], "refusal": "turned_off", "next": None}
     assert not shop.staff("export_order", order=order["id"]).get("product_reviews")
     assert shop.staff("find_product_reviews")["pending"] == 0
     assert shop.clock.seconds() - began < 1

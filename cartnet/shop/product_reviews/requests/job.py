@@ -159,7 +159,7 @@ class ReviewRequestJob(ShardJob):
             return None
         items = [line.item for line in order.lines]
         read = partial(list_ordered, order=order_id, ordered=items)
-        products = (await self.in_time(self._store.read(read))).products
+        products = await self.in_time(self._store.read(read))
         if not products or any(each.review for each in products):
             return None
         names, now = [each.name for each in products], self._now()

@@ -10,6 +10,7 @@ import { toast } from "../../lib/toast.js";
 import { emptyState, heading, linkButton, unavailableState } from "../components.js";
 import { errorText } from "../error_texts.js";
 import { createForm } from "../form.js";
+import { listOwnReviews } from "../own_reviews.js";
 import { navigate } from "../router.js";
 import { emailField, passwordField } from "./credentials.js";
 import { withRetry } from "./session.js";
@@ -240,8 +241,7 @@ function downloadSection({ user }) {
       }
       const reviews = [];
       for (const { id } of orders) {
-        const path = `/orders/${encodeURIComponent(id)}/product-reviews/list`;
-        const { products } = await api("POST", path, { body: {} });
+        const { products } = await listOwnReviews(id);
         for (const { review } of products) if (review) reviews.push({ order: id, ...review });
       }
       const cart = await api("GET", "/cart");

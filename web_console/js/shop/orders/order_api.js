@@ -2,6 +2,7 @@
 
 import { api } from "../../lib/api.js";
 import { withRetry } from "../accounts/session.js";
+import { listOwnReviews } from "../own_reviews.js";
 import { currentRoute, urlFor } from "../router.js";
 
 const PAYMENT_TIMEOUT_MS = 30_000;
@@ -47,11 +48,9 @@ export async function fetchTransferQr() {
 
 /**
  * Resolve to the order's products with their reviews, and the `refusal` of further ones.
- *
- * @returns {Promise<Api.OrderedProducts>}
  */
 export function fetchOwnReviews() {
-  return api("POST", callPath("/product-reviews/list"), { body: { access_key: accessKey() } });
+  return listOwnReviews(orderId(), accessKey());
 }
 
 /** Send a review of one of the order's products, and resolve to it. Repeating this is safe. */
