@@ -15,11 +15,10 @@ Read in this order::
     sale_periods.py     finds the period of an item's running or next sale
     view.py             reads items and revisions, also in the middle of an import
     size.py             the size of the catalogue, and its limits
-    emptied_groups.py   records where the reviews of removed variants belong
     rules.py            changes items and stock in the state machine
     bulk_changes.py     changes, adds and removes several items in one log entry
     imports.py          stages a small import, and applies it in one log entry
-    renaming/           renames a category in items, sales, codes and links
+    renaming/           renames a category, and follows renamed groups
     import_jobs.py      stages, commits and merges an import of any size
     machine.py          lists the tables, and passes each command to its rule
     merger.py           proposes the background steps of import jobs

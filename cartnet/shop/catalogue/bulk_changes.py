@@ -8,9 +8,10 @@ from cartnet.base import versions
 from cartnet.base.limits import ITEM_IDS_MAX, STOCK_MAX
 from cartnet.replication.objects import group
 from cartnet.shop.accounts.tables import ApiTokenRow
-from cartnet.shop.catalogue import emptied_groups, fields, sale_prices, size, view
+from cartnet.shop.catalogue import fields, sale_prices, size, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem, given_fields
+from cartnet.shop.catalogue.renaming import emptied_groups
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
 

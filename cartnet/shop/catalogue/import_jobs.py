@@ -23,7 +23,6 @@ from cartnet.base.limits import CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.catalogue import (
-    emptied_groups,
     fields,
     price_history,
     sale_prices,
@@ -40,7 +39,7 @@ from cartnet.shop.catalogue.commands import (
     StagedItem,
 )
 from cartnet.shop.catalogue.details import DETAILS
-from cartnet.shop.catalogue.renaming import rename_rules, renames
+from cartnet.shop.catalogue.renaming import emptied_groups, rename_rules, renames
 from cartnet.shop.catalogue.results import ImportStatus, Item
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,

@@ -13,7 +13,6 @@ import msgspec
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import (
-    emptied_groups,
     fields,
     import_jobs,
     sale_prices,
@@ -22,6 +21,7 @@ from cartnet.shop.catalogue import (
 )
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.renaming import emptied_groups
 from cartnet.shop.catalogue.results import Imported, Staged
 from cartnet.shop.catalogue.tables import ItemRow, StagedItemsRow
 from cartnet.shop.machines.results import NEEDS_VERSION

@@ -23,7 +23,6 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.catalogue import (
     bulk_changes,
-    emptied_groups,
     fields,
     import_jobs,
     imports,
@@ -45,6 +44,7 @@ from cartnet.shop.catalogue.commands import (
     SetStock,
     StageItems,
 )
+from cartnet.shop.catalogue.renaming import emptied_groups
 from cartnet.shop.catalogue.results import InventoryChanged
 from cartnet.shop.catalogue.rules import find
 from cartnet.shop.catalogue.tables import (

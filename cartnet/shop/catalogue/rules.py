@@ -15,7 +15,6 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import (
-    emptied_groups,
     fields,
     price_history,
     sale_prices,
@@ -24,6 +23,7 @@ from cartnet.shop.catalogue import (
 )
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import DETAILS, ItemChange
+from cartnet.shop.catalogue.renaming import emptied_groups
 from cartnet.shop.catalogue.results import (
     CatalogueChanges,
     DescribedItem,

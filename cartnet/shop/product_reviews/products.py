@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from cartnet.replication.objects.tables import among
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.details import ID_SEPARATOR
-from cartnet.shop.catalogue.emptied_groups import find_orphan
+from cartnet.shop.catalogue.renaming.emptied_groups import find_orphan
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.product_reviews.tables import ItemRatingRow
 

@@ -1,7 +1,8 @@
-"""The renaming of a category, which runs as an import job.
+"""Renames categories, in import jobs, and follows the renaming of groups.
 
 Read in this order::
 
-    renames.py       applies a renaming to paths and items
-    rename_rules.py  checks a renaming, and applies it to sales, codes and links
+    renames.py         applies a category's renaming to paths and items
+    rename_rules.py    checks such a renaming, and applies it to sales, codes and links
+    emptied_groups.py  keeps removed variants' reviews with their product
 """

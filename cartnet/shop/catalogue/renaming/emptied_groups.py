@@ -6,7 +6,9 @@ that takes the name later. So when a group is emptied, its removed variants beco
 orphans. Their successor is the group to which its last items have moved, if any.
 
 An import job may refill a group in a later step of its merge. During a merge, the
-groups that lose items are therefore only listed, and its last steps examine them.
+groups that lose items are therefore only listed, and its last steps examine them. A
+sale that stores an item's imported row before the merge reaches it is not noticed, so a
+group whose items are all sold in that time keeps its removed variants.
 """
 
 from __future__ import annotations
