@@ -1,7 +1,8 @@
 """Count the instructions of a purchase: ``python -m tests.benchmark.instructions``.
 
 Two versions run the flash sale's shop under Valgrind, in the layout of "cartnet init".
-The purchases are those of ``tests.benchmark.purchase``.
+The purchases are those of ``tests.benchmark.purchase``. With --pages, the load is the
+cached item pages of ``tests.benchmark.targets`` instead.
 
 The counts cover all threads of the server, but not the kernel. Its clock nearly stands
 still. After each batch, it leaps by half a minute, so that every background job runs
@@ -20,6 +21,7 @@ import subprocess
 import time
 from collections.abc import Iterator
 from configparser import ConfigParser
+from contextlib import closing
 from pathlib import Path
 from typing import Final
 
@@ -28,11 +30,16 @@ from tests.benchmark.figures import Figure, Table
 from tests.benchmark.purchase import CONNECTIONS, ITEMS, Strangers
 from tests.benchmark.rush.shop import prepare
 from tests.benchmark.shop import HERE, add_against_option
+from tests.benchmark.storefront import import_catalogue
+from tests.benchmark.targets import page_clients, page_requests
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import eventually
 
 TIMING: Final = {"election_timeout": "30", "request_timeout": "60"}
 """Long timeouts, because the server starts slowly under Valgrind."""
+
+CATALOGUE_ITEMS: Final = 200
+PAGES_IN_BATCH: Final = 2000
 
 
 class Callgrind:
@@ -80,7 +87,9 @@ class Callgrind:
         return int(total)
 
 
-def measure(source: Path, count: int, repeats: int) -> Iterator[tuple[str, Figure]]:
+def measure_purchases(
+    source: Path, count: int, repeats: int
+) -> Iterator[tuple[str, Figure]]:
     """Yield the title and the figure of each batch of ``count`` purchases."""
     with layouts.one_server(source) as cluster:
         items = prepare(cluster, ITEMS, units=1).items
@@ -101,11 +110,36 @@ def measure(source: Path, count: int, repeats: int) -> Iterator[tuple[str, Figur
                 yield f"{connections} at a time", Figure("million", each / 1e6)
 
 
+def measure_pages(source: Path, repeats: int) -> Iterator[tuple[str, Figure]]:
+    """Yield the title and the figure of each batch of cached item pages."""
+    with layouts.one_server(source) as cluster:
+        requests = page_requests("item", import_catalogue(cluster, CATALOGUE_ITEMS))
+        if source == HERE:
+            cluster.wait_until_upgraded()
+        callgrind = Callgrind(cluster)
+        cluster.processes["all"].send_signal(signal.SIGUSR2)
+        with closing(page_clients(cluster, requests)) as clients:
+
+            def request_batch() -> int:
+                goal = clients.response_count + PAGES_IN_BATCH
+                return len(
+                    clients.run_until(lambda: clients.response_count >= goal).took
+                )
+
+            request_batch()  # Python specialises code as it runs.
+            callgrind.command("instrumentation", "on")
+            for _ in range(repeats):
+                count = request_batch()
+                each = callgrind.read() / count
+                yield "a cached item page", Figure("thousand", each / 1e3)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(
         prog="python -m tests.benchmark.instructions", description=__doc__
     )
     add_against_option(parser)
+    parser.add_argument("--pages", action="store_true", help="count item pages instead")
     parser.add_argument("--count", type=int, default=64, help="purchases in a batch")
     parser.add_argument("--repeats", type=int, default=3, help="the number of batches")
     options = parser.parse_args()
@@ -117,7 +151,11 @@ def main() -> None:
     versions = [("cartnet", HERE), options.against]
     table = Table([name for name, _ in versions])
     for name, source in versions:
-        for title, figure in measure(source, options.count, options.repeats):
+        if options.pages:
+            figures = measure_pages(source, options.repeats)
+        else:
+            figures = measure_purchases(source, options.count, options.repeats)
+        for title, figure in figures:
             table.add(title, name, [figure])
     print(f"\n{table.markdown()}")
 
