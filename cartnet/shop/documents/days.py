@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from datetime import datetime
+from functools import lru_cache
 from zoneinfo import ZoneInfo
 
 
@@ -14,6 +15,7 @@ def from_column(day: int) -> str:
     return f"{day // 10_000:04}-{day // 100 % 100:02}-{day % 100:02}"
 
 
+@lru_cache(16)  # Each request for a cached page asks for today's date.
 def date_at(seconds: int, timezone: str) -> str:
     """Return the date of a Unix time.
 

@@ -579,7 +579,7 @@ class HttpChannel(http.HTTPChannel):
     def close_within(self, seconds: float) -> None:
         """Close the connection once its data is sent, or abort it after ``seconds``."""
         self.persistent = False
-        self._abortingCall = self.callLater(seconds, self.forceAbortClient)
+        self._abortingCall = self.site.call_later(seconds, self.forceAbortClient)
         self.loseConnection()
 
     @override
@@ -601,7 +601,7 @@ class HttpChannel(http.HTTPChannel):
             self._timer.cancel()
             self._timer = None
         if seconds is not None:
-            self._timer = self.callLater(seconds, self._timed_out)
+            self._timer = self.site.call_later(seconds, self._timed_out)
 
     def _timed_out(self) -> None:
         self._timer = None

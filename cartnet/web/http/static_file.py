@@ -5,6 +5,7 @@ from __future__ import annotations
 import gzip
 import re
 from dataclasses import dataclass
+from functools import lru_cache
 from hashlib import sha256
 from pathlib import Path
 from typing import Final
@@ -80,16 +81,19 @@ class StaticFile:
         zipped = self.zipped if _accepts_gzip(accept_encoding) else None
         tag = f'"{self.etag}"' if zipped is None else f'"{self.etag}-gzip"'
         headers = {**self.headers, "ETag": tag}
-        cached_tags = [
-            each.strip().removeprefix("W/") for each in if_none_match.split(",")
-        ]
-        if tag in cached_tags or "*" in cached_tags:
+        if if_none_match and _lists_tag(if_none_match, tag):
             return 304, headers, b""
         if zipped is None:
             return 200, headers, self.body
         return 200, {**headers, "Content-Encoding": "gzip"}, zipped
 
 
+def _lists_tag(if_none_match: str, tag: str) -> bool:
+    tags = [each.strip().removeprefix("W/") for each in if_none_match.split(",")]
+    return tag in tags or "*" in tags
+
+
+@lru_cache(16)
 def _accepts_gzip(accept_encoding: str) -> bool:
     for each in accept_encoding.split(","):
         name = each.partition(";")[0].strip().lower()

@@ -85,7 +85,9 @@ class _TwistedSite(server.Site):
             resource,
             requestFactory=HttpRequest,
             timeout=HTTP_IDLE_SECONDS_MAX,
-            reactor=environment.clock,
+            # Twisted replaces the idle timer at each request, which costs less on the
+            # real clock. A stall is short compared with that timeout.
+            reactor=environment.real_clock,
             parsePOSTFormSubmission=False,
         )
         self.proxies = proxies
@@ -93,6 +95,7 @@ class _TwistedSite(server.Site):
         self.send_cached = app.send_cached
         self.serve_literal = app.serve_literal
         self.record_request = metrics.record_request
+        self.call_later = environment.clock.callLater
         self.seconds = environment.real_clock.seconds
         self._token_bytes = environment.token_bytes
         self._logger = logger

@@ -20,6 +20,7 @@ from cartnet.shop.catalogue import handlers, rules
 from cartnet.web.files import catalogue, file_response, upload_limits
 from cartnet.web.files.upload_limits import HTTP_UPLOADS_MAX
 from cartnet.web.http import channel
+from cartnet.web.site.site import HTTP_IDLE_SECONDS_MAX
 from tests.importer.files import excel
 from tests.web.http_harness import (
     ConsoleHarness,
@@ -259,6 +260,23 @@ class CatalogueFileTests(SynchronousTestCase):
             slow.transport.loseConnection()
             self.assertEqual(self.send(PRICES + rows).json["added"], 902)
         self.assertEqual(crowded.status_and_code, (503, "overloaded"))
+
+    def test_slow_upload(self) -> None:
+        """An upload that keeps arriving may take longer than the idle timeout."""
+        blank_lines = b"\n" * 1024**2
+        length = str(len(PRICES) + 3 * len(blank_lines))
+        slow = self.console.connect()
+        slow.send("POST", PATH, b"", Content_Length=length, Authorization=self.bearer)
+        slow.send_raw(PRICES.encode())
+
+        for _ in range(2):
+            self.console.clock.advance(channel.HTTP_UPLOAD_SECONDS_MAX - 1)
+            slow.send_raw(blank_lines)
+
+        self.assertGreater(2 * channel.HTTP_UPLOAD_SECONDS_MAX, HTTP_IDLE_SECONDS_MAX)
+        self.assertTrue(slow.is_open)
+        self.console.clock.advance(channel.HTTP_UPLOAD_SECONDS_MAX)
+        self.assertFalse(slow.is_open)
 
     def test_upload_slots_are_for_staff(self) -> None:
         """Uploads with a forged or a customer's session do not occupy upload slots."""
