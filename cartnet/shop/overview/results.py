@@ -13,6 +13,7 @@ class DaySales(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar date: The day in the shop's time zone, such as ``2026-12-31``.
     :ivar since: The start of the day in Unix seconds. Together with ``until``, it
         selects the day's orders in ``find_orders``.
+    :ivar orders: The number of orders, including the free orders of exchanges.
     :ivar amount: The orders' totals, with tax and shipping, less ``refunded``.
     :ivar refunded: The refunds of these orders, whenever they were made.
     :ivar test_amount: The part of ``amount`` that was paid in Stripe's test mode.

@@ -13,6 +13,8 @@ import { exchangesOf, listOrders, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 
 const PROBLEMS_LISTED_MAX = 20;
+const SPLIT_ADVICE =
+  " It applies to all of these items. To restock only some, refund those first, on their own.";
 
 /** @typedef {Pick<Api.Order, "id" | "number"> & Partial<Api.Order>} RelatedOrder */
 
@@ -158,19 +160,53 @@ function countUnits(/** @type {Api.RequestedLine[]} */ units, /** @type {string}
   return units.reduce((sum, each) => sum + (each.item === item ? each.quantity : 0), 0);
 }
 
+/**
+ * Create a warning if a refund or cancellation may have restocked units that came back in an
+ * exchange. Programs restock by default, and the shop does not record whether the exchange did.
+ */
+export function doubleRestockNotice(/** @type {Api.Order} */ order) {
+  const exchanges = exchangesOf(order);
+  const returned = exchanges.flatMap((each) => each.returned ?? []);
+  // After a cancelled exchange, it is probably the same units that are refunded.
+  const wasCancelled = exchanges.some(({ status }) => status === "cancelled");
+  const doubtful = order.lines.flatMap(({ item, quantity: ordered }) => {
+    const exchanged = Math.min(ordered, countUnits(returned, item));
+    const kept = wasCancelled ? 0 : ordered - exchanged;
+    const quantity = Math.min(exchanged, countRestocked(order, item) - kept);
+    return quantity > 0 ? [{ item, quantity }] : [];
+  });
+  if (doubtful.length === 0) return null;
+  return warningNotice(
+    `Check the stock of ${listUnits(doubtful, order.lines)}`,
+    "These items came back in an exchange, and were also refunded or marked as returned. If both " +
+      "steps restocked them, they were counted twice, and the stock needs correcting once.",
+  );
+}
+
+/** Count an item's restocked units. A cancellation counts, as it may not say if it restocked. */
+function countRestocked(/** @type {Api.Order} */ order, /** @type {string} */ item) {
+  const refunded = (/** @type {boolean} */ wasRestocked) =>
+    (order.refunds ?? []).flatMap(({ restock, lines }) => (restock === wasRestocked ? lines : []));
+  if (order.status !== "cancelled") return countUnits(refunded(true), item);
+  return countUnits(order.lines, item) - countUnits(refunded(false), item);
+}
+
 /** The checkbox that restocks an order's units. It starts unticked if that is likely to be wrong. */
 export class RestockField extends CheckboxField {
   #isTouched = false;
+  #canRefundSome;
 
   /**
    * @param {string} label @param {Api.Order} order
-   * @param {Api.ListedCopy[]} exchanges those whose returned units may be in stock. A cancelled
+   * @param {Api.ListedCopy[]} [exchanges] those whose returned units may be in stock. A cancelled
    *   one counts, because cancelling does not take them out of stock again.
+   *   Give them only in the dialog of a new exchange, which refunds nothing.
    */
-  constructor(label, order, exchanges = exchangesOf(order)) {
+  constructor(label, order, exchanges) {
     super("restock", label, { hint: " " }); // This creates the element that `suggestFor` fills.
     this.order = order;
-    this.exchanges = exchanges;
+    this.exchanges = exchanges ?? exchangesOf(order);
+    this.#canRefundSome = !exchanges && Boolean(order.payment || !order.payment_method);
     this.input.addEventListener("input", () => {
       this.#isTouched = true;
     });
@@ -188,10 +224,7 @@ export class RestockField extends CheckboxField {
       ? `This starts unticked because ${reason}.`
       : "Untick this if the items cannot be sold again.";
     const isSeveral = units.length > 1 || units.some(({ quantity }) => quantity > 1);
-    const advice =
-      reason && isSeveral && this.exchanges.some(({ status }) => status !== "cancelled")
-        ? " It applies to all of these items. To restock only some, refund those first, on their own."
-        : "";
+    const advice = isSeveral && this.#canRefundSome ? SPLIT_ADVICE : "";
     setText(this.element.querySelector(".hint"), hint + advice);
     if (!this.#isTouched) this.showValue(!reason);
   }

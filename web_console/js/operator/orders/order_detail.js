@@ -20,7 +20,13 @@ import { attempt, Submission } from "../widgets/requests.js";
 import { orderWithdrawals } from "../withdrawals/withdrawals.js";
 import { requestName, resumeExchange } from "./exchange_request.js";
 import { getOrder } from "./order_api.js";
-import { copiesNotice, exchangeProblems, listUnits, problemNotice } from "./order_copies.js";
+import {
+  copiesNotice,
+  doubleRestockNotice,
+  exchangeProblems,
+  listUnits,
+  problemNotice,
+} from "./order_copies.js";
 import {
   consentSteps,
   customerSteps,
@@ -186,7 +192,11 @@ export class OrderDetail {
       ),
     );
     const notices = [paymentNotices(order, this.shop), copiesNotice(order, this.original)];
-    setChildren(this.notices, warnings, problems, notices);
+    // The to-do list leads to the free order of an unsettled exchange, so warn there too.
+    const stock = [order, order.exchange_problem && this.original].map(
+      (each) => each && doubleRestockNotice(each),
+    );
+    setChildren(this.notices, warnings, problems, stock, notices);
     this.notices.hidden = !this.notices.hasChildNodes();
     const focused = this.actions.contains(document.activeElement);
     const { buttons, more } = mainSteps(order, this.account);

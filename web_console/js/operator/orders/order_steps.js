@@ -525,7 +525,8 @@ function movePayment(order, done) {
     title: `Move the payment of order ${orderName(order)}`,
     description:
       "Use this if you have recorded the same payment on a new order. This order's refund is then " +
-      "closed, and the customer gets no money and no email. This cannot be undone.",
+      "closed, and the customer gets no money and no email. This cannot be undone." +
+      (match ? "" : " Tell the customer, whom an earlier email may have promised the refund."),
     fields: [field],
     confirmLabel: "Move payment",
     send: async ({ to }, options) => {
