@@ -318,6 +318,12 @@ SHIPPING_DAYS: Final = Capability(V13)
 ADVANCE_INVOICES: Final = Capability(V12)
 """A pre-order is invoiced at payment, and its invoice says that it is in advance."""
 
+OVERDUE_INVOICES: Final = Capability(V13)
+"""An invoice for an advance payment prints no expected date that has already passed."""
+
+EXCHANGE_INVOICES: Final = Capability(V13)
+"""The invoice of an exchange names its original, and lists no refunded free goods."""
+
 MATCHED_PAYMENTS: Final = Capability(V12)
 """A replaced order's late payment is compared with the payments of its successors."""
 

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.limits import JSON_DELIMITERS_MAX
 from cartnet.replication.objects import group
 from cartnet.shop.books.letterhead import has_untaxed_part, with_letterhead
@@ -158,6 +159,8 @@ def finish(tables: Tables, command: FinishDocuments) -> None:
         )
         if document.invoice is None:
             document = with_letterhead(document, command.letterhead, version)
+            if _is_overdue(tables, document.expected_on, assigned.date):
+                document = replace(document, overdue=True)
         else:
             document = _like_invoice(tables, document, document.invoice.id)
         if document.replaces is not None:
@@ -173,6 +176,13 @@ def finish(tables: Tables, command: FinishDocuments) -> None:
                 day=days.to_column(assigned.date),
             )
         )
+
+
+def _is_overdue(tables: Tables, expected_on: str | None, date: str) -> bool:
+    """Return whether an invoice must omit its expected date, which has passed."""
+    if expected_on is None or expected_on >= date:
+        return False
+    return versions.OVERDUE_INVOICES.is_available(group.writers_version(tables))
 
 
 def _earlier_invoice(tables: Tables, invoice_id: str) -> Document:

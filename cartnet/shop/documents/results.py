@@ -154,6 +154,10 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     :ivar tax_place: The tax table's name for that place, if the table applied.
     :ivar expected_on: On an invoice for an advance payment, the latest date that the
         customer was given for the goods that the order still awaits.
+    :ivar overdue: Whether ``expected_on`` is before ``date``. The invoice then says
+        that no date is fixed yet.
+    :ivar exchange_for: On the invoice of an exchange, the number of the order whose
+        items came back.
     """
 
     id: str
@@ -194,6 +198,8 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     fee: Annotated[int, Since(versions.V9)] = 0
     tax_place: Annotated[str | None, Since(versions.V9)] = None
     expected_on: Annotated[str | None, Since(versions.V12)] = None
+    overdue: Annotated[bool, Since(versions.V13)] = False
+    exchange_for: Annotated[int | None, Since(versions.V13)] = None
 
     @property
     def adjustment(self) -> int:

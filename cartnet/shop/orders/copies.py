@@ -66,6 +66,29 @@ def with_successor(tables: Tables, order: OrderRow, response: Order) -> Order:
     return response
 
 
+def with_exchanges(tables: Tables, order: OrderRow, response: Order) -> Order:
+    """Add the numbers of the other orders of its exchanges to an order's response."""
+    if (number := find_exchanged_number(tables, order)) is not None:
+        response = replace(response, exchange_for=number)
+    if order.delivery not in ("shipped", "returned"):
+        return response
+    numbers = [
+        copy.number
+        for copy in map(_describe, find_copies(tables, order))
+        if copy.returned and copy.number and copy.status != "cancelled"
+    ]
+    return replace(response, exchanged_in=tuple(numbers))
+
+
+def find_exchanged_number(tables: Tables, order: OrderRow) -> int | None:
+    """Return the number of the order that ``order`` is an exchange for, if any."""
+    if not (order.is_follow_up and _describe(order).returned):
+        return None
+    original = tables.get(OrderRow, order.copied_from)
+    assert original is not None, "a shipped order is never deleted"
+    return original.number
+
+
 def successors_of(tables: Tables, order: OrderRow) -> Iterator[ListedCopy]:
     """Yield all successors of the first order that ``order`` descends from.
 

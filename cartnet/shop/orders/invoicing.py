@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import asdict, replace
 
+from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.documents import rules as documents
 from cartnet.shop.documents.results import (
@@ -24,6 +25,7 @@ from cartnet.shop.documents.results import (
     RateTotal,
 )
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.orders.copies import find_exchanged_number
 from cartnet.shop.orders.fulfilment import CANCELLED
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.results import Order
@@ -75,7 +77,7 @@ def write_due(
         return result
     view, at = to_response(tables, order), group.to_wall_time(tables, now)
     existing, new = _documents_of(tables, order), []
-    if not existing and _is_invoice_due(order, view):
+    if not existing and _is_invoice_due(tables, order, view):
         new.append(_new_invoice(tables, order, view, documents.make_id(index, 0), at))
     if existing or new:
         credit = _uncredited(tables, order, view, [*existing, *new])
@@ -93,11 +95,22 @@ def write_due(
     return result
 
 
-def _is_invoice_due(order: OrderRow, view: Order) -> bool:
+def _is_invoice_due(tables: Tables, order: OrderRow, view: Order) -> bool:
     if order.status == "cancelled":
         return False
     is_paid = view.payment is not None and order.invoice_at == "payment"
-    return is_paid or order.delivery in ("shipped", "returned") or bool(view.refunds)
+    is_shipped = order.delivery in ("shipped", "returned")
+    if view.total == 0 and _gets_exchange_invoice(tables, view):
+        # Refunding free goods moves no money, so no credit note needs an invoice.
+        return (is_paid or is_shipped) and bool(view.unrefunded_units())
+    return is_paid or is_shipped or bool(view.refunds)
+
+
+def _gets_exchange_invoice(tables: Tables, view: Order) -> bool:
+    """Return whether an order is an exchange, and its invoice can say so."""
+    if view.staff_entry is None or not view.staff_entry.returned:
+        return False
+    return versions.EXCHANGE_INVOICES.is_available(group.writers_version(tables))
 
 
 def issue(
@@ -206,6 +219,10 @@ def _new_invoice(
 ) -> Document:
     """Build an invoice, with the date of any awaited goods that are paid in advance."""
     invoice = _invoice(order, view, document_id, at)
+    if _gets_exchange_invoice(tables, view):
+        invoice = replace(invoice, exchange_for=find_exchanged_number(tables, order))
+        if view.total == 0 and view.refunds:
+            invoice = _without_refunded_units(invoice, view)
     announced = {each.item: each.preorder_date for each in view.changes or ()}
     waiting = [line for line in view.lines if line.waiting]
     latest = [announced.get(line.item, line.preorder_date) for line in waiting]
@@ -214,6 +231,21 @@ def _new_invoice(
     if dates and is_prepaid and documents.invoices_in_advance(tables):
         return replace(invoice, expected_on=max(dates))
     return invoice
+
+
+def _without_refunded_units(invoice: Document, view: Order) -> Document:
+    """Remove refunded units from a free order's invoice, which no credit note corrects.
+
+    If staff ask for the invoice of a wholly refunded order, its lines stay, because an
+    e-invoice needs at least one.
+    """
+    left = {line.item: units for line, units in view.unrefunded_units()}
+    lines = [
+        replace(line, quantity=units, discount=line.discount * units // line.quantity)
+        for line in invoice.lines
+        if (units := left.get(line.item))
+    ]
+    return replace(invoice, lines=tuple(lines) or invoice.lines)
 
 
 def _invoice(
@@ -389,6 +421,8 @@ def _credit_note(
         paid_at=None,
         pay_by=None,
         expected_on=None,
+        overdue=False,
+        exchange_for=None,
         supplied_at=_supplied_at(view, at),
         invoice=documents.summarise(invoice),
         replaces=None,

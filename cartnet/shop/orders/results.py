@@ -134,6 +134,9 @@ class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar matched_by: ``reference`` if ``matched_order`` has this very payment, which is
         therefore moved and must not be refunded. ``amount`` if only the amounts match,
         so that staff have to decide. Only staff see it.
+    :ivar under_review: Whether staff have yet to decide if the order that replaced this
+        one has the same payment. The refund may then not be owed. Only the customer
+        sees it.
     """
 
     reference: str
@@ -143,6 +146,7 @@ class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
     test: bool = False
     matched_order: int | None = None
     matched_by: str | None = None
+    under_review: bool = False
 
 
 class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -315,6 +319,10 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
         lists them, and only for staff.
     :ivar replaced_by: The number of the order that succeeds this cancelled one. Only
         its customer gets it, from ``get_order`` and ``view_order``.
+    :ivar exchange_for: The number of the order for whose items this one is an exchange.
+        Only its customer gets it, from ``get_order`` and ``view_order``.
+    :ivar exchanged_in: The numbers of the uncancelled exchanges for this order's items.
+        Only its customer gets them, from ``get_order`` and ``view_order``.
     :ivar exchange_problem: Set on the free order of an exchange that staff must settle.
         Only ``get_order`` and ``find_orders`` have it, and only for staff.
     :ivar shipping_holds: The reasons not to ship it, the most severe first. An
@@ -376,6 +384,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     exchange_problem: ExchangeProblem | None = None
     shipping_holds: tuple[ShippingHold, ...] | None = None
     marketing_consent: str | None = None
+    exchange_for: int | None = None
+    exchanged_in: tuple[int, ...] = ()
 
     def paid_at(self) -> int | None:
         """Return the time at which its payment was recorded, if it has been."""

@@ -23,7 +23,7 @@ from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.documents.rules import invoices_in_advance
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import events as order_events
-from cartnet.shop.orders.copies import with_successor
+from cartnet.shop.orders.copies import with_exchanges, with_successor
 from cartnet.shop.orders.responses import decode_entry
 from cartnet.shop.orders.responses import to_response as to_response
 from cartnet.shop.orders.results import Order, Orders, StaffEntry
@@ -71,7 +71,8 @@ def find(tables: Tables, username: str | None, order: str) -> Order | None:
     found = by_id(tables, order)
     if found is None or username not in (None, found.username):
         return None
-    return with_successor(tables, found, to_response(tables, found))
+    response = with_successor(tables, found, to_response(tables, found))
+    return with_exchanges(tables, found, response)
 
 
 def list_page(tables: Tables, username: str, limit: int, before: str | None) -> Orders:

@@ -29,9 +29,10 @@ def for_customer(order: Order) -> Order:
         order = replace(order, staff_entry=masked)
     if order.copies or order.held_by:
         order = replace(order, copies=(), held_by=())
-    if order.payment and order.payment.matched_by:
-        payment = replace(order.payment, matched_by=None, matched_order=None)
-        order = replace(order, payment=payment)
+    if (paid := order.payment) and paid.matched_by:
+        is_open = paid.matched_by == "amount" and paid.refund == "due"
+        paid = replace(paid, matched_by=None, matched_order=None, under_review=is_open)
+        order = replace(order, payment=paid)
     if not order.changes:
         return order
     order = remove_disputes(order)

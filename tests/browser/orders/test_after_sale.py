@@ -423,7 +423,7 @@ def test_erasing_a_counter_sale_points_to_its_exchange(visit, shop):
     expect(modal.get_by_role("link", name=f"order {free['number']}")).to_be_visible()
 
 
-def test_a_doubtful_late_transfer_is_not_listed_as_a_second_refund(visit, shop):
+def test_a_doubtful_late_transfer_is_not_shown_as_a_refund(browsers, visit, shop, smtp):
     call, original = shop.operator.call, place(shop)
     call("cancel_order", {"order": original["id"]})
     successor = copy_order(shop, original)
@@ -443,6 +443,9 @@ def test_a_doubtful_late_transfer_is_not_listed_as_a_second_refund(visit, shop):
     rows = page.get_by_role("row").filter(has_text="Check payment")
     expect(rows).to_have_count(1)
     expect(rows).not_to_contain_text("Refund due")
+    customer = visit_as_customer(browsers, smtp, original)
+    expect(customer.get_by_text("The shop is checking whether")).to_be_visible()
+    expect(customer.get_by_text(re.compile("Your refund|be refunded"))).to_have_count(0)
 
 
 def test_a_discount_without_a_code(visit, shop):
@@ -683,6 +686,64 @@ def test_a_unit_that_was_not_exchanged_is_restocked(visit, shop):
     refund.get_by_label("Red cap").fill("2")
     expect(restock).not_to_be_checked()
     expect(refund).to_contain_text("refund those first")
+
+
+def test_the_box_for_restocking_says_that_it_covers_all_units(visit, shop):
+    original = ship(shop)
+    refund = open_refund_dialog(visit(original), original)
+
+    refund.get_by_label("Red cap").fill("2")
+    expect(refund).to_contain_text("To restock only some")
+    refund.get_by_label("Red cap").fill("1")
+    expect(refund).not_to_contain_text("To restock only some")
+
+
+@pytest.mark.parametrize(
+    ("units", "restock", "warnings"), [(2, True, 1), (2, False, 0), (1, True, 0)]
+)
+def test_a_program_that_restocks_exchanged_units_causes_a_warning(
+    visit, shop, units, restock, warnings
+):
+    original = ship(shop)
+    free = exchange_by_api(shop, original, units=1)
+    lines = [{"item": "RED", "quantity": units}]
+    refund = {"order": original["id"], "lines": lines, "restock": restock}
+    shop.operator.call("refund_order", refund)
+
+    for order, other in (original, free), (free, original):
+        page = visit(order)
+        expect(related(page)).to_contain_text(f"order {other['number']}")
+        warning = page.get_by_text(re.compile("Check the stock of 1 . .?Red cap"))
+        expect(warning).to_have_count(warnings)
+
+
+def test_a_program_that_cancels_an_exchanged_order_causes_a_warning(visit, shop):
+    original = ship(shop)
+    exchange_by_api(shop, original)
+    shop.operator.call("cancel_order", {"order": original["id"]})
+
+    expect(visit(original).get_by_text("Check the stock of 2")).to_be_visible()
+
+
+def visit_as_customer(browsers, smtp, order):
+    """Open the private link in the mail about an order."""
+    mail = mail_with(smtp, order["contact"]["email"], f"{order['id']}?key=")
+    page = browsers.page()
+    page.goto(re.search(r"/#/orders/[\w-]+\?key=[\w-]+", mail)[0])
+    return page
+
+
+def test_the_customers_pages_name_the_other_order_of_an_exchange(browsers, shop, smtp):
+    original = ship(shop)
+    free = exchange_by_api(shop, original)
+
+    for order, text in (
+        (original, f"Order {free['number']} is an exchange for items of this order."),
+        (free, f"This is an exchange for items of order {original['number']}."),
+    ):
+        page = visit_as_customer(browsers, smtp, order)
+        expect(page.get_by_text(text)).to_be_visible()
+        check_accessibility(page)
 
 
 def test_staff_can_leave_an_exchange_as_it_is(visit, shop):

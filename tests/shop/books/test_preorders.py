@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+from datetime import date, timedelta
+
+import msgspec
 import pytest
 
 from cartnet.base import versions
+from cartnet.shop.documents.pdf.content import advance_note
+from cartnet.shop.documents.results import Document
 from tests.shop.books.bookshop import Bookshop
 
 DATE, LATER = "2099-03-01", "2099-04-01"
@@ -19,8 +24,8 @@ def shop():
     shop.stop()
 
 
-def expect(shop, item, date):
-    shop.staff("change_item", item=item, preorder_date=date)
+def expect(shop, item, day):
+    shop.staff("change_item", item=item, preorder_date=day)
     shop.run(1)
 
 
@@ -105,4 +110,22 @@ def test_nothing_changes_before_format_12():
     assert shop.documents(order) == []
     shop.staff("issue_invoice", order=order["id"])
     assert "expected_on" not in shop.documents(order)[0]
+    shop.stop()
+
+
+@pytest.mark.parametrize(
+    ("version", "days_late", "is_overdue"),
+    [(versions.V13, 1, True), (versions.V13, 0, False), (versions.V12, 1, False)],
+)
+def test_invoice_prints_no_date_that_has_passed(version, days_late, is_overdue):
+    shop = Bookshop(version=version)
+    today = date.fromisoformat(shop.documents(shop.pay(shop.buy()))[0]["date"])
+    expect(shop, "mug", str(today - timedelta(days_late)))
+
+    [invoice] = shop.documents(shop.pay(shop.buy()))
+
+    note = advance_note(msgspec.convert(invoice, Document))
+    assert note.startswith("This invoice is for an advance payment.")
+    assert note.endswith("is not fixed yet.") == is_overdue
+    assert (invoice["expected_on"][:4] in note) != is_overdue
     shop.stop()

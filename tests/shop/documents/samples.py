@@ -186,6 +186,8 @@ SAMPLES = {
     "replacement": replace(INVOICE, number="R-9", replaces=CREDIT_NOTE.invoice),
     "invoice": INVOICE,
     "advance": replace(INVOICE, paid_at=AT, expected_on="2027-03-31", note="HRB 1"),
+    "overdue": replace(INVOICE, paid_at=AT, expected_on="2020-03-31", overdue=True),
+    "exchange": replace(INVOICE, exchange_for=1041),
     "credit_note": CREDIT_NOTE,
     "hundred_lines": HUNDRED_LINES,
     "long_texts": LONG_TEXTS,

@@ -56,6 +56,11 @@ def test_an_advance_payment_adds_a_note_and_keeps_the_type():
     assert values(xml, "ExchangedDocument/TypeCode") == ["380"]
 
 
+def test_an_exchange_names_its_original():
+    notes = values(e_invoice(SAMPLES["exchange"]), "IncludedNote/Content")
+    assert "This is an exchange for items of order 1041." in notes
+
+
 def test_a_credit_note_names_its_invoice():
     xml = e_invoice(CREDIT_NOTE)
     assert values(xml, "ExchangedDocument/TypeCode") == ["381"]

@@ -114,6 +114,18 @@ def test_same_amount_alone_asks_staff(shop, original, bank, typed):
     assert (due(shop), takings(shop)) == ([], {"bank_transfer": original["total"]})
 
 
+def test_customer_learns_that_a_doubtful_payment_is_checked(shop, original, bank):
+    def payment():
+        return shop.ask("get_order", shop.ada, order=original["id"])["payment"]
+
+    replace(shop, original, by="cash")
+    report(shop, bank, original)
+    assert payment()["under_review"]
+
+    shop.staff("confirm_refund", order=original["id"])
+    assert "under_review" not in payment()
+
+
 def test_staff_refund_what_was_paid_twice(shop, original, bank):
     replace(shop, original, by="cash")
     report(shop, bank, original)

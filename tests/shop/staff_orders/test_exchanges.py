@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.shop.refusals import code_of, reason_of
-from tests.shop.staff_orders.entries import MUG, cancel, draft, enter, reread
+from tests.shop.staff_orders.entries import MUG, cancel, draft, enter, link, reread
 
 CUP = {"item": "cup", "quantity": 1}
 
@@ -114,3 +114,16 @@ def test_copy_can_leave_out_refunded_units(shop, shipped, is_cancelled):
 
 def test_cancellation_alone_leaves_out_nothing(shop, shipped):
     assert "refunded" not in draft(shop, cancel(shop, shipped))
+
+
+def test_customer_sees_which_orders_belong_to_an_exchange(shop, shipped):
+    def view(order):
+        return shop.ask("view_order", **link(shop, order))
+
+    free = enter(shop, quote(shop, shipped)["arguments"])
+
+    assert view(free)["exchange_for"] == shipped["number"]
+    assert view(shipped)["exchanged_in"] == [free["number"]]
+    assert "exchange_for" not in view(shipped)
+    cancel(shop, free)
+    assert "exchanged_in" not in view(shipped)

@@ -27,6 +27,7 @@ export function renderDocument(doc, shop) {
       isInvoice ? invoiceLines(doc) : creditLines(doc),
       taxTable(doc),
       paragraph(explanation(doc)),
+      paragraph(exchangeNote(doc)),
       paragraph(advanceNote(doc)),
       paragraph(doc.untaxed_note),
       isInvoice && paymentTerms(doc),
@@ -287,9 +288,19 @@ function explanation({ replaces, cancellation, invoice }) {
   return interpolate(text, { number, date: formatDate(date) });
 }
 
+/** Return the sentence that names the original of an exchange's invoice or order, or null. */
+export function exchangeNote({ exchange_for: number }) {
+  if (!number) return null;
+  return interpolate(gettext("This is an exchange for items of order %(number)s."), { number });
+}
+
 /** Return the note that an invoice is for goods that have yet to be supplied, or null. */
-function advanceNote({ expected_on: day }) {
+function advanceNote({ expected_on: day, overdue }) {
   if (!day) return null;
+  if (overdue)
+    return gettext(
+      "This invoice is for an advance payment. The date of shipment or collection is not fixed yet.",
+    );
   const text = gettext(
     "This invoice is for an advance payment. Expected date of shipment or collection, as last stated: %(date)s.",
   );

@@ -88,6 +88,7 @@ def content_of(document: Document) -> Content:
     is_invoice = document.kind == "invoice"
     paragraphs = [
         explanation_of(document),
+        exchange_note(document),
         advance_note(document),
         document.untaxed_note,
         *payment_terms(document),
@@ -124,10 +125,23 @@ def explanation_of(document: Document) -> str | None:
     return text % {"number": earlier.number, "date": _format_day(earlier.date)}
 
 
+def exchange_note(document: Document) -> str | None:
+    """Return the note that names the order for which an invoice is an exchange."""
+    if document.exchange_for is None:
+        return None
+    text = _("This is an exchange for items of order %(number)s.")
+    return text % {"number": document.exchange_for}
+
+
 def advance_note(document: Document) -> str | None:
     """Return the note that an invoice is for goods that have yet to be supplied."""
     if document.expected_on is None:
         return None
+    if document.overdue:
+        return _(
+            "This invoice is for an advance payment. The date of shipment or "
+            "collection is not fixed yet."
+        )
     text = _(
         "This invoice is for an advance payment. Expected date of shipment or "
         "collection, as last stated: %(date)s."

@@ -112,6 +112,7 @@ class _Writer:
                 node("ID", document.number),
                 node("TypeCode", _TYPE_CODES[document.kind]),
                 date_node("IssueDateTime", document.date),
+                node("IncludedNote", node("Content", content.exchange_note(document))),
                 node("IncludedNote", node("Content", content.advance_note(document))),
                 node("IncludedNote", node("Content", document.note)),
             ),

@@ -4,7 +4,7 @@ import { copyButton } from "../../lib/clipboard.js";
 import { h, icon } from "../../lib/dom.js";
 import { formatDeadline, formatMoney } from "../../lib/format.js";
 import { gettext, interpolate, interpolateNodes } from "../../lib/i18n.js";
-import { paymentReference } from "../../lib/invoice.js";
+import { exchangeNote, paymentReference } from "../../lib/invoice.js";
 import { qrCode } from "../../lib/qr_code.js";
 import { linkButton } from "../components.js";
 import { fetchTransferQr } from "./order_api.js";
@@ -291,6 +291,8 @@ function cancellationText(order) {
 
 function refundSummary(order) {
   if (movedPaymentText(order)) return h("p", {}, movedPaymentText(order));
+  if (order.payment?.under_review)
+    return h("p", {}, gettext("The shop is checking whether you have paid twice."));
   // An earlier release reports a refund only as part of the payment.
   const { amount, refund: status } = order.payment ?? {};
   const refunds = order.refunds ?? (status ? [{ amount, status }] : []);
@@ -304,4 +306,14 @@ function refundSummary(order) {
     sentence(gettext("You have been refunded %(amount)s."), true),
     sentence(gettext("Your refund of %(amount)s is pending."), false),
   ];
+}
+
+/** Create the notice that names the other orders of an order's exchanges, if it has any. */
+export function exchangeNotice(order) {
+  const later = (order.exchanged_in ?? []).map((number) =>
+    interpolate(gettext("Order %(number)s is an exchange for items of this order."), { number }),
+  );
+  const texts = [exchangeNote(order), ...later].filter(Boolean).map((text) => h("p", {}, text));
+  if (texts.length === 0) return null;
+  return h("div", { class: "notice accent" }, icon("info"), h("div", {}, texts));
 }

@@ -15,7 +15,7 @@ const BADGES = {
 /** Create the card, or return null if the order has no refunds. */
 export function refundsCard(order) {
   const refunds = (order.refunds ?? []).filter(({ amount }) => amount > 0);
-  if (refunds.length === 0 || movedPaymentText(order)) return null;
+  if (refunds.length === 0 || movedPaymentText(order) || order.payment?.under_review) return null;
   return h(
     "section",
     { class: "card order-past", id: "refunds", "aria-labelledby": "refunds-title" },

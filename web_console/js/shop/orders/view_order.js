@@ -22,7 +22,7 @@ import { accessKey, fetchOrder, orderUrl } from "./order_api.js";
 import { documentsCard } from "./order_documents.js";
 import { isExpired, orderHistory, orderTitle, timeLeftText } from "./order_labels.js";
 import { orderLoader, pollDelay } from "./order_loader.js";
-import { cancellationPanel, paymentPanel, thankYouPanel } from "./order_panels.js";
+import { cancellationPanel, exchangeNotice, paymentPanel, thankYouPanel } from "./order_panels.js";
 import { orderProgress } from "./order_progress.js";
 import { refundsCard } from "./order_refunds.js";
 import { productReviewsCard } from "./product_reviews.js";
@@ -143,6 +143,7 @@ export function orderView(shop) {
       body,
       testPaymentNote(order, "notice warn"),
       statusPanel(),
+      exchangeNotice(order),
       hasGoods && orderProgress(order),
       shipsTogetherNotice(shownDates, order.shipping_method?.pickup),
       receipt(order, settings, (item) => thumbnails.get(item).element, shownDates),
