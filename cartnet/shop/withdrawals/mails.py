@@ -58,6 +58,9 @@ def owner_mail(shop: SettingsCache, owner: str, withdrawal: Withdrawal) -> MailM
         blocks: list[Block] = [
             f"This statement was received on {date}. Nothing has been cancelled or "
             "refunded.",
+            # The mail does not wait until the statement is compared with its order.
+            "Anyone can send the form. Before you refund, check under Withdrawals that "
+            "it comes from the order's customer.",
             *_statement(withdrawal),
             *shop_link(shop, "Open the withdrawals", "/operator#/withdrawals"),
         ]

@@ -44,6 +44,15 @@ def test_acknowledgement_has_the_content_and_the_time_of_submission(shop):
     assert "https://shop.example/operator#/withdrawals" in to_owner.text
 
 
+def test_owner_is_told_that_a_stranger_may_have_sent_the_statement(shop):
+    shop.withdraw(contract="Order 7")
+    shop.work()
+
+    (mail,), (to_owner,) = shop.mails(), shop.mails(OWNER)
+    assert "Anyone can send the form" in to_owner.text
+    assert "Anyone" not in mail.text
+
+
 def test_outage_is_listed_and_never_makes_the_mail_fail(shop):
     shop.replies[ADA] = Undelivered("the server is down")
     shop.withdraw()
