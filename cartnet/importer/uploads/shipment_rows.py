@@ -33,7 +33,7 @@ It is safe to upload a file again. A row is skipped in these cases:
 - Its cell is not one whole tracking number, as when a spreadsheet has rounded it to
   ``9.4001E+21``.
 - It is struck out, or its status is an error such as ``#N/A``. A hidden row only gets a
-  warning.
+  warning, and so does a row below a heading such as ``Voided labels``.
 """
 
 from __future__ import annotations
@@ -204,6 +204,7 @@ def _read_tables(
     """Yield the parcels, each read by the nearest row of titles above it."""
     read = _make_reader(titles, positions)
     struck_rows = cache(sheet.struck_rows)
+    warning = None
     for row in rows:
         texts = list(map(_text, row.cells))
         if any(map(_is_title, texts)) and (found := _find_new_table(texts, chosen)):
@@ -212,8 +213,18 @@ def _read_tables(
         elif parcel := read(row.number, texts):
             if row.number in struck_rows(positions):
                 parcel.reason = parcel.reason or "The row is struck out."
+            parcel.warning = None if parcel.reason else warning
             if parcel.reason == _VOIDED or not row.is_continuation(positions):
                 yield parcel
+        elif len(distinct := set(filter(None, texts))) == 1:
+            warning = _warn_of_heading(distinct.pop())
+
+
+def _warn_of_heading(heading: str) -> str | None:
+    """Return a warning for the rows below a heading about voided labels or returns."""
+    if is_marked(heading, IN_NUMBER):
+        return f"The row is below the heading “{heading}”."
+    return None
 
 
 def _find_positions(titles: list[str], chosen: tuple[str, ...]) -> list[int | None]:

@@ -117,6 +117,17 @@ def test_mark_in_the_number_or_for_another_spelling_of_it():
     assert [bool(row.reason) for row in report.rows] == [*4 * [True], False]
 
 
+@pytest.mark.parametrize("titles", ["", TITLES], ids=["one table", "two tables"])
+def test_heading_about_voided_labels_is_quoted_until_the_next_one(titles):
+    rows = f"1,A1\n\nVoided labels\n{titles}2,B2\n3,C3\nTuesday\n4,D4"
+    quoted = "The row is below the heading “Voided labels”."
+
+    parcels = read(TITLES + rows).rows
+
+    assert [each.warning for each in parcels] == [None, quoted, quoted, None]
+    assert not any(each.reason for each in parcels)
+
+
 def test_number_without_its_leading_zeros_and_last_digits():
     rounded, whole = read(f"{TITLES}1,340434161094042000\n2,{DHL}").rows
     assert ("rounded" in rounded.reason, whole.reason) == (True, None)
