@@ -111,12 +111,6 @@ _EXPIRY_NOTE: Final = "not paid in time"
 The text is part of the replicated state, so it must never change.
 """
 
-_REFUSED_SINCE: Final = {
-    "exchange": versions.OPEN_EXCHANGES,
-    "goods_refunded": versions.HOLD_LISTS,
-}
-"""The holds that ``ShipOrder`` passes in earlier versions, whose logs must replay."""
-
 
 def mark(
     tables: Tables, now: int, order: OrderRow, command: MarkOrder
@@ -150,27 +144,38 @@ def _check_not_blocked(tables: Tables, order: OrderRow) -> CommandRejected | Non
 
 
 def _check_not_held(tables: Tables, order: OrderRow) -> CommandRejected | None:
-    """Return the rejection for the first hold that a program cannot pass, if any."""
+    """Return the rejection for the first hold that a program cannot pass, if any.
+
+    Earlier format versions passed some holds, and their logs must replay unchanged.
+    """
     for hold in find_obstacles(tables, order):
-        kind = _classify_refund(tables, order) if hold.kind == "refunded" else hold.kind
-        since = _REFUSED_SINCE.get(kind)
-        if since is None or since.is_available(group.version(tables)):
-            return _refuse(kind, order)
+        if hold.kind == "refunded":
+            rejection = _check_refunded(tables, order)
+        elif hold.kind == "exchange":
+            rejection = _check_exchange(tables)
+        else:
+            rejection = _refuse(hold.kind, order)
+        if rejection is not None:
+            return rejection
     return None
 
 
-def _classify_refund(tables: Tables, order: OrderRow) -> str:
-    """Return the case of the hold ``refunded`` that applies to an order.
-
-    Each case began to be refused in a different format version.
-    """
+def _check_refunded(tables: Tables, order: OrderRow) -> CommandRejected | None:
+    """Refuse an order whose goods are refunded, if the format version does so."""
     view = orders.to_response(tables, order)
     if is_paid_back(order.total or 0, view.refunds):
-        return "paid_back"
+        return ON_HOLD
     is_exchange = view.staff_entry and view.staff_entry.returned
     if is_exchange and not view.unrefunded_units():
-        return "exchange"
-    return "goods_refunded"
+        return _check_exchange(tables)
+    is_refused = versions.HOLD_LISTS.is_available(group.version(tables))
+    return ON_HOLD if is_refused else None
+
+
+def _check_exchange(tables: Tables) -> CommandRejected | None:
+    """Refuse a refunded or unsettled exchange, if the format version does so."""
+    is_refused = versions.OPEN_EXCHANGES.is_available(group.version(tables))
+    return EXCHANGE_ON_HOLD if is_refused else None
 
 
 def _refuse(kind: str, order: OrderRow) -> CommandRejected:
@@ -181,8 +186,6 @@ def _refuse(kind: str, order: OrderRow) -> CommandRejected:
             return UNPAID
         case "cancelled" | "returned":
             return CANCELLED
-        case "exchange":
-            return EXCHANGE_ON_HOLD
         case "withdrawal":
             return WITHDRAWN
     return ON_HOLD

@@ -27,6 +27,13 @@ def test_pending_order_is_blocked():
     assert reason_not_to_ship(order)
 
 
+def test_files_name_a_kind_from_a_later_release():
+    holds = (ShippingHold("customs", "manual"),)
+    order = Order("a-1", "placed", (), None, None, shipping_holds=holds)
+
+    assert reason_not_to_ship(order) == "The order is on hold (customs)."
+
+
 def test_every_case(shop):
     for name in cases.CASES:
         shop.do(cases.check_case(shop, name))
