@@ -39,6 +39,9 @@ class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
     """A line of an order. Name and price are null until stock has been allocated.
 
     :ivar item: The item's id (SKU).
+    :ivar name: The item's name at the checkout, with the values of its ``options``. An
+        ``option`` without ``options`` is not added, so give such variants their own
+        names.
     :ivar price: The price of one unit, before the order's discount.
     :ivar discount: The line's share of the order's discount.
     :ivar tax_rate: The line's tax rate, as a percentage.
@@ -88,7 +91,8 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
         ``released``.
     :ivar note: Text that the customer sees. For ``refund_moved``, it is the number of
         the order that got the payment. If the shop itself held or released the order,
-        it is the kind of hold: ``exchange`` or ``withdrawal``.
+        it is the kind of hold: ``exchange`` or ``withdrawal``. If such a hold begins
+        after the order's 80th change, neither its beginning nor its end is recorded.
     :ivar internal_note: Text that only staff see.
     :ivar refund: The id of the refund that the change created or completed.
     :ivar another_parcel: Whether this entry is for an additional parcel.
