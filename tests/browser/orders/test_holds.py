@@ -2,7 +2,7 @@
 
 from playwright.sync_api import expect
 
-from tests.browser.browsers import violations
+from tests.browser.browsers import log_in, violations
 from tests.browser.german_shop import confirm
 from tests.browser.operator_page import dialog, open_page
 from tests.browser.order_pages import click_action, order_row
@@ -65,3 +65,24 @@ def test_release_each_hold(browsers, shop):
         click_action(page, f"Release the hold of {name}")
         confirm(dialog(page, "Release the hold"), "Release")
     expect(pack).to_be_visible()
+
+
+def test_staff_see_the_holds_of_their_own_order(browsers, shop):
+    item, user = shop.put_item(shop.unique_name("MUG"), "Mug"), shop.create_account()
+    shop.operator.call("put_staff", {"user": user, "rights": ["orders"]})
+    with shop.customer(user) as customer:
+        customer.call("add_to_cart", {"item": item, "quantity": 1})
+        contact = {"name": "Ann", "email": "ann@example.org", "address": "Weg 1"}
+        order = customer.call("checkout", {"contact": contact})
+    page = browsers.page()
+    log_in(page, user)
+
+    page.goto("/operator#orders")
+    order_row(page, order).get_by_role("checkbox").check()
+    click(page, "Mark as packed")
+    expect(page.get_by_text("1 order packed.", exact=True)).to_be_visible()
+
+    shop.operator.call("hold_order", {"order": order["id"]})
+    page.goto(f"/operator#orders/{order['id']}")
+    expect(page.locator("#payment-notices")).to_contain_text("hold by operator")
+    shop.operator.call("cancel_order", {"order": order["id"]})

@@ -77,8 +77,13 @@ export async function countOrders(account) {
   };
 }
 
-export function getOrder(id) {
-  return api("GET", `/orders/${encodeURIComponent(id)}`);
+/** Resolve to an order as staff see it. */
+export async function getOrder(id) {
+  const order = await api("GET", `/orders/${encodeURIComponent(id)}`);
+  if (!(order.access_key && order.number)) return order;
+  // Staff get their own order in the customer's view, which has its key but no holds or notes.
+  const { orders } = await find({ numbers: order.number, partial: true });
+  return orders.find((each) => each.id === order.id) ?? order;
 }
 
 /**
