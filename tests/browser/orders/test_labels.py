@@ -9,7 +9,7 @@ from playwright.sync_api import expect
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import ShopHelper, log_in, open_browsers
 from tests.browser.operator_page import choose_files, open_page, open_view
-from tests.browser.order_pages import download, fetch_order
+from tests.browser.order_pages import download, fetch_order, order_row
 from tests.browser.settings_page import click, field, save
 from tests.browser.shops import BERLIN, BROOKLYN, NEW_YORK, set_up
 from tests.shop.notifications.smtp_server import SmtpServer
@@ -169,6 +169,51 @@ def test_warnings_of_a_withdrawal_and_a_second_label(browsers, shop):
     click(page, "Download addresses …")
     page.get_by_label("Include orders with warnings").check()
     expect(page.get_by_text("already a parcel for order 1.")).to_be_visible()
+
+
+@pytest.mark.parametrize("shop", ["replicas"], indirect=True)
+def test_a_strangers_withdrawal_warns_before_and_after_shipping(browsers, shop):
+    order, other, call = buy(shop), buy(shop), shop.operator.call
+    version = call("get_settings")["version"]
+    call("change_settings", {"expected_version": version, "withdrawal": True})
+    statement = {"name": "Z", "email": "zed@example.org", "contract": "1"}
+    withdrawal = call("withdraw", statement)
+    eventually(lambda: fetch_order(shop, order)["shipping_holds"], "it has a hold")
+    page = open_page(browsers, shop, "orders?show=all")
+
+    # The dialog and the file must agree that the order is not left out.
+    click(page, "Download addresses …")
+    expect(page.get_by_text("an open withdrawal for order 1.")).to_be_visible()
+    expect(page.get_by_text("The file leaves out")).to_have_count(0)
+    file = download(page.get_by_role("button", name="Download", exact=True))
+    assert order["contact"]["email"] in file.read_text("utf-8-sig")
+    badges = order_row(page, order).locator(".badge")
+    expect(badges.filter(has_text="Withdrawal")).to_have_count(1)
+
+    call("ship_order", {"order": order["id"]})
+    page.reload()
+    expect(badges).to_contain_text(["Shipped", "Withdrawal"])
+    expect(order_row(page, other)).not_to_contain_text("Withdrawal")
+
+    call("resolve_withdrawal", {"withdrawal": withdrawal["id"]})
+    page.get_by_role("link", name="Shipped").click()
+    expect(order_row(page, other)).to_have_count(0)
+    expect(order_row(page, order)).not_to_contain_text("Withdrawal")
+
+
+@pytest.mark.parametrize("shop", ["replicas"], indirect=True)
+def test_repeated_clicks_at_ship_send_the_file_once(browsers, shop):
+    buy(shop)
+    page = open_page(browsers, shop, "tracking")
+    choose_files(page, {"labels.csv": b"Order,Tracking\n1,A1"})
+    sent = []
+    page.on("request", lambda request: sent.append(request.url))
+
+    ship = page.get_by_role("button", name="Ship 1 order")
+    ship.evaluate("button => { button.click(); button.click(); }")
+
+    expect(page.get_by_text("1 order shipped.")).to_be_visible()
+    assert sum("check=false" in url for url in sent) == 1
 
 
 def test_preview_shows_both_recipients(browsers, shop):

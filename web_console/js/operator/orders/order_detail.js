@@ -157,7 +157,7 @@ export class OrderDetail {
   /** Show the badge for an open withdrawal that is not a hold, as when the order has shipped. */
   #drawWithdrawalBadge() {
     const isHold = this.order && holdsOf(this.order).some(({ kind }) => kind === "withdrawal");
-    this.withdrawalBadge.hidden = isHold || !this.withdrawals.hasOpen;
+    this.withdrawalBadge.hidden = isHold || this.withdrawals.openOrders.size === 0;
   }
 
   async #loadOriginal({ staff_entry: entry }) {

@@ -4,6 +4,7 @@ import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
 import { thumbnail } from "../items/thumbnails.js";
 import { displayName, orderName, statusBadges } from "./order_labels.js";
+import { holdsOf } from "./shipping_holds.js";
 
 const THUMBNAILS_MAX = 3;
 
@@ -21,8 +22,9 @@ function packingBadges({ lines, staff_entry: entry, exchange_problem: problem })
 export class OrderRow {
   #shownSignature = "";
 
-  constructor(order, { shop, account }, onselect) {
+  constructor(order, { shop, account, withdrawals }, onselect) {
     this.shop = shop;
+    this.withdrawals = withdrawals;
     this.checkbox = h("input", {
       type: "checkbox",
       "aria-label": `Select order ${orderName(order)}`,
@@ -53,7 +55,10 @@ export class OrderRow {
 
   update(order) {
     this.order = order;
-    const signature = JSON.stringify(order);
+    // A withdrawal is not a hold once the order has shipped.
+    const isHold = holdsOf(order).some(({ kind }) => kind === "withdrawal");
+    const needsBadge = !isHold && this.withdrawals.openOrders.has(order.id);
+    const signature = JSON.stringify([order, needsBadge]);
     if (signature === this.#shownSignature) return;
     this.#shownSignature = signature;
     const { contact, lines, total, user } = order;
@@ -69,7 +74,8 @@ export class OrderRow {
       lines.map(({ quantity, name }) => `${quantity} × ${name}`).join("\n"),
     );
     setText(this.total, formatMoney(total, order));
-    setChildren(this.state, statusBadges(order), packingBadges(order));
+    const withdrawal = needsBadge && h("span", { class: "badge bad" }, "Withdrawal");
+    setChildren(this.state, statusBadges(order), withdrawal, packingBadges(order));
   }
 
   select(selected) {

@@ -286,7 +286,7 @@ export class Orders {
     if (this.filter === REFUND_FILTER) this.unmatched.load();
     this.heldBack.load();
     this.backlog.load();
-    this.withdrawals.load();
+    this.#loadWithdrawals();
     const firstPage = await this.#fetchPage({ ...this.#query(), limit });
     if (isOutdated()) return;
     if (!firstPage) {
@@ -302,6 +302,12 @@ export class Orders {
       for (const { id } of newOrders) this.rows.get(id)?.element.classList.add("changed");
       announce(`${plural(newOrders.length, "new order")}.`);
     }
+  }
+
+  /** Refresh the notice about open withdrawals, and their badges in the rows. */
+  async #loadWithdrawals() {
+    await this.withdrawals.load();
+    for (const order of this.pages.orders) this.rows.get(order.id)?.update(order);
   }
 
   /** Show the counts, unless they are unavailable or the list covers only a part of the shop. */

@@ -16,8 +16,8 @@ const FILTERS = { open: "Open", resolved: "Resolved" };
 /** An element that shows one page of statements. It is hidden while it has nothing to show. */
 class WithdrawalsPanel {
   element = h("div", { class: "stack", hidden: true });
-  /** Whether a statement on the page is open. */
-  hasOpen = false;
+  /** The ids of the orders that the page's open statements name. */
+  openOrders = new Set();
   #shownSignature = "";
   #loads = new RequestSequence();
 
@@ -33,7 +33,8 @@ class WithdrawalsPanel {
       const page = await api("GET", `/withdrawals?${new URLSearchParams(this.query)}`);
       if (isOutdated() || JSON.stringify(page) === this.#shownSignature) return null;
       this.#shownSignature = JSON.stringify(page);
-      this.hasOpen = page.withdrawals.some((each) => !each.resolved_at);
+      const open = page.withdrawals.filter((each) => !each.resolved_at);
+      this.openOrders = new Set(open.map(({ order }) => order));
       setChildren(this.element, this.draw(page));
       this.element.hidden = !this.element.hasChildNodes();
       return null;
