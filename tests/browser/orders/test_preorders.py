@@ -249,6 +249,7 @@ def test_short_delivery_and_lost_response(browsers, shop):
     expect(arrival).to_contain_text("Open orders need 5 units, so 3 more must come")
     click(arrival, "Record arrival")
     expect(arrival).to_contain_text("5 units are ordered, so this arrival was not")
+    expect(arrival).to_contain_text("set “Left to order” to 0")
     expect(arrival.get_by_role("link")).to_have_count(2)
     check_accessibility(form)
 

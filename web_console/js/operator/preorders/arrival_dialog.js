@@ -22,8 +22,9 @@ const COUNT_AGAIN =
 const JUST_ORDERED = "More units have just been ordered, so this arrival was not recorded.";
 const TOO_FEW =
   "You can release the oldest paid orders that these units fill. The others keep waiting, and " +
-  "neither the date nor the stock changes. If no more will come, cancel the others, and then " +
-  "record the arrival.";
+  "neither the date nor the stock changes. Customers can still order the rest of the stock. If " +
+  "no more will come, set “Left to order” to 0 on the product's page, cancel the other orders " +
+  "without restocking, and then record the arrival.";
 const HOW_TO_COUNT =
   "Count all unpacked units that are on the shelf now, including those for orders. Leave out " +
   "those that you have packed, shipped or handed over.";
