@@ -351,7 +351,7 @@ def test_counter_sale_in_the_overview(browsers: Browsers, shop: ShopHelper) -> N
     call = shop.operator.call
     for number in range(7):
         shop.put_item(f"FEW-{number}", f"Bowl {number}", stock=2)
-    shop.put_item("CARD", "Postcard", 100, 500)
+    shop.put_item("CARD", "Postcard", 100, 500, group="Postcard", option="Large")
     sale = {"lines": [{"item": "CARD", "quantity": 90}], "handed_over": True}
     sale |= {"paid": {"by": "cash"}, "discount_percent": "10", "expected_total": 8100}
     order = call("create_order", sale)
@@ -364,7 +364,7 @@ def test_counter_sale_in_the_overview(browsers: Browsers, shop: ShopHelper) -> N
     cash = card(page, "Takings").get_by_role("row", name="Cash").get_by_role("cell")
     expect(cash).to_have_text(["€79.20after €1.80 refunded"] * 2)
     expect(card(page, "Takings")).to_contain_text("Bank transfer")
-    expect(card(page, "Best sellers")).to_contain_text("Postcard88")
+    expect(card(page, "Best sellers")).to_contain_text("Postcard (Large)88")
     expect(card(page, "Low stock").locator("tbody tr")).to_have_count(5)
     expect(card(page, "Low stock").get_by_role("link", name="more")).to_be_visible()
     assert violations(page) == []

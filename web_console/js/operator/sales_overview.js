@@ -182,8 +182,18 @@ export class SalesOverview {
  */
 async function loadTakings(days) {
   const takings = await attempt(() => api("GET", `/takings?days=${days}`));
-  if (takings) return { ...takings, days };
+  if (takings) return { ...takings, days, best_sellers: await addOptions(takings.best_sellers) };
   return days > 1 ? loadTakings(1) : null;
+}
+
+/** Add each variant's label to its name. An order's lines have it only if its options are named. */
+async function addOptions(sold) {
+  const ids = sold.map(({ id }) => id);
+  const found = await attempt(() => getItems(ids, false));
+  return sold.map((each) => {
+    const { option, options } = found?.get(each.id) ?? {};
+    return options ? each : { ...each, name: variantName({ name: each.name, option }) };
+  });
 }
 
 /** Shorten the list of low stock to the rows that are shown, and fetch their variants' names. */
