@@ -39,7 +39,7 @@ def test_long_delay_from_a_noreply_address(chromium, shop):
         "address": BROOKLYN,
         "payment_method": "on_delivery",
     }
-    shop.operator.call("create_order", order)
+    placed = shop.operator.call("create_order", order)
     shop.operator.call("change_item", {"item": "JUG", "preorder_date": "2099-06-01"})
     with open_browsers(chromium, shop.cluster) as browsers:
         page = open_page(browsers, shop, "items/JUG")
@@ -54,3 +54,21 @@ def test_long_delay_from_a_noreply_address(chromium, shop):
 
         expect(customers).to_contain_text("cancel unless they agree by March 31, 2099")
         expect(customers).to_contain_text("cancel and refund the order")
+
+        page = open_page(browsers, shop, "sales")
+        page.get_by_text("1 delayed pre-order needs the customer's consent").click()
+        todos = page.get_by_role("region", name="To do")
+        expect(todos).to_contain_text("Order 1: by March 31, 2099")
+        check_accessibility(page)
+
+        shop.operator.call("cancel_order", {"order": placed["id"]})
+        page.get_by_role("link", name="7 days").click()
+        expect(todos).not_to_contain_text("consent")
+
+
+def test_confirmation_can_be_turned_off_in_a_shop_without_a_url(chromium, shop):
+    assert not shop.operator.call("get_shop")["mail"]
+    with open_browsers(chromium, shop.cluster) as browsers:
+        page = open_page(browsers, shop, "new-order")
+        page.get_by_label("Email address").fill(EMAIL)
+        expect(page.get_by_label("Email the order to the customer")).to_be_visible()

@@ -4,11 +4,11 @@
 import { ORDERS_COUNTED_MAX } from "../../generated/constants.js";
 import { api } from "../lib/api.js";
 import { h, setChildren } from "../lib/dom.js";
-import { plural } from "../lib/format.js";
+import { formatIsoDate, plural } from "../lib/format.js";
 import { needsSeries, noSeriesRow } from "./books/books_notices.js";
 import { findOrders } from "./orders/order_api.js";
 import { UnsettledExchanges } from "./orders/order_copies.js";
-import { isPreorderHold } from "./orders/order_labels.js";
+import { isPreorderHold, orderName } from "./orders/order_labels.js";
 import { backlogNotice, undeliveredNotice } from "./orders/undelivered_mail.js";
 import { PreorderCard } from "./preorders/preorder_card.js";
 import { waitingReviewsNotice } from "./product_reviews/product_reviews.js";
@@ -93,8 +93,9 @@ export class TodoCard {
   async #loadHeldOrders() {
     // This fails during an upgrade, while the shop does not know the filter.
     const page = await attempt(findHeldOrders);
-    const rows = h("div", {}, page && heldRows(page));
-    if (!rows.isEqualNode(this.#held)) setChildren(this.#held, ...rows.children);
+    const rows = h("div", {}, page && [consentRow(page.orders), heldRows(page)]);
+    // Compare only the text, so that a row which staff have expanded stays so.
+    if (rows.textContent !== this.#held.textContent) setChildren(this.#held, ...rows.children);
   }
 }
 
@@ -117,6 +118,30 @@ async function findHeldOrders() {
     next = page.next;
   }
   return { orders, next };
+}
+
+/** Create the row about the waiting orders whose latest email about a delay asked for consent. */
+function consentRow(/** @type {Api.Order[]} */ orders) {
+  const asked = orders.flatMap((order) => {
+    const mailed = order.changes?.findLast(({ what, unmailed }) => what === "delayed" && !unmailed);
+    const isWaiting = order.held_by?.some(isPreorderHold);
+    return isWaiting && mailed?.agree_by ? [{ order, deadline: mailed.agree_by }] : [];
+  });
+  if (asked.length === 0) return null;
+  asked.sort((one, other) => one.deadline.localeCompare(other.deadline));
+  const count = plural(asked.length, "delayed pre-order needs", "delayed pre-orders need");
+  return todoRow({
+    title: `${count} the customer's consent`,
+    text:
+      "Cancel and refund an order unless its customer agrees by the date. The shop does not see " +
+      "their replies, so an order stays here until its goods arrive.",
+    label: "View dates",
+    details: asked.map(({ order, deadline }) => {
+      const href = `#orders/${encodeURIComponent(order.id)}`;
+      const label = `Order ${orderName(order)}: by ${formatIsoDate(deadline)}`;
+      return h("p", {}, h("a", { class: "button small", href }, label));
+    }),
+  });
 }
 
 /**

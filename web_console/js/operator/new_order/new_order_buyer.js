@@ -14,6 +14,8 @@ import { combobox } from "../widgets/combobox.js";
 import { fieldRow, reportEdit, SelectField } from "../widgets/fields.js";
 import { CheckboxField, TextField } from "../widgets/form_dialog.js";
 import { placeFields } from "../widgets/place_fields.js";
+import { attempt } from "../widgets/requests.js";
+import { sendsMail } from "../widgets/shop.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
 /** @typedef {Partial<Omit<Api.BuyerSummary, "email"> & Api.FoundAccount>} Customer */
@@ -47,6 +49,15 @@ export function buyerFields(/** @type {Context} */ context) {
     h("div", { class: "stack" }, fieldRow(note, vatId), hasBilling.element, billing.element),
   );
   let fills = 0; // A slow response must not overwrite a later customer.
+  let hasMail = false; // A shop without a URL also sends emails, although `info.mail` is false.
+  attempt(sendsMail).then((result) => {
+    hasMail = result === true;
+    drawNotify();
+  });
+
+  function drawNotify() {
+    notify.element.hidden = !(email.value && (hasMail || context.shop.info?.mail));
+  }
 
   /** Replace all fields with those of an order, or of the arguments of `create_order`. */
   function show(/** @type {BuyerData} */ order) {
@@ -94,7 +105,7 @@ export function buyerFields(/** @type {Context} */ context) {
     place: address.place,
     draw() {
       billing.element.hidden = !hasBilling.value;
-      notify.element.hidden = !(email.value && context.shop.info.mail);
+      drawNotify();
     },
     show,
     showBuyer: (/** @type {string} */ email) => pick({ email }),
