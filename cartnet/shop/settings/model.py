@@ -519,7 +519,8 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar review_request_days: The days after an order's first shipment at which a
         customer who has agreed to marketing emails is asked for a review. It needs
         ``product_reviews``. Null sends no requests. A request is never repeated, so it
-        is lost if a server crashes just before sending it.
+        is lost if a server crashes just before sending it. It is also sent after a
+        partial refund or a withdrawal, so that not only happy customers are asked.
     """
 
     version: int = 0

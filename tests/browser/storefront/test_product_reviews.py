@@ -120,6 +120,15 @@ def test_buyer_reviews_with_the_keyboard(browsers, shop) -> None:
     )
 
 
+def test_link_in_a_request_shows_the_forms(browsers, shop) -> None:
+    order = buy(shop, shop.create_account(), "A", "B", "C")
+    page = browsers.page(width=PHONE)
+
+    page.goto(f"{private_link(order)}&show=reviews")
+
+    expect(page.get_by_role("radiogroup").first).to_be_in_viewport()
+
+
 def test_server_decides_which_order_has_forms(browsers, shop) -> None:
     browsers.allow_error("status of 409|ERR_FAILED")
     user = shop.create_account()

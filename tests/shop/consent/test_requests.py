@@ -107,7 +107,8 @@ def test_mail_has_a_link_that_can_review_and_says_how_to_object(shop):
     [mail] = shop.mails
     assert mail.title == f"How was your order {order['number']}?"
     assert mail.text.startswith("Hello The buyer,")
-    link = f"Write a review: {URL}/#/orders/{order['id']}?key={order['access_key']}"
+    page = f"{URL}/#/orders/{order['id']}?key={order['access_key']}"
+    link = f"Write a review: {page}&show=reviews"
     assert f"\n\nMug\n\n{link}\n" in mail.text
     assert "reply to this email" in mail.text
 
@@ -123,7 +124,7 @@ def test_mail_is_in_the_shops_language(shop, language, words):
 
     [mail] = shop.mails
     assert words in mail.text
-    assert "review" not in mail.text
+    assert " review" not in mail.text
     assert "order" not in mail.title
 
 

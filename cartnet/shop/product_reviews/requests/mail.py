@@ -37,7 +37,7 @@ def request_mail(
     """
     contact = order.contact or Contact()
     assert contact.email is not None, "consent is stored only with an email address"
-    page = f"/#/orders/{order.id}?key={order.access_key}"
+    page = f"/#/orders/{order.id}?key={order.access_key}&show=reviews"
     with use_language(shop.current.language):
         title = _("How was your order %(number)s?") % {"number": order.number}
         blocks: list[Block] = [

@@ -12,6 +12,7 @@ import { errorText } from "../error_texts.js";
 import { field, textOf } from "../field.js";
 import { createForm } from "../form.js";
 import { thumbnail } from "../picture.js";
+import { currentRoute } from "../router.js";
 import { fetchOwnReviews, submitReview } from "./order_api.js";
 
 /**
@@ -62,6 +63,7 @@ export function productReviewsCard(shop) {
   );
   let orderId = "";
   let loadedFor = ""; // The order, as JSON, for which the products were last requested.
+  let scrolledFor = "";
 
   /**
    * @param {Api.OrderedProduct[]} products
@@ -72,6 +74,13 @@ export function productReviewsCard(shop) {
     setChildren(failure, notice);
     failure.hidden = notice === null;
     element.hidden = products.length === 0 && notice === null;
+  }
+
+  /** Scroll to the card, once for each order, if the link of a review request asks for that. */
+  function scrollIfLinked() {
+    if (currentRoute().query.get("show") !== "reviews" || scrolledFor === orderId) return;
+    scrolledFor = orderId;
+    requestAnimationFrame(() => element.scrollIntoView()); // The page may not have the card yet.
   }
 
   function clear() {
@@ -92,7 +101,9 @@ export function productReviewsCard(shop) {
     loadedFor = signature;
     try {
       const { products, refusal } = await fetchOwnReviews();
-      if (signature === loadedFor) draw(products.filter(({ review }) => review || !refusal));
+      if (signature !== loadedFor) return;
+      draw(products.filter(({ review }) => review || !refusal));
+      scrollIfLinked();
     } catch (error) {
       if (signature !== loadedFor) return;
       loadedFor = "";
