@@ -148,7 +148,10 @@ class MethodTakings(msgspec.Struct):
 
 
 class BestSeller(msgspec.Struct, frozen=True):
-    """An item, with its units in a period's paid orders, less the refunded ones."""
+    """An item, with its units in a period's paid orders, less the refunded ones.
+
+    Units that came back in an exchange still count, and free replacements do not.
+    """
 
     id: str
     name: str

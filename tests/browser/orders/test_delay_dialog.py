@@ -72,3 +72,10 @@ def test_confirmation_can_be_turned_off_in_a_shop_without_a_url(chromium, shop):
         page = open_page(browsers, shop, "new-order")
         page.get_by_label("Email address").fill(EMAIL)
         expect(page.get_by_label("Email the order to the customer")).to_be_visible()
+
+
+def test_invoices_can_be_emailed_in_a_shop_without_a_url(chromium, shop):
+    with open_browsers(chromium, shop.cluster) as browsers:
+        page = open_page(browsers, shop, "settings?show=invoices")
+        expect(page.get_by_label("Email invoices")).to_be_enabled()
+        expect(page.get_by_text("cannot send email yet")).to_be_hidden()

@@ -357,7 +357,8 @@ function bestSellersCard(takings) {
   const rows = items.map(({ name, units }) => [h("bdi", {}, name), formatInteger(units)]);
   const table = figuresTable(["Product", "Sold"], rows);
   const period = takings.days > 1 ? `The last ${takings.days} days` : "Today";
-  return section("best-sellers", "Best sellers", `${period}, less refunds.`, table);
+  const note = `${period}, less refunds. An exchanged item counts as it was first sold.`;
+  return section("best-sellers", "Best sellers", note, table);
 }
 
 function lowStockCard({ threshold, count, items }, canEditItems) {

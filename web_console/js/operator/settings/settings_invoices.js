@@ -12,8 +12,9 @@ import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
 import { fieldRow, integerField, SelectField } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
+import { sendsMail } from "../widgets/shop.js";
 
-export function invoicesSection({ shop }) {
+export function invoicesSection({ shop, account }) {
   const series = new SeriesPanel(shop);
   const invoiceAt = new SelectField(
     "invoice_at",
@@ -54,16 +55,30 @@ export function invoicesSection({ shop }) {
     hint: mailHint,
   });
   const fields = [invoiceAt, mail, note, untaxedNote, exemptNote, years];
+  let hasMail = false; // A shop without a URL also sends emails, although `info.mail` is false.
+  let isOn = false;
+
+  function drawMail() {
+    const lacksMail = shop.info?.mail === false && !hasMail;
+    mail.input.disabled = lacksMail && !isOn;
+    const advice = "Ask whoever runs your server to connect a mail server.";
+    setText(mailHint, lacksMail ? `Your shop cannot send email yet. ${advice}` : "");
+  }
+
+  async function checkMail() {
+    if (shop.info?.mail || !account.hasPermission("orders")) return;
+    hasMail = (await attempt(sendsMail)) === true;
+    drawMail();
+  }
+
   return {
     description: "Changes apply to future invoices. One that has its number never changes.",
     fields,
     content: [series.element, fields.map(({ element }) => element)],
-    opened: () => series.load(),
+    opened: () => Promise.all([series.load(), checkMail()]),
     update(saved) {
-      const lacksMail = shop.info?.mail === false;
-      mail.input.disabled = lacksMail && !saved.mail_invoices;
-      const advice = "Ask whoever runs your server to connect a mail server.";
-      setText(mailHint, lacksMail ? `Your shop cannot send email yet. ${advice}` : "");
+      isOn = saved.mail_invoices;
+      drawMail();
     },
   };
 }
