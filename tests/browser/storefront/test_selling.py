@@ -33,6 +33,7 @@ from tests.browser.shops import (
 )
 from tests.browser.storefront.steps import item, line
 from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
 from tests.system.surroundings import ShopFolders
 
 FIELD = {"label": "Engraving", "max_length": 5, "required": True}
@@ -203,6 +204,43 @@ def test_button_follows_the_preorder(browsers: Browsers, shop: ShopHelper) -> No
         shop.put_item("JUG", "Jug", preorder_date=day)
         expect(listing.get_by_role("button", name=on_card)).to_be_visible()
         expect(page.locator("#buy [type=submit]")).to_have_text(on_page)
+
+
+def test_card_does_not_count_preorders_as_stock(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    def put_coat(size: str, stock: int, day: str) -> None:
+        details = {"group": "Coat", "options": {"Size": size}, "preorder_date": day}
+        shop.put_item(f"COAT-{size}", "Coat", 18900, stock, **details)
+
+    put_coat("S", 5, "2099-03-05")
+    put_coat("M", 5, "2099-03-05")
+    search = {"group": "Coat"}
+    eventually(lambda: shop.operator.call("find_items", search)["total"] == 2, "coats")
+    page = browsers.page()
+    page.goto("/")
+    badge = page.locator('.item[data-group="Coat"] [data-stock]')
+    expect(badge).to_have_text("Pre-order")
+    for stock, text in ((7, "7 in stock"), (4, "Only 4 left"), (0, "Pre-order")):
+        put_coat("M", stock, "")
+        expect(badge).to_have_text(text)
+
+
+@pytest.mark.parametrize("width", [320, 1280])
+def test_preorder_badge_is_as_wide_as_its_text(browsers: Browsers, width: int) -> None:
+    page = browsers.page(width=width)
+    page.goto("/")
+    card, price, badge = (
+        item(page, "RING").locator(part).bounding_box()
+        for part in (":scope", ".item-price", "[data-stock]")
+    )
+    assert card
+    assert price
+    assert badge
+    assert badge["height"] * 2 < badge["width"] < card["width"] * 0.75
+    assert badge["x"] == card["x"]
+    assert badge["y"] >= price["y"] + price["height"]
+    expect_to_fit(page)
 
 
 def test_one_parcel_has_one_date(browsers: Browsers, shop: ShopHelper) -> None:

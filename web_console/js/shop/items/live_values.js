@@ -15,13 +15,14 @@ import { contentText, unitPrice } from "./unit_prices.js";
  * @param variants the product's items that are for sale, which may be none
  */
 export function showLiveValues(container, variants) {
-  const units = variants.reduce((sum, item) => sum + item.stock, 0);
+  const available = variants.filter((item) => item.stock > 0);
+  // This is empty if any variant ships at once. In that case, pre-orders do not count as stock.
+  const [preorderDate] = available.map((item) => item.preorder_date ?? "").sort();
+  const counted = preorderDate ? available : available.filter((item) => !item.preorder_date);
+  const units = counted.reduce((sum, item) => sum + item.stock, 0);
   const stock = units === 0 || isStockPublic() ? units : UNTRACKED_STOCK;
   setAttribute(container, "data-sold-out", stock === 0);
   if (variants.length > 0 && decimals !== null) showOffer(container, variants);
-  // This is empty if any variant ships at once.
-  const inStock = variants.filter((item) => item.stock > 0);
-  const [preorderDate] = inStock.map((item) => item.preorder_date ?? "").sort();
   showPreorderDate(container, preorderDate);
   const badge = container.querySelector("[data-stock]");
   const [className, text] =
