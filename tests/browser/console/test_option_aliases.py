@@ -68,6 +68,7 @@ def test_merging_and_undoing(browsers: Browsers, shop: ShopHelper) -> None:
     click(page, "Merge: Colour: “Grey” looks like “Gray”")
     click(page, "Merge by hand")
     dialog = page.get_by_role("dialog")
+    expect(dialog).to_contain_text("The search goes by each product's own words.")
     field(dialog, "What to merge").select_option("Colour")
     fill(dialog, {"Spelling": "Ash", "Show it as": "ASH"})
     click(dialog, "Merge")

@@ -8,8 +8,9 @@ import { reportEdit, SelectField } from "../widgets/fields.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { attempt, RequestSequence } from "../widgets/requests.js";
 
-const HINT =
-  "Filters and swatches treat merged spellings as one. Your products and orders keep their own.";
+const SCOPE =
+  "Merging affects only filters and swatches. The search goes by each product's own words.";
+const HINT = `${SCOPE} Your products and orders keep their spelling.`;
 const CHOICES_LIST = "merge-choices";
 const collator = new Intl.Collator("en", { sensitivity: "base" });
 
@@ -136,6 +137,7 @@ export class AliasesField {
     offer();
     openFormDialog({
       title: "Merge two spellings",
+      description: SCOPE,
       fields: [option, spelling, shownAs],
       content: [option.element, spelling.element, shownAs.element, choices],
       confirmLabel: "Merge",
