@@ -64,6 +64,7 @@ async def item_page(visit: Visit, item_id: str) -> Page | str:
     offered = sorted(in_stock or choice.candidates, key=lambda each: each.price)
     # This is empty if any variant that the customer can still choose ships at once.
     preorder_date = min((each.preorder_date or "" for each in in_stock), default="")
+    counted = [each for each in in_stock if preorder_date or not each.preorder_date]
     path = item_url(item.id)
     name = item.full_name if choice.is_complete and len(variants) > 1 else item.heading
     levels = category_levels(item.category or "")
@@ -90,7 +91,7 @@ async def item_page(visit: Visit, item_id: str) -> Page | str:
             "more_options_url": next_variants and with_query(path, after=next_variants),
             "cheapest": offered[0],
             "price_max": offered[-1].price,
-            "stock": sum(each.stock for each in in_stock),
+            "stock": sum(each.stock for each in counted),
             "preorder_date": preorder_date,
             "price_note": price_note(visit.shop, item),
             "description_html": markdown and await visit.markdown.render(markdown),

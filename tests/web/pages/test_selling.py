@@ -41,6 +41,14 @@ class SellingTests(PagesTestCase):
         self.assertEqual(unchosen.texts(DATE), [])
         self.assertEqual(unchosen.texts("label"), [field["label"]])
 
+    def test_preorders_do_not_count_as_a_products_stock(self) -> None:
+        self.put_variant("S", "Red", stock=2, preorder_date="2099-03-05")
+        self.put_variant("M", "Red", stock=3)
+
+        unchosen = self.page("/items/S-Red?choose")
+
+        self.assertEqual(unchosen.texts("span[@data-stock]"), ["Only 3 left"])
+
     def test_values_keep_the_owners_order(self) -> None:
         self.put_variant("M", "Red", variant_position=1)
         self.put_variant("M", "Blue", variant_position=2)
