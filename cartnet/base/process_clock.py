@@ -30,7 +30,7 @@ PROBE_SECONDS: Final = 0.1
 """The interval of the timer whose lateness reveals a stall."""
 
 LATE_SECONDS: Final = 0.1
-"""The process may be stalled once that timer is this late."""
+"""The process may be stalled once the probe's timer is this late."""
 
 _LAST_REPLY_SECONDS: Final = 1.0
 """Every call is answered within this time after its deadline."""
@@ -112,6 +112,7 @@ class ProcessClock:
         self._cpu_seconds_before = self._cpu_seconds()
 
     def _on_late(self, now: float) -> None:
+        """Treat the probe's lateness as a stall, less the CPU time used meanwhile."""
         # The clock may have been read until ``_late_at``, and must not go back.
         stalled_at = self._late_at + self._offset
         busy_seconds = self._cpu_seconds() - self._cpu_seconds_before
@@ -122,6 +123,7 @@ class ProcessClock:
             self._real_clock.callLater(0, self._on_stall, stall_seconds)
 
     def _excuse(self, stalled_at: float, stall_seconds: float) -> None:
+        """Leave a stall out of this clock's time, as far as the limit allows."""
         recent = self._recent_stalls
         while recent and recent[0][0] < stalled_at - self._call_seconds:
             recent.popleft()

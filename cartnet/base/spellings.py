@@ -77,6 +77,7 @@ def fold_fractions(text: str) -> str:
 
 
 def _spelling_key(text: str) -> str:
+    """Return a form of a text that its other spellings probably share."""
     text = fold_fractions(text)
     for pattern, replacement in _REWRITES:
         text = pattern.sub(replacement, text)
@@ -84,10 +85,13 @@ def _spelling_key(text: str) -> str:
 
 
 def _token_key(token: re.Match[str]) -> str:
+    """Return a token's part of a key. Numbers are bracketed to keep them apart."""
     if token["times"]:
         return "x" * int(token["times"]) + token["size"]
     if token["whole"]:
         return f"<{int(token['whole']) + Fraction(token['fraction'])}>"
     if token["decimal"]:
         return f"<{Fraction(token['decimal'].replace(',', '.'))}>"
-    return f"<{token[0].replace(',', '.')}>" if token["digits"] else token[0]
+    if token["digits"]:
+        return f"<{token[0].replace(',', '.')}>"
+    return token[0]

@@ -118,8 +118,10 @@ class CommandRunner:
         self._inventory_machine = machine_for("inventory")
         self._terms = terms
         self._behind_conditions = {
-            each: sequences.behind_condition(topology, group.name, with_orders=each)
-            for each in (False, True)
+            with_orders: sequences.behind_condition(
+                topology, group.name, with_orders=with_orders
+            )
+            for with_orders in (False, True)
         }
         # A cache of each group's metadata row. Once the group has an id, only its
         # minimum version changes.

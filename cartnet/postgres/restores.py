@@ -69,7 +69,7 @@ def queue_next_index(
     across a restore or, behind a pooler, across a server restart.
 
     :param behind_condition: SQL that is true if the command's sequences are behind
-        the stored rows. That raises the same exception.
+        the stored rows. The function then raises :class:`UncheckedServer` too.
     """
     rows = cursor.queue(
         f"""SELECT nextval('"{group}".log_index')"""

@@ -45,7 +45,7 @@ def _highest(group: str, table: str, column: str) -> str:
 
 
 def _order_numbers(topology: Topology, *, with_gaps: bool = False) -> _Counter:
-    """Return the order numbers. Those that staff have skipped count as used.
+    """Return the counter of order numbers. Those that staff have skipped are used.
 
     :param with_gaps: whether those that a restore has skipped count too. They are no
         sign of a move, because copies by earlier releases continued below them.
@@ -58,12 +58,13 @@ def _order_numbers(topology: Topology, *, with_gaps: bool = False) -> _Counter:
 
 
 def _log_indexes(group: str, *, with_orders: bool, scans: bool = False) -> _Counter:
-    """Return a group's log indexes.
+    """Return the counter of a group's log indexes.
 
     :param with_orders: whether to read the orders and their events.
     :param scans: whether to also read the columns that have no index.
     """
-    used, is_shard = [], group not in (BALANCERS, INVENTORY)
+    is_shard = group not in (BALANCERS, INVENTORY)
+    used = []
     if group != BALANCERS:
         used.append(_highest(group, "remembered_keys", "log_index"))
         if scans:

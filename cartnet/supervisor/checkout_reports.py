@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
     from cartnet.replication.rpc.arguments import CheckoutReport
 
-REPORT_SECONDS: Final = 60.0
+REPORT_LIFETIME_SECONDS: Final = 60.0
 """A report expires after this time, because its process may have died."""
 
 
@@ -46,7 +46,8 @@ class CheckoutReports:
 
         That is the one that has mailed it already, or else the earliest that can.
         """
-        self._reports[report.sender] = report, self._clock.seconds() + REPORT_SECONDS
+        expires_at = self._clock.seconds() + REPORT_LIFETIME_SECONDS
+        self._reports[report.sender] = report, expires_at
         mailer = max(
             self._list_current(),
             key=lambda each: (each.has_mailed, each.can_mail and bool(each.text)),
@@ -55,5 +56,9 @@ class CheckoutReports:
 
     def _list_current(self) -> list[CheckoutReport]:
         now = self._clock.seconds()
-        self._reports = {k: v for k, v in self._reports.items() if v[1] > now}
+        self._reports = {
+            sender: (report, expires_at)
+            for sender, (report, expires_at) in self._reports.items()
+            if expires_at > now
+        }
         return [report for report, _ in self._reports.values()]

@@ -40,7 +40,8 @@ class StallLog:
         )
         self._forget_old_stalls()
         self._stalls.append((self._clock.seconds(), seconds))
-        self._are_frequent |= len(self._stalls) >= FREQUENT_STALLS
+        if len(self._stalls) >= FREQUENT_STALLS:
+            self._are_frequent = True
 
     def describe_problem(self) -> str | None:
         """Describe the stalls from when they are frequent until an hour has had none.
@@ -60,4 +61,5 @@ class StallLog:
         hour_ago = self._clock.seconds() - _HOUR_SECONDS
         while self._stalls and self._stalls[0][0] <= hour_ago:
             self._stalls.popleft()
-        self._are_frequent &= bool(self._stalls)
+        if not self._stalls:
+            self._are_frequent = False

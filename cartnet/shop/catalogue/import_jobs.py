@@ -22,13 +22,7 @@ from cartnet.base.categories import category_path
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import minimum_version
-from cartnet.shop.catalogue import (
-    fields,
-    price_history,
-    sale_prices,
-    size,
-    view,
-)
+from cartnet.shop.catalogue import fields, price_history, sale_prices, size, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import (
     AddImportItems,

@@ -84,10 +84,10 @@ def apply(
         return outcome
     outcome = msgspec.structs.replace(outcome, revision=index)
     given = {item.item for item in items}
-    present = (
-        view.page(tables, "", SMALL_CATALOGUE_ITEMS_MAX) if command.replace else []
-    )
-    removed = [each for each in present if each.item not in given]
+    removed = []
+    if command.replace:
+        present = view.page(tables, "", SMALL_CATALOGUE_ITEMS_MAX)
+        removed = [each for each in present if each.item not in given]
     for each in removed:
         catalogue.remove(tables, index, each.item)
     for item in items:

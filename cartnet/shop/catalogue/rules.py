@@ -14,13 +14,7 @@ from cartnet.base.limits import (
     STOCK_MAX,
 )
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.catalogue import (
-    fields,
-    price_history,
-    sale_prices,
-    size,
-    view,
-)
+from cartnet.shop.catalogue import fields, price_history, sale_prices, size, view
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import DETAILS, ItemChange
 from cartnet.shop.catalogue.renaming import emptied_groups
@@ -33,11 +27,7 @@ from cartnet.shop.catalogue.results import (
     ScannedItem,
 )
 from cartnet.shop.catalogue.sale_periods import SalePeriods
-from cartnet.shop.catalogue.tables import (
-    DescriptionRow,
-    ImportedItemRow,
-    ItemRow,
-)
+from cartnet.shop.catalogue.tables import DescriptionRow, ImportedItemRow, ItemRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
 if TYPE_CHECKING:

@@ -143,7 +143,8 @@ def find_by_handle(
     for staged in tables.select(ImportedItemRow, imported, handle, catalogue.number):
         ids.add(staged.item)
     rows = get_many(tables, sorted(ids))
-    return next((r for r in rows if (r.handle, r.hidden) == (handle, hidden)), None)
+    matches = (row for row in rows if row.handle == handle and row.hidden == hidden)
+    return next(matches, None)
 
 
 def has_extra_categories(tables: Tables) -> bool:

@@ -20,8 +20,10 @@ SAMPLE_SECONDS: Final = 15.0
 """Only one failure counts in this time, so that a burst of retries counts once."""
 
 SAMPLES_TO_BEGIN: Final = 3
+"""A problem needs this many counted failures."""
+
 SECONDS_TO_BEGIN: Final = 60.0
-"""A problem needs that many counted failures, spread over longer than a failover."""
+"""A problem needs failures over this time, which is longer than a failover."""
 
 IDLE_SECONDS: Final = 600.0
 """A problem ends after this time without a failure. The time doubles whenever the
@@ -41,7 +43,12 @@ _FAULTS: Final = frozenset({"unavailable", "overloaded", "timeout", "internal"})
 
 @dataclass
 class _Streak:
-    """The failed checkouts of one shard since its last successful one."""
+    """The failed checkouts of one shard since its last successful one.
+
+    :ivar sampled_at: The time of the latest failure that was counted in ``samples``.
+    :ivar failed_at: The time of the latest failure, whose error is ``message``.
+    :ivar idle_seconds: The time without a failure after which the problem ends.
+    """
 
     began_at: float
     sampled_at: float
@@ -89,8 +96,9 @@ class CheckoutFailures:
             try:
                 order = await route(context)
             except Exception as error:
+                overlaps_flood = client.excess != earlier_excess
                 # Anyone can make up a session token that names another shard.
-                if shard in shards and client.excess == earlier_excess:
+                if shard in shards and not overlaps_flood:
                     self._record_error(shard, error)
                 raise
             finally:

@@ -253,8 +253,8 @@ class CheckoutHandlers:
     ) -> ApiError | None:
         """Return an error if the inventory is too old for the customer's choices.
 
-        Older format versions support no address, shipping method, discount code or
-        payment method, or no trial link.
+        Older format versions support no trial link. Still older ones support no
+        address, shipping method, discount code or payment method.
         """
         needed = versions.CLOSING if choice.trial else versions.CHECKOUT_CHOICES
         if not needed.is_available(self._inventory_version):

@@ -64,8 +64,8 @@ def count_notice(offset: int) -> CountMail:
     """Return the command that counts the unpaid notice about an event of the feed.
 
     The offset is negated, because the customer's mail about that event is counted under
-    it. The command then advances no subscriber. It names the customers' subscriber so
-    that all counts take the same lock on PostgreSQL.
+    the positive one. A negative offset also advances no subscriber. The command names
+    the customers' subscriber, so that all counts take the same lock on PostgreSQL.
     """
     return CountMail(CUSTOMERS, -offset, _NOTICES_MAILBOX)
 

@@ -28,8 +28,9 @@ DISCARDED_AT_ONCE_MAX: Final = 500
 """The most held-back mails that one log entry discards."""
 
 QUEUED: Final = "it waits its turn among the emails about a delay"
-"""The stored reason of an announcement or an unpaid notice that has not been tried yet.
-Nothing is wrong with such a mail, so it is not listed. Do not reword this text.
+"""The stored reason of a mail that has not been tried yet: one about a delay, or one to
+the owner about an unpaid order. Nothing is wrong with such a mail, so it is not listed.
+Do not reword this text.
 """
 
 _HOLDS_UP: Final = f"failed = 0 AND (name <> '{OWNER}' OR event <> 'unpaid')"
@@ -156,7 +157,7 @@ def due(tables: Tables, name: str, now: int) -> list[UndeliveredMailRow]:
     """Return a subscriber's undelivered mails that are due to be retried or deleted.
 
     Mails that must wait for an earlier mail about the same order are left out. So are
-    announcements, unless another kind of mail waits for them.
+    mails about a delay, unless another kind of mail waits for them.
     """
     condition = f"""{_IS_DUE} AND order_id IN (
       SELECT order_id FROM undelivered_mails WHERE name = ? AND event <> ?)

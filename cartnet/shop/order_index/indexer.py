@@ -53,6 +53,7 @@ ORDER BY {NOT_INDEXED_TIME} DESC, log_index DESC LIMIT ?"""
 _SETTLED: Final = f"""SELECT log_index FROM orders WHERE {MAY_OWE_ON_DELIVERY}
 AND (SELECT 1 FROM payments WHERE payments.log_index = orders.log_index) IS NOT NULL
 LIMIT ?"""
+"""Selects the orders that have been paid on delivery, but lack ``is_settled``."""
 
 
 class IndexProgress(msgspec.Struct, frozen=True):

@@ -69,6 +69,7 @@ def status_sql(tables: Tables, scope: Scope = ALL_ORDERS) -> str:
 
 
 def status_of(order: Order) -> Status:
+    """Return an order's status, as :func:`status_sql` computes it in a query."""
     total, method = order.total or 0, order.payment_method
     if order.status == "cancelled" or order.delivery == "returned":
         paid = [r for r in order.refunds if r.status == "done" and not r.not_owed]

@@ -14,10 +14,7 @@ from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.orders.holds.reads import build_held_query
 from cartnet.shop.orders.responses import stored_currency
-from cartnet.shop.orders.search.conditions import (
-    HAS_REFUND_DUE,
-    on_hold_sql,
-)
+from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE, on_hold_sql
 from cartnet.shop.orders.tables import (
     IS_TEST_PAYMENT,
     MAY_OWE_ON_DELIVERY,

@@ -56,7 +56,9 @@ def last_mailed(delays: Sequence[OrderEventRow]) -> OrderEventRow | None:
 def announced_day(delays: Sequence[OrderEventRow]) -> str | None:
     """Return the day in an order's latest mail about a delay, if there was one."""
     mailed = last_mailed(delays)
-    return None if mailed is None else mailed.ships_on or mailed.preorder_date
+    if mailed is None:
+        return None
+    return mailed.ships_on or mailed.preorder_date
 
 
 def told_day(order: OrderRow, delays: Sequence[OrderEventRow]) -> str:
@@ -66,7 +68,9 @@ def told_day(order: OrderRow, delays: Sequence[OrderEventRow]) -> str:
 
 def is_mail_owed(order: OrderRow, delays: Sequence[OrderEventRow]) -> bool:
     """Return whether an order's latest delay has a day that no mail has given yet."""
-    return bool(delays) and delays[-1].ships_on not in (None, told_day(order, delays))
+    if not delays or delays[-1].ships_on is None:
+        return False
+    return delays[-1].ships_on != told_day(order, delays)
 
 
 def needs_notice(

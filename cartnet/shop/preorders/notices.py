@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
 SILENT_CONSENT_DAYS: Final = 30
+"""The longest first delay to which a customer in the US consents by staying silent."""
 
 
 class OrderDates(msgspec.Struct, frozen=True):
@@ -63,7 +64,8 @@ def plan_notice(
     deadline = _last_day_without_consent(order, today)
     needs_consent = is_us and is_mailed and ships_on > deadline
     agree_by = deadline if needs_consent else None
-    return Notice(ships_on, agree_by, is_mailed, is_news and order.is_paying)
+    is_postponed = is_news and order.is_paying
+    return Notice(ships_on, agree_by, is_mailed, is_postponed)
 
 
 def _last_day_without_consent(order: OrderDates, today: str) -> str:

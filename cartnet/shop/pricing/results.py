@@ -70,7 +70,10 @@ class Choice(
         return self.discount_code if self.staff_discount is None else None
 
     def without_trial(self) -> Choice | None:
-        """Return the choices of a retry that omits the trial link, which is used up."""
+        """Return these choices without the trial link, or None if there are no others.
+
+        A retry of a checkout may omit the link, because the first attempt used it up.
+        """
         if self.trial is None:
             return self
         rest = msgspec.structs.replace(self, trial=None)

@@ -22,13 +22,16 @@ class Spellings:
         self._groups: dict[str, tuple[str, ...]] = {}
 
     def merge(self, spelling: str, shown_as: str) -> None:
+        """Join the group of ``spelling`` to the end of the group of ``shown_as``."""
         texts = (*self.group(shown_as), *self.group(spelling))
         by_key = {fold_option(text): text for text in texts}
         self._groups |= dict.fromkeys(by_key, tuple(by_key.values()))
 
     def group(self, text: str) -> tuple[str, ...]:
         """Return all spellings of a text, starting with the one that filters show."""
-        return (self._groups and self._groups.get(fold_option(text))) or (text,)
+        if not self._groups:  # Most shops merge nothing, so skip the folding.
+            return (text,)
+        return self._groups.get(fold_option(text), (text,))
 
     def shown(self, text: str) -> str:
         """Return the spelling that filters show for a text."""

@@ -76,18 +76,18 @@ def propose_settings(
         or bool(current.shipping or current.shipping_free_from)
         or current.decimals != iso_decimals(current.currency)
     )
-    has_zone = current.timezone != "UTC"
+    timezone = current.timezone
+    if country and timezone == "UTC":
+        timezone = _zone(country, own_zone)
+    # The configuration file's flat rate is contained in the prices.
+    includes_tax = current.tax is not None or country not in _TAX_ADDED_AT_CHECKOUT
     return SettingsProposal(
         country=country,
         currency=current.currency or (country and _currency(country)),
         decimals=current.decimals if keeps_decimals else None,
-        timezone=_zone(country, own_zone)
-        if country and not has_zone
-        else current.timezone,
+        timezone=timezone,
         language=_language(country) if country else current.language,
-        # The configuration file's flat rate is contained in the prices.
-        prices_include_tax=current.tax is not None
-        or country not in _TAX_ADDED_AT_CHECKOUT,
+        prices_include_tax=includes_tax,
     )
 
 

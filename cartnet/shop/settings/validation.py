@@ -178,6 +178,7 @@ def _check_aliases(settings: Settings) -> None:
     keys = [(fold_option(a.option or ""), fold_option(a.spelling)) for a in aliases]
     problem = "is already merged. Remove one of the two merges."
     _reject_duplicates("option_aliases.{}.spelling", keys, problem)
+    # Go backwards, so that the error about too many spellings names the last merge.
     for at, alias in reversed(list(enumerate(aliases))):
         for name in ("spelling", "shown_as"):
             if alias.option is None and ":" in getattr(alias, name):

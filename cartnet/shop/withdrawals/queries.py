@@ -109,6 +109,7 @@ def to_page(withdrawals: Sequence[Withdrawal], *, has_more: bool) -> Withdrawals
 
 
 def list_named_orders(tables: Tables, args: ListNamedOrdersArgs) -> NamedOrders:
+    """Return a page of the orders that this shard's open withdrawals name."""
     tables.cursor.execute(_NAMED_ORDERS, (args.after or "", _NAMED_ORDERS_PER_PAGE))
     rows = tables.cursor.fetchall()
     last = rows[-1][0] if len(rows) == _NAMED_ORDERS_PER_PAGE else None

@@ -14,7 +14,7 @@ Read in this order::
     deliveries.py  finds the webhooks and mails that are not being delivered
     shop_url.py    checks that the shop answers at its public URL
     mail.py        the mail about problems
-    watchdog.py    the base class of the next two
+    watchdog.py    the base class of checks that mail without the leader
     disk_watchdog.py  mails about a full disk while there is no leader
     checkout_watchdog.py  mails about failing checkouts, from any process
 """

@@ -41,12 +41,13 @@ class CheckoutWatchdog(Watchdog):
 
     @override
     async def _check(self) -> None:
-        text, findings = await self._update_problem(), Findings()
+        text = await self._update_problem()
         has_mailed = any(each.mailed for each in self._tracker.alerts)
         reply = await self._report(
             CheckoutReport(self._sender, text, self._can_mail(), has_mailed)
         )
         self._turns = self._turns + 1 if reply.may_mail else 0
+        findings = Findings()
         # Mail the end only once no process sees the problem.
         if text or (has_mailed and reply.text):
             findings.add("checkouts", "", text or reply.text)

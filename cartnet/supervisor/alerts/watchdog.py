@@ -71,8 +71,11 @@ class Watchdog(PeriodicCheck):
         )
 
     def _can_mail(self) -> bool:
-        is_due = self._checks >= self._mail_due and self._environment.outside.is_open
-        return is_due and self._send_mail is not None
+        return (
+            self._send_mail is not None
+            and self._checks >= self._mail_due
+            and self._environment.outside.is_open
+        )
 
     async def _mail(self, alerts: Sequence[AlertRow]) -> None:
         if alerts and self._send_mail is not None and self._can_mail():

@@ -34,7 +34,9 @@ _TYPO_SIMILARITY: Final = 0.85
 _TYPO_LETTERS_MIN: Final = 6
 """A shorter unknown word is more often another word than a typo, as "socks" is."""
 
-# The text gives a term a weight below 1. These weights are added to it.
+# The text gives a term a weight below 1. These weights are added if the term is in the
+# page's title, beside its neighbour in the search, in a label (a heading or a search
+# word), or in a label whose terms all occur in the search.
 _IN_TITLE: Final = 0.25
 _IN_PAIR: Final = 0.25
 _IN_LABEL: Final = 0.6
@@ -78,7 +80,7 @@ class ManualIndex:
         self._entries: list[_Entry] = []
         self._counts: dict[str, dict[int, int]] = defaultdict(dict)
         """For each term, the numbers of its entries, and its count in their texts."""
-        self._spellings = set(WORD.findall(" ".join(words.synonyms)))
+        self._known_words = set(WORD.findall(" ".join(words.synonyms)))
         for page in pages:
             by_anchor = words.pages.get(page.url.removeprefix(MANUAL_PATH), {})
             for section in page.rendered.sections:
@@ -91,7 +93,7 @@ class ManualIndex:
     def _add(self, page: ManualPage, section: Section, search_words: str) -> None:
         text = self._terms(" ".join(section.texts))
         names = [section.heading, *search_words.split(",")]
-        self._spellings.update(WORD.findall(" ".join(names + section.texts).lower()))
+        self._known_words.update(WORD.findall(" ".join(names + section.texts).lower()))
         labels = [frozenset(terms) for terms in map(self._terms, names) if terms]
         counts = Counter(text)
         for term in set(text).union(*labels):
@@ -107,19 +109,21 @@ class ManualIndex:
         pairs = list(pairwise(terms))
         # An exact heading comes first, because stemming makes find_orders "Finding
         # orders". But an owner who types "logo" does not mean the API's setting.
-        name = None if folder == "owner" and text.strip().isalpha() else text.strip()
+        typed = text.strip()
+        exact_heading = None if folder == "owner" and typed.isalpha() else typed
         factors = _SPECIALIST_FOLDERS | {folder: _OWN_FOLDER}
 
         def rank(number: int) -> tuple[bool, float, int]:
             entry = self._entries[number]
             score = self._score(number, rarities, pairs)
             score *= factors.get(entry.page.folder, 1)
-            return entry.section.heading != name, -score, number
+            return entry.section.heading != exact_heading, -score, number
 
         found = {number for term in rarities for number in self._counts[term]}
         best = [self._entries[each] for each in sorted(found, key=rank)[:_HITS_MAX]]
         return [
-            Hit(e.page, e.section, self._excerpt(e.section, rarities)) for e in best
+            Hit(entry.page, entry.section, self._excerpt(entry.section, rarities))
+            for entry in best
         ]
 
     def _correct(self, word: str) -> str:
@@ -127,10 +131,9 @@ class ManualIndex:
         is_known = all(term in self._counts for term in self._terms(word))
         if is_known or len(word) < _TYPO_LETTERS_MIN:
             return word
-        candidates = [known for known in self._spellings if known[0] == word[0]]
-        return next(
-            iter(get_close_matches(word, candidates, 1, _TYPO_SIMILARITY)), word
-        )
+        candidates = [known for known in self._known_words if known[0] == word[0]]
+        closest = get_close_matches(word, candidates, n=1, cutoff=_TYPO_SIMILARITY)
+        return closest[0] if closest else word
 
     def _rarity(self, term: str) -> float:
         return math.log(1 + len(self._entries) / len(self._counts[term]))
@@ -163,15 +166,19 @@ class ManualIndex:
         words = list(WORD.finditer(text))
         if not words:
             return []
-        weights = [sum(rarities.get(t, 0) for t in self._terms(w[0])) for w in words]
+        weights = [
+            sum(rarities.get(term, 0) for term in self._terms(word[0]))
+            for word in words
+        ]
         first = max(0, weights.index(max(weights)) - _EXCERPT_WORDS_BEFORE)
         shown = range(len(words))[first : first + _EXCERPT_WORDS]
         is_cut = shown.stop < len(words)
-        cuts = [
-            words[first].start() if first else 0,
-            *(edge for each in shown if weights[each] for edge in words[each].span()),
-            words[shown[-1]].end() if is_cut else len(text),
-        ]
+        # Cut the text at the excerpt's two ends, and around each matching word.
+        cuts = [words[first].start() if first else 0]
+        for position in shown:
+            if weights[position]:
+                cuts += words[position].span()
+        cuts.append(words[shown[-1]].end() if is_cut else len(text))
         pieces = [text[start:end] for start, end in pairwise(cuts)]
         pieces[0] = ("…" if first else "") + pieces[0]
         pieces[-1] += "…" if is_cut else ""

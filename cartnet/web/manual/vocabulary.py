@@ -58,7 +58,7 @@ class Vocabulary:
         self._synonyms: dict[tuple[str, ...], str] = {}
         for line in words.synonyms:
             first, *others = (
-                tuple(map(self._stem, _split(s))) for s in line.split(",")
+                tuple(map(self._stem, _split(synonym))) for synonym in line.split(",")
             )
             self._synonyms |= dict.fromkeys(others, first[0])
 

@@ -372,6 +372,7 @@ def _listing_values(
 def _chips(
     path: str, query: Mapping[str, str], checkboxes: Mapping[str, list[Checkbox]]
 ) -> list[_Chip]:
+    """Return a chip for each filter that is on. Its link turns that filter off."""
     labels = {
         f"{name}:{box.value}": box.value
         for name, boxes in checkboxes.items()
@@ -432,11 +433,11 @@ async def _category_links(
     if len(parent) < len(levels) and levels[len(parent)] not in shown:
         shown.insert(0, levels[len(parent)])
     if not parent:
-        in_menu = {each.path for each in visit.shop.menu}
-        others = [name for name in shown if category_url([name]) not in in_menu]
-        is_in_menu = bool(levels) and not is_home and levels[0] not in others
-        shown = [] if is_in_menu else others
-        if not shown and (is_in_menu or len(listed) <= CATEGORY_LINKS_MAX):
+        menu_paths = {each.path for each in visit.shop.menu}
+        shown = [name for name in shown if category_url([name]) not in menu_paths]
+        is_page_in_menu = bool(levels) and not is_home and levels[0] not in shown
+        has_links = bool(shown) or len(listed) > CATEGORY_LINKS_MAX
+        if is_page_in_menu or not has_links:
             return [], listed
     links = [link(_("All"), *parent), *(link(name, *parent, name) for name in shown)]
     if len(listed) > CATEGORY_LINKS_MAX:

@@ -52,9 +52,12 @@ class Swatches:
 def _colours(
     swatches: tuple[Swatch, ...], aliases: tuple[OptionAlias, ...]
 ) -> Mapping[str, str]:
+    """Return each folded value's own colour, or else that of a merged spelling."""
     own = {fold_option(each.value): each.colour for each in swatches}
     shared: dict[str, str] = {}
-    for alias in (each for each in aliases if each.option):
+    for alias in aliases:
+        if not alias.option:
+            continue  # It merges the names of options, not values.
         keys = [fold_option(each) for each in resolve_aliases(aliases).group(alias)]
         if colour := next((own[key] for key in keys if key in own), None):
             shared |= dict.fromkeys(keys, colour)

@@ -69,7 +69,8 @@ class StaticFiles:
         *,
         is_demo: bool = False,
     ) -> None:
-        """:param settings: supplies the shop's name and currency for the pages.
+        """
+        :param settings: supplies the shop's name and currency for the pages.
         :param is_demo: whether to tell the pages' scripts that this is the demo.
         """
         self.outside = outside or OutsideAccess()

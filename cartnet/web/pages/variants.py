@@ -115,9 +115,12 @@ class VariantChoice:
     def _is_fixed(self, position: int) -> bool:
         """Return whether all variants share a value that their labels do not name."""
         value, *others = self._by_value(self._variants, position)
+        if others:
+            return False
         labels = re.split(" / |, ", self._item.option or "")
-        is_named = value in labels or any(sign in value for sign in (" / ", ", "))
-        return not (others or is_named)
+        # Splitting the label would cut a value that contains a separator.
+        has_separator = " / " in value or ", " in value
+        return value not in labels and not has_separator
 
     def _matching(self, ignored: set[int]) -> list[DisplayItem]:
         """Return the variants that equal the item in all options but ``ignored``."""

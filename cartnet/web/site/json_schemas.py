@@ -48,9 +48,12 @@ def _convert_pattern(pattern: str) -> str:
     would end.
     """
     anchored = re.sub(r"^\\A(.*)\\Z$", r"^\1$", pattern)
-    return re.sub(
-        r'\\.|"', lambda found: r"\x22" if '"' in found[0] else found[0], anchored
-    )
+    # Match whole escapes, so that an escaped quotation mark loses its backslash.
+    return re.sub(r'\\.|"', _replace_quotation_mark, anchored)
+
+
+def _replace_quotation_mark(found: re.Match[str]) -> str:
+    return r"\x22" if '"' in found[0] else found[0]
 
 
 def move_defaults_to_descriptions(schema: dict[str, Any], sentence: str) -> None:

@@ -271,7 +271,7 @@ def _nested_argument_schemas(
     for name, schema in schemas.items():
         normalise(schema)
         for field in schema["properties"].values():
-            if field.get("default", ...) is None:
+            if "default" in field and field["default"] is None:
                 del field["default"]  # In any argument, null counts as omitted.
         move_defaults_to_descriptions(schema, "The default is `{}`.")
         rename_references(schema, new_names)

@@ -52,13 +52,9 @@ def record_changes(tables: Tables, old_rows: Iterable[ItemRow | None]) -> None:
             removed.append(old.item)
             successors.setdefault(old.item_group, None)
         elif new.item_group != old.item_group:
-            successors[old.item_group] = new.item_group or successors.get(
-                old.item_group
-            )
-    # These rows date from before the items were put back.
-    tables.load(OrphanedItemRow, removed)
-    for row in filter(None, [tables.get(OrphanedItemRow, item) for item in removed]):
-        tables.remove(row)
+            earlier_successor = successors.get(old.item_group)
+            successors[old.item_group] = new.item_group or earlier_successor
+    _forget_orphans(tables, removed)
     if not successors:
         return
     shrunk = [ShrunkGroupRow(*each) for each in sorted(successors.items())]
@@ -69,7 +65,15 @@ def record_changes(tables: Tables, old_rows: Iterable[ItemRow | None]) -> None:
         _postpone(tables, shrunk)
 
 
+def _forget_orphans(tables: Tables, items: Sequence[str]) -> None:
+    """Delete the orphans' rows of items that were put back, and are removed again."""
+    tables.load(OrphanedItemRow, items)
+    for row in filter(None, [tables.get(OrphanedItemRow, item) for item in items]):
+        tables.remove(row)
+
+
 def _postpone(tables: Tables, shrunk: Sequence[ShrunkGroupRow]) -> None:
+    """List groups for :func:`examine_postponed`, without losing a known successor."""
     tables.load(ShrunkGroupRow, [row.item_group for row in shrunk])
     for row in shrunk:
         if row.successor or tables.get(ShrunkGroupRow, row.item_group) is None:

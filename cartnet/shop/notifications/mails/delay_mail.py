@@ -48,10 +48,11 @@ def _latest_known_date(order: Order) -> str:
     """Return an order's shipping day, for a delay that release 0.11.0 recorded."""
     announced = {each.item: each.preorder_date for each in order.changes or ()}
     waiting = [line for line in order.lines if line.waiting]
-    return max([announced.get(ln.item) or ln.preorder_date or "" for ln in waiting])
+    return max(announced.get(line.item) or line.preorder_date or "" for line in waiting)
 
 
 def _meaning_of_silence(shop: SettingsCache, change: Change) -> Iterator[str]:
+    """Yield the paragraph on what happens unless the customer replies, if needed."""
     if change.agree_by is None:
         if change.ships_on and home_of(shop.current)[0] == "US":
             yield _(

@@ -85,16 +85,16 @@ def _preorder_note(order: Order, item: str, promised: str, today: str) -> str:
     The mail that announces an item's new date shows its original date instead.
     """
     changes = order.changes or ()
-    expected = own = promised
+    expected = item_date = promised
     for change in changes:
         if change.item == item and change.preorder_date:
-            expected = own = change.preorder_date
+            expected = item_date = change.preorder_date
         expected = change.ships_on or expected
     if changes and changes[-1].item == item and changes[-1].preorder_date != promised:
         text, expected = _("Pre-order: originally expected on %(date)s"), promised
     elif expected < today:
         text = _("Pre-order: delayed, was expected on %(date)s")
-    elif expected == own:
+    elif expected == item_date:
         text = _("Pre-order: expected on %(date)s")
     else:
         text = _("Pre-order: your whole order is expected on %(date)s")

@@ -592,7 +592,8 @@ def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | N
 def _customer_details(order: Order, *, with_links: bool) -> str:
     """Describe an order's customer to the owner.
 
-    :param with_links: False if a stranger could send her a link without paying for it.
+    :param with_links: Whether web addresses in the customer's text stay intact. In
+        an unpaid order they do not, or any stranger could mail the owner a link.
     """
     contact, user = order.contact, order.user or ""
     details = ["Guest" if is_guest(user) else user]

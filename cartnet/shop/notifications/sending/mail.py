@@ -127,7 +127,8 @@ def _encode(
         _add_html(mail, message, logo)
     for name, media_type, content in message.attachments:
         mail.add_attachment(content, *media_type.split("/"), filename=name)
-    reply_to = not takes_replies(sender) and find_reply_address(message.shop.contact)
+    contact = message.shop.contact
+    reply_to = None if takes_replies(sender) else find_reply_address(contact)
     domain = _mailbox(sender).rpartition("@")[2]
     if sender == _mailbox(sender):
         sender = f"{_encode_header('From', message.shop.name)} <{sender}>"

@@ -279,9 +279,10 @@ class MailQueue:
 
     async def _may_send_notice(self) -> bool:
         """Return whether a further unpaid notice can be counted now."""
-        return self._store.version >= CountMail.since and not await self._read(
-            partial(mail_limit.are_notices_used_up, now=self._store.now())
-        )
+        if self._store.version < CountMail.since:
+            return False
+        are_used_up = partial(mail_limit.are_notices_used_up, now=self._store.now())
+        return not await self._read(are_used_up)
 
     async def _admit_notice(
         self, cursor: str, notice: MailMessage
@@ -314,6 +315,7 @@ class MailQueue:
 
     async def _retry_forever(self) -> None:
         await self._subscriber.when_ready()
+        # The offset of the last announcement tried, or 0 between passes through them.
         after = 0
         while True:
             if not after:

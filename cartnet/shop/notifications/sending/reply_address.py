@@ -15,7 +15,10 @@ _ADDRESS: Final = re.compile(r"\w[\w.+'-]*@[\w-]+(?:\.[\w-]+)+")
 
 
 def takes_replies(sender: str) -> bool:
-    """Return False for an address like ``noreply@``, which may follow a name."""
+    """Return whether a sender accepts replies, unlike an address such as ``noreply@``.
+
+    :param sender: An address, or a name followed by one.
+    """
     return not _NO_REPLY.match(parseaddr(sender)[1] or sender)
 
 

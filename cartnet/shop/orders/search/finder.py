@@ -71,9 +71,8 @@ def to_found(tables: Tables, rows: Sequence[OrderRow], now: int) -> Iterator[Ord
     """Convert order rows to a search's results."""
     holds = HoldReader(tables, rows, now)
     for row in rows:
-        yield holds.add_to(
-            row, with_problem(tables, row, orders.to_response(tables, row))
-        )
+        order = with_problem(tables, row, orders.to_response(tables, row))
+        yield holds.add_to(row, order)
 
 
 def _find_exchange_problems(
