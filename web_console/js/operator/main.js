@@ -112,11 +112,8 @@ class OperatorPage {
   #drawClosedBadge() {
     const badge = byId("closed");
     badge.hidden = !this.#stopWatches.length || !this.shop.info?.closed;
-    setAttribute(
-      badge,
-      "href",
-      !badge.hidden && this.navigation.mayOpen(OPENING_URL) && OPENING_URL,
-    );
+    const isLink = !badge.hidden && this.navigation.mayOpen(OPENING_URL);
+    setAttribute(badge, "href", isLink && OPENING_URL);
   }
 
   async #start() {

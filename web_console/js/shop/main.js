@@ -433,6 +433,7 @@ function drawNavigation() {
   showBanner(name);
 }
 
+// Forget a trial link once it has placed its order, or has been refused.
 checkout.subscribe(() => {
   const isTrialOver =
     checkout.state === "placed" || checkout.error?.details.reason === "shop_closed";

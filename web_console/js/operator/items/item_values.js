@@ -81,12 +81,14 @@ export function withMainPicture(pictures, main) {
 export function commonPictures(lists) {
   if (lists.length === 0) return [];
   const [main, ...others] = lists[0];
+  // The first list's main picture may come from any position in the common list.
   const candidates = lists[0].map((_, index) => others.toSpliced(index, 0, main));
   const fits = (common) =>
     lists.every(
       (list) => common.includes(list[0]) && isSame(list, withMainPicture(common, list[0])),
     );
-  return candidates.find(fits) ?? (lists.every((list) => isSame(list, lists[0])) ? lists[0] : null);
+  const areEqual = lists.every((list) => isSame(list, lists[0]));
+  return candidates.find(fits) ?? (areEqual ? lists[0] : null);
 }
 
 /**

@@ -58,7 +58,7 @@ export class MainPictures {
       const own = () => [...new Set(variants.flatMap(({ listedPictures }) => listedPictures))];
       return { value, variants, pictures: pictures.length > ITEM_PICTURES_MAX ? own() : pictures };
     });
-    const shown = choices.filter(({ pictures: { length } }) => length > 1);
+    const shown = choices.filter((choice) => choice.pictures.length > 1);
     this.rows.show(shown);
     this.element.hidden = shown.length === 0;
     this.#option.element.hidden = columns.length < 2;

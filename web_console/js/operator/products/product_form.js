@@ -193,8 +193,9 @@ export class ProductForm {
       if (!pictures.has(variant.mainPicture)) variant.mainPicture = null;
     showThumbnails(this.gallery, shared.pictures.element.hidden ? this.pictures : [], "medium");
     const [first] = shared.productPictures;
-    const isMain = kept.every(({ shownPictures: [main = first] }) => main === first);
-    shared.pictures.element.classList.toggle("without-main", !isMain);
+    const mainPictures = kept.map(({ shownPictures }) => shownPictures[0] ?? first);
+    const isFirstMain = mainPictures.every((main) => main === first);
+    shared.pictures.element.classList.toggle("without-main", !isFirstMain);
     this.portraitOffer.draw();
   }
 

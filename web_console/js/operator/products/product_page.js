@@ -278,7 +278,9 @@ export class ProductPage {
     const isSoldOut = product.kept.every(
       ({ stock }) => !stock.element.hidden && stock.text === "0",
     );
-    const added = `“${title}” was added${isSoldOut ? ", but is sold out until you enter its stock" : ""}.`;
+    const added = isSoldOut
+      ? `“${title}” was added, but is sold out until you enter its stock.`
+      : `“${title}” was added.`;
     product.markSaved();
     if (this.id !== null) toast("Saved.");
     else toast(added, ["Add another", () => location.assign("#add-item")]);

@@ -44,7 +44,7 @@ export class StockQuestion {
   }
 
   /** The variants whose stock is in question. @returns {Variant[]} */
-  get #holders() {
+  get #stocked() {
     const { kept, options } = this.product;
     const isSplit =
       kept.length > this.#countBefore && options.columns.some(({ stored }) => stored === null);
@@ -52,14 +52,14 @@ export class StockQuestion {
   }
 
   get #units() {
-    return this.#holders.reduce((sum, each) => sum + unitsOf(each), 0);
+    return this.#stocked.reduce((sum, each) => sum + unitsOf(each), 0);
   }
 
   draw() {
-    const holders = this.#holders;
-    this.element.hidden = holders.length === 0;
-    if (holders.length === 0) return this.#awaitValues();
-    const names = holders.map(({ options }) => optionText(options) || "the first variant");
+    const stocked = this.#stocked;
+    this.element.hidden = stocked.length === 0;
+    if (stocked.length === 0) return this.#awaitValues();
+    const names = stocked.map(({ options }) => optionText(options) || "the first variant");
     const where = names.length > NAMES_MAX ? plural(names.length, "variant") : formatList(names);
     const units = formatInteger(this.#units);
     setText(
@@ -83,7 +83,7 @@ export class StockQuestion {
 
   /** Return whether the product can be saved, and ask for an answer if not. */
   check() {
-    const isAnswered = this.#holders.length === 0;
+    const isAnswered = this.#stocked.length === 0;
     setText(this.#error, isAnswered ? "" : "Decide this before you save.");
     return isAnswered;
   }
@@ -102,7 +102,7 @@ export class StockQuestion {
   #button(label, answer) {
     const onclick = () => {
       const { kept } = this.product;
-      const [first] = this.#holders;
+      const [first] = this.#stocked;
       answer(this.#units);
       for (const variant of kept) variant.hasEarlierStock = false;
       reportEdit(this.element);

@@ -66,9 +66,9 @@ export class Welcome {
 
 class WelcomeForm {
   #proposals = new RequestSequence();
-  /** @type {Promise<Api.SettingsProposal | void> | null} The latest one; nothing if it failed. */
+  /** @type {Promise<Api.SettingsProposal | void> | null} The latest request for a proposal. */
   #proposing = null;
-  #edited = new Set(); // The proposed fields in which she has made her own choice.
+  #edited = new Set(); // The proposed fields that the owner has changed.
   /** @type {unknown} The decimals that existing amounts need, or null if there are none. */
   #keptDecimals = null;
   #idempotency = new IdempotencyKeys();
@@ -136,7 +136,7 @@ class WelcomeForm {
     return Boolean(this.progress.setup?.catalogue?.hasOwnProducts);
   }
 
-  /** Fill in the server's proposal. Until she chooses a country, it is that of her time zone. */
+  /** Fill in the server's proposal. Until a country is chosen, the time zone decides it. */
   propose() {
     const isOutdated = this.#proposals.start();
     this.hadPrices = this.#hasPrices;
@@ -168,8 +168,9 @@ class WelcomeForm {
 
   #drawCurrencyHint() {
     const [currency, kept] = [this.currency.value, this.#keptDecimals];
-    let hint = this.currency.input.disabled ? "Your products already have prices in it." : "";
-    if (!hint && currency && kept !== null && kept !== isoDecimals(currency))
+    let hint = "";
+    if (this.currency.input.disabled) hint = "Your products already have prices in it.";
+    else if (currency && kept !== null && kept !== isoDecimals(currency))
       hint =
         `Amounts keep their ${kept} decimal places, which ${currency} does not use. ` +
         "Correct that under Settings → Currency, and then check your prices and fees.";
@@ -192,7 +193,7 @@ class WelcomeForm {
   async #send() {
     const proposal = await this.#proposing;
     const settings = this.progress.setup?.settings;
-    if (!proposal || !settings) return this.propose(); // She must see it before it is saved.
+    if (!proposal || !settings) return this.propose(); // The owner must see it first.
     const body = {
       ...disputedValues(settings),
       ...Object.fromEntries(this.fields.map(({ name, value }) => [name, value ?? null])),

@@ -46,7 +46,7 @@ export class NextStep {
     this.element.hidden = !setup?.settings.closed || !this.#isNeeded;
     if (setup === null) return;
     const steps = allSteps(setup, this.shop.info?.stripe !== false);
-    // A step that she has skipped stays in the guide, but must not keep her from the later ones.
+    // A skipped step stays in the guide, but must not keep the owner from the later ones.
     const current = steps.findLastIndex(({ href }) => href === location.hash && href !== "#items");
     const next = steps.slice(current + 1).find(({ text, href }) => text && href);
     const { href = "#sales", title = "Review the setup guide" } = next ?? {};

@@ -26,14 +26,15 @@ export function openButton(/** @type {Shop} */ shop, /** @type {Account} */ acco
     const setup = await attempt(() => loadSetup(account));
     const steps = setup ? missingSteps(setup, shop.info?.stripe !== false) : [];
     const announcement = setup?.settings.announcement;
-    const status =
-      steps.length > 0 ? "These steps are still missing:" : "No step of the setup is missing.";
+    let status = "No step of the setup is missing.";
+    if (!setup) status = "The setup could not be checked.";
+    else if (steps.length > 0) status = "These steps are still missing:";
     const rows = steps.map((step) =>
       h("li", {}, h(step.href ? "a" : "span", { href: step.href }, stepLabel(step))),
     );
     openFormDialog({
       title: "Open the shop?",
-      description: `Customers can order from then on. ${setup ? status : "The setup could not be checked."}`,
+      description: `Customers can order from then on. ${status}`,
       content: [
         rows.length > 0 && h("ul", { class: "missing-steps stack-s" }, rows),
         announcement &&

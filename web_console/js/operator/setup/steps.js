@@ -26,6 +26,7 @@ export function allSteps({ settings, hasMail, catalogue }, hasStripeKeys) {
   const samples = findSamples(settings);
   const hasShipping = settings.shipping !== null || settings.shipping_methods.length > 0;
   const hasTax = settings.tax !== null || settings.tax_rates.length > 0;
+  const mailNote = hasMail ? "" : " The form needs a mail server.";
   /** @type {(page: string, title: string, text: Step["text"]) => Step} */
   const step = (page, title, text) => ({ href: `#settings?show=${page}`, title, text });
   /** @type {typeof step} */
@@ -93,7 +94,7 @@ export function allSteps({ settings, hasMail, catalogue }, hasStripeKeys) {
       "Offer the withdrawal form",
       isMember(country) &&
         !settings.withdrawal &&
-        `Consumers in the EU must be able to withdraw online.${hasMail ? "" : " The form needs a mail server."}`,
+        `Consumers in the EU must be able to withdraw online.${mailNote}`,
     ),
   ];
 }
@@ -132,7 +133,7 @@ function productSteps({ hasOwnProducts, hasSamples, demoItemsOnSale }) {
     {
       href: "#items",
       title: "Remove the demo products",
-      // An import replaces them, so this step waits for her products.
+      // An import replaces them, so this step waits for the owner's own products.
       text: hasOwnProducts && names && `Customers can still buy ${names}.`,
     },
     {

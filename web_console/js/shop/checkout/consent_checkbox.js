@@ -26,7 +26,7 @@ export function consentCheckbox(settings) {
      */
     draw(hasEmail) {
       const wording = (hasEmail && settings.marketing_consent_text) || "";
-      if (wording !== label.textContent) reset(); // She has not agreed to the new wording.
+      if (wording !== label.textContent) reset(); // A tick does not cover a new wording.
       setText(label, wording);
       element.hidden = wording === "";
     },
