@@ -45,10 +45,11 @@ def _highest(group: str, table: str, column: str) -> str:
 
 
 def _order_numbers(topology: Topology, *, with_gaps: bool = False) -> _Counter:
-    """Return the counter of order numbers. Those that staff have skipped are used.
+    """Return the counter of order numbers. A number that staff skipped counts as used.
 
-    :param with_gaps: whether those that a restore has skipped count too. They are no
-        sign of a move, because copies by earlier releases continued below them.
+    :param with_gaps: whether the numbers that a restore skipped count as used too. A
+        sequence below those is no sign of a moved database, because earlier releases
+        left it there when they copied a shop to PostgreSQL.
     """
     used = [_highest(shard.name, "orders", "number") for shard in topology.shards]
     used.append(_highest(INVENTORY, "order_counts", "numbers"))
@@ -106,7 +107,8 @@ def are_behind(topology: Topology, transaction: Transaction) -> bool:
     counters = [_log_indexes(each.name, with_orders=True) for each in topology.groups]
     condition = _any_behind([*counters, _order_numbers(topology)])
     cursor = GroupCursor(transaction, INVENTORY)
-    return bool(cursor.queue(f"SELECT ({condition})::int")()[0][0])
+    fetch_rows = cursor.queue(f"SELECT ({condition})::int")
+    return bool(fetch_rows()[0][0])
 
 
 def catch_up(topology: Topology, transaction: Transaction) -> None:

@@ -155,11 +155,12 @@ class OptionItems:
             note = _INDIVISIBLE if state is State.INDIVISIBLE else _NOT_SPLIT
             self.findings.add(note if reading.choices else _NOT_UPDATED, row)
             return item
-        read = reading.apply(item)
-        is_guessed = (read.option or "").lower() != (item.option or "").lower()
-        if is_guessed and state is not State.CURRENT:
-            self.findings.add(_READABLE, row, read.option or "")
-        return read
+        completed = reading.apply(item)
+        label = completed.option or ""
+        is_reworded = label.lower() != (item.option or "").lower()
+        if is_reworded and state is not State.CURRENT:
+            self.findings.add(_READABLE, row, label)
+        return completed
 
     def _split_product(self, product: str) -> None:
         """Replace each of a product's rows that has choices with its variants."""

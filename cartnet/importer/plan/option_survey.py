@@ -54,7 +54,10 @@ class State(IntEnum):
 
 
 class OptionSurvey:
-    """Collects the state of each product, and the variants of split rows."""
+    """Finds the :class:`State` in the shop of each of a file's products.
+
+    It also collects the variants into which earlier imports have split the file's rows.
+    """
 
     def __init__(self, parsed: ParsedFile, scratch: Connection) -> None:
         self._parsed = parsed

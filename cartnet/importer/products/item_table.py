@@ -350,11 +350,11 @@ class ItemTable:
         return [product for (product,) in self._execute(query)]
 
     def match(self, item_id: str, group: str | None) -> Match | None:
-        """Find the row with this id, or else a row of this group that has a reading."""
+        """Find the row with this id, or else one of its group with further options."""
         query = f"SELECT {_PRODUCT}, reading, label FROM items WHERE id = ?"  # noqa: S608
         found = self._execute(query, (item_id,)).fetchone()
         if found is None and group:
-            found = self._execute(_READING, (f"g{group}",)).fetchone()
+            found = self._execute(_READING, (_group_key(group),)).fetchone()
         if found is None:
             return None
         product, reading, label = found
@@ -364,7 +364,7 @@ class ItemTable:
         """Return the position of a group's first variant, if the file has any."""
         self.index_products()
         query = f"SELECT min(row) FROM items WHERE {_PRODUCT} = ?"  # noqa: S608
-        row: int | None = self._execute(query, (f"g{group}",)).fetchone()[0]
+        row: int | None = self._execute(query, (_group_key(group),)).fetchone()[0]
         return row
 
     def has_readings(self, product: str) -> bool:
@@ -386,3 +386,8 @@ def _to_item(item_id: str, data: bytes | None) -> StagedItem:
 
 def _id_with_token(source: str, token: str) -> str:
     return derive_id(f"{source}-{short_hash(token)}" if token else source)
+
+
+def _group_key(group: str) -> str:
+    """Return the value that ``_PRODUCT`` has for the variants of a group."""
+    return f"g{group}"

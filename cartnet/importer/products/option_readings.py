@@ -93,7 +93,11 @@ class OptionReading(msgspec.Struct, omit_defaults=True):
     descriptions: dict[str, str | None] = {}
 
     def apply(self, item: StagedItem) -> StagedItem:
-        """Add the fixed options, and make handles readable, also in the item's name."""
+        """Return the item with the fixed options, and with readable linked values.
+
+        A linked value such as ``navy-blue`` is also reworded in the item's label, and
+        in its name if that ends with the label.
+        """
         options = item.options or {}
         name, label = item.name, item.option or ""
         if self.linked:
@@ -103,7 +107,8 @@ class OptionReading(msgspec.Struct, omit_defaults=True):
                 name = name.removesuffix(label) + readable
                 name = shorten(name, ITEM_NAME_CHARACTERS_MAX)
             label = readable
-        # The empty label keeps the shop from deriving one, which orders would show.
+        # An item without a label gets an empty one. Otherwise the shop would derive a
+        # label from the options, and orders would show it.
         return replace(item, name=name, option=label, options=options | self.fixed)
 
     def _reword(self, name: str, value: str) -> str:

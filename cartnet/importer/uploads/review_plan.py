@@ -76,7 +76,7 @@ class PlannedReview(NamedTuple):
 class ReviewPlan(NamedTuple):
     """The usable reviews of a file.
 
-    :ivar keys: The keys by which to seek each product, the best first.
+    :ivar keys: The keys for finding each product in the shop, the best first.
     :ivar report: The report so far, with the rows that are not usable.
     """
 

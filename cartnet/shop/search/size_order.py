@@ -92,7 +92,10 @@ def _is_fraction(pair: re.Match[str]) -> bool:
 
 
 def _age_key(age: re.Match[str]) -> str:
-    """Return a key that starts with a digit, and so sorts before those of options."""
+    """Return an age's sort key: 0 if premature, 1 if newborn, or else 2 and its months.
+
+    The key starts with a digit, and so sorts before those of other values.
+    """
     if not age["high"]:
         return "0" if age["preemie"] else "1"
     low = "0" if age["up_to"] else age["low"] or age["high"]

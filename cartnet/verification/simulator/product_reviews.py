@@ -94,11 +94,18 @@ class SimulatedReviews:
         self._check_reviews()
         self._check_totals()
         self.check_requests()
-        kept = [o for o, contact in self._anonymised() if "consent" in (contact or "")]
+        consenting = [
+            order
+            for order, contact in self._anonymised()
+            if "consent" in (contact or "")
+        ]
+        review = self.unerased()
         self._tally.require(
             "O10 no anonymised order has a review or a consent",
-            not kept and self.unerased() is None,
-            *(kept, " ", self.unerased()),
+            not consenting and review is None,
+            consenting,
+            " ",
+            review,
         )
 
     def _check_reviews(self) -> None:

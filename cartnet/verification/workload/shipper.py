@@ -1,4 +1,4 @@
-"""A workload client that calls ``ship_order`` amid the reasons not to ship."""
+"""A workload client that calls ``ship_order`` while shipping holds come and go."""
 
 from __future__ import annotations
 
