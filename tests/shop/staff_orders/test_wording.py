@@ -139,5 +139,6 @@ def test_free_exchange(console, shop):
     assert export(console, "product-sales.csv")[0]["Units"] == "1"
     shop.staff("ship_order", order=order["id"])
     invoice = last_document(shop, order)
-    assert content_of(invoice).paragraphs == []
+    [note] = content_of(invoice).paragraphs
+    assert note == "This is an exchange for items of order 1."
     assert b"DuePayableAmount>0.00<" in e_invoice(invoice)
