@@ -151,12 +151,18 @@ def as_shown_code(cell: Cell) -> Cell:
 
 
 def _fill_in_digits(number_format: str, digits: str) -> str:
-    """Put digits into a format's placeholders. The first one takes any surplus."""
+    """Put a whole number into a format's placeholders. The first takes any surplus."""
     parts = _FORMAT_PART.findall(number_format)
-    texts = ["".join(part) for part in parts]
-    places = [at for at, part in enumerate(parts) if part[-1] in ("0", "#", "@")]
+    symbols = [part[-1] for part in parts]  # These are empty for quoted text.
+    if "," in symbols:
+        digits = f"{int(digits):,}"
+    # Without a digit, only the placeholder 0 shows anything.
+    texts = [
+        "" if part[-1] in (",", "#", "?", "@") else "".join(part) for part in parts
+    ]
+    whole = symbols[: symbols.index(".")] if "." in symbols else symbols
+    places = [at for at, symbol in enumerate(whole) if symbol in ("0", "#", "?", "@")]
     for at in reversed(places):
         count = len(digits) if at == places[0] else 1
-        padding = "0" if texts[at] == "0" else ""
-        texts[at], digits = digits[-count:] or padding, digits[:-count]
+        texts[at], digits = digits[-count:] or texts[at], digits[:-count]
     return "".join(texts).strip()

@@ -65,7 +65,10 @@ def parse_terms(code: str, cells: Cells, shop: Settings, now: float) -> Discount
             raise Skipped("The code is for a single use, but has another usage limit.")
         cells["usage limit"] = "1"
     uses = None
-    if cells["usage limit"] and not _NO_LIMIT.fullmatch(cells["usage limit"]):
+    if _NO_LIMIT.fullmatch(cells["usage limit"]):
+        if re.search("[.,]00", cells["used"]):
+            raise Skipped("The code has been used, and Used seems to give an amount.")
+    elif cells["usage limit"]:
         if not (limit := _parse_count(cells["usage limit"])):
             raise Skipped("The usage limit is 0. For no limit, leave its cell empty.")
         used = cells["used"] or "0"

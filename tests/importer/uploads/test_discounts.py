@@ -147,6 +147,7 @@ CREATED = [
     (plain(last_day="02.06.2030"), {"ends_at": utc("2030-06-02 22:00")}),
 ]
 SKIPPED = [
+    (plain(discount="10 EUR", usage_limit="unlimited", used="50.00"), "has been used"),
     (shopify(discount_class="product"), "certain products"),
     (shopify(customer_selection="prerequisite"), "certain customers"),
     (shopify(context="segment"), "certain customers"),
