@@ -83,6 +83,9 @@ class FoundProductReviews(msgspec.Struct, frozen=True):
 class ProductRating(msgspec.Struct, frozen=True):
     """The summary of a product's published reviews.
 
+    The reviews of removed variants count too, and follow a renamed group. They stay
+    with the old name if the same call or import gives that name to other items.
+
     :ivar average: The mean number of stars, rounded to two decimals.
     :ivar imported: The number of those reviews that come from the previous shop.
     """

@@ -5,10 +5,12 @@ must follow the product if the group is renamed, and must not pass to another pr
 that takes the name later. So when a group is emptied, its removed variants become
 orphans. Their successor is the group to which its last items have moved, if any.
 
-An import job may refill a group in a later step of its merge. During a merge, the
-groups that lose items are therefore only listed, and its last steps examine them. A
-sale that stores an item's imported row before the merge reaches it is not noticed, so a
-group whose items are all sold in that time keeps its removed variants.
+A group that gets other items in the same command or import job is never empty, and
+keeps its removed variants. A job may refill a group in a later step of its merge.
+During a merge, the groups that lose items are therefore only listed, and its last steps
+examine them. A sale or an edit that stores an item's imported row before the merge
+reaches it is not noticed, so a group also keeps its removed variants if that happens to
+all its items.
 """
 
 from __future__ import annotations
