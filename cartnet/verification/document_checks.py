@@ -69,21 +69,17 @@ def order_problems(cursor: Any, index: int) -> Iterator[str]:
     def decoded(sql: str) -> list[Any]:
         return [json.loads(text) for (text,) in cursor.execute(sql, (index,))]
 
-    total, tax, breakdown, status, is_invoice_due = cursor.execute(
-        "SELECT total, tax, breakdown, status,"
-        " delivery IN ('shipped', 'returned') OR refunds > 0 OR invoice_at = 'payment'"
-        " AND EXISTS (SELECT 1 FROM payments p WHERE p.log_index = o.log_index)"
-        " FROM orders o WHERE log_index = ?",
-        (index,),
+    total, tax, breakdown, status = cursor.execute(
+        "SELECT total, tax, breakdown, status FROM orders WHERE log_index = ?", (index,)
     ).fetchone()
     documents = decoded("SELECT content FROM documents WHERE order_index = ?")
+    refunds = decoded("SELECT credit FROM refunds WHERE order_index = ?")
     if not documents:
-        if is_invoice_due and status != "cancelled":
+        if status != "cancelled" and _needs_invoice(cursor, index, refunds):
             yield "is paid, shipped or refunded, but has no invoice"
         return
     yield from _document_problems(documents)
 
-    refunds = decoded("SELECT credit FROM refunds WHERE order_index = ?")
     fees = sum(each.get("fee", 0) for each in refunds)
     if fees != (shown := sum(each.get("fee", 0) for each in documents)):
         yield f"has return fees of {fees}, but its credit notes show {shown}"
@@ -104,6 +100,28 @@ def order_problems(cursor: Any, index: int) -> Iterator[str]:
                 f"comes to {sold[key]} {part} at {f'{rate} %' if rate else 'no rate'}"
                 f" after its refunds, but its documents come to {invoiced[key]}"
             )
+
+
+def _needs_invoice(cursor: Any, index: int, refunds: Sequence[dict[str, Any]]) -> bool:
+    """Return whether an order that is not cancelled must have an invoice by now."""
+    is_due, units = cursor.execute(
+        "SELECT delivery IN ('shipped', 'returned') OR invoice_at = 'payment'"
+        " AND EXISTS (SELECT 1 FROM payments p WHERE p.log_index = o.log_index),"
+        " (SELECT SUM(quantity) FROM order_lines l WHERE l.log_index = o.log_index)"
+        " FROM orders o WHERE log_index = ?",
+        (index,),
+    ).fetchone()
+    # The files of format versions below 10 lack the column staff_entry.
+    row = cursor.execute(
+        "SELECT * FROM orders WHERE log_index = ?", (index,)
+    ).fetchone()
+    order = dict(zip([column[0] for column in cursor.description], row, strict=True))
+    entry = json.loads(order.get("staff_entry") or "{}")
+    if order["total"] or not entry.get("returned"):
+        return bool(is_due or order["refunds"])
+    # Refunding free goods needs no credit note, and so no invoice.
+    refunded = sum(line["quantity"] for credit in refunds for line in credit["lines"])
+    return bool(is_due) and refunded < units
 
 
 def _document_problems(documents: Sequence[dict[str, Any]]) -> Iterator[str]:

@@ -8,6 +8,7 @@ from cartnet.base import versions
 from cartnet.verification import document_checks, ledger_checks, shop_checks
 from cartnet.verification.report import CheckReport
 from tests.shop.books.bookshop import Bookshop
+from tests.shop.staff_orders.entries import MUG, enter
 from tests.verification.replays import replayed
 
 INTERRUPT = ("it", "UPDATE books SET interrupted_at = 1")
@@ -79,6 +80,34 @@ def test_sound_books(groups):
         "7 documents",
         "3 orders in the books",
     ]
+
+
+def test_files_from_before_staff_entered_orders(groups):
+    groups["s1"].cursor.execute("ALTER TABLE orders RENAME staff_entry TO other")
+
+    problems = check(groups, ("s1", "DELETE FROM documents"))["B3"].problems
+
+    assert "has no invoice" in problems[0]
+
+
+@pytest.mark.parametrize("refunded", [1, 2])
+@pytest.mark.parametrize("is_shipped", [False, True])
+def test_free_exchange_needs_an_invoice_only_for_shipped_goods(refunded, is_shipped):
+    shop, mugs = Bookshop(), [{**MUG, "quantity": 2}]
+    original = shop.pay(shop.buy(units={"mug": 2}))["id"]
+    shop.staff("mark_order", order=original, delivery="shipped")
+    quote = shop.staff("quote_exchange", order=original, returned=mugs, lines=mugs)
+    free = enter(shop, quote["arguments"])
+    shop.refund(free, lines=[{**MUG, "quantity": refunded}])
+    if is_shipped:
+        shop.staff("mark_order", order=free["id"], delivery="shipped")
+    shop.journal()
+    shop.stop()
+    groups = replayed(shop)
+
+    assert check(groups).clean
+    problems = check(groups, ("s1", "DELETE FROM documents"))["B3"].problems
+    assert len(problems) == (2 if is_shipped and refunded == 1 else 1)
 
 
 @pytest.mark.parametrize(
