@@ -42,8 +42,8 @@ def _(replace: Replace) -> None:
 
 @mutant("M303", "a payment writes no invoice")
 def _(replace: Replace) -> None:
-    def is_invoice_due(order: Any, view: Any) -> bool:
-        return original(changed(order, invoice_at="shipment"), view)
+    def is_invoice_due(tables: Any, order: Any, view: Any) -> bool:
+        return original(tables, changed(order, invoice_at="shipment"), view)
 
     original = replace(invoicing, "_is_invoice_due", is_invoice_due)
 

@@ -51,8 +51,8 @@ def _(replace: Replace) -> None:
 
 @mutant("M403", "the entry that places a paid order writes no invoice")
 def _(replace: Replace) -> None:
-    def is_invoice_due(order: Any, view: Any) -> bool:
-        return order.changes > 0 and original(order, view)
+    def is_invoice_due(tables: Any, order: Any, view: Any) -> bool:
+        return order.changes > 0 and original(tables, order, view)
 
     original = replace(invoicing, "_is_invoice_due", is_invoice_due)
 
