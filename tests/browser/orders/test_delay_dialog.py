@@ -5,8 +5,9 @@ from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers
-from tests.browser.german_shop import confirm
+from tests.browser.german_shop import card, confirm
 from tests.browser.operator_page import dialog, open_page
+from tests.browser.order_pages import click_action, open_order
 from tests.browser.shops import BROOKLYN, EMAIL, NEW_YORK, set_up
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import temporary_cluster
@@ -71,6 +72,29 @@ def test_confirmation_can_be_turned_off_in_a_shop_without_a_url(chromium, shop):
     with open_browsers(chromium, shop.cluster) as browsers:
         page = open_page(browsers, shop, "new-order")
         page.get_by_label("Email address").fill(EMAIL)
+        expect(page.get_by_label("Email the order to the customer")).to_be_visible()
+
+
+def test_exchange_can_be_kept_quiet_in_a_shop_without_a_url(chromium, shop):
+    for item in "Jug", "Vase":
+        shop.put_item(item.upper(), item)
+    order = {
+        "lines": [{"item": "JUG", "quantity": 1}],
+        "contact": {"email": EMAIL},
+        "address": BROOKLYN,
+        "payment_method": "on_delivery",
+    }
+    placed = shop.operator.call("create_order", order)
+    payment = {"order": placed["id"], "amount": placed["total"], "reference": "cash"}
+    shop.operator.call("confirm_payment", payment)
+    shop.operator.call("mark_order", {"order": placed["id"], "delivery": "shipped"})
+    with open_browsers(chromium, shop.cluster) as browsers:
+        page = open_order(browsers, shop, placed)
+        click_action(page, "Exchange")
+        card(page, "The customer returns").get_by_label("Jug").fill("1")
+        page.get_by_role("combobox", name="Add a product").fill("VASE")
+        page.get_by_role("option", name="VASE").click()
+        confirm(dialog(page, "Exchange items"), "Continue")
         expect(page.get_by_label("Email the order to the customer")).to_be_visible()
 
 

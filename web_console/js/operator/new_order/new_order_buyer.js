@@ -14,8 +14,7 @@ import { combobox } from "../widgets/combobox.js";
 import { fieldRow, reportEdit, SelectField } from "../widgets/fields.js";
 import { CheckboxField, TextField } from "../widgets/form_dialog.js";
 import { placeFields } from "../widgets/place_fields.js";
-import { attempt } from "../widgets/requests.js";
-import { sendsMail } from "../widgets/shop.js";
+import { canEmailCustomers } from "../widgets/shop.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
 /** @typedef {Partial<Omit<Api.BuyerSummary, "email"> & Api.FoundAccount>} Customer */
@@ -49,14 +48,14 @@ export function buyerFields(/** @type {Context} */ context) {
     h("div", { class: "stack" }, fieldRow(note, vatId), hasBilling.element, billing.element),
   );
   let fills = 0; // A slow response must not overwrite a later customer.
-  let hasMail = false; // A shop without a URL also sends emails, although `info.mail` is false.
-  attempt(sendsMail).then((result) => {
-    hasMail = result === true;
+  let canEmail = false;
+  canEmailCustomers(context).then((result) => {
+    canEmail = result;
     drawNotify();
   });
 
   function drawNotify() {
-    notify.element.hidden = !(email.value && (hasMail || context.shop.info?.mail));
+    notify.element.hidden = !(email.value && canEmail);
   }
 
   /** Replace all fields with those of an order, or of the arguments of `create_order`. */

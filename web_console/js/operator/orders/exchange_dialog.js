@@ -13,8 +13,7 @@ import { combobox } from "../widgets/combobox.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { areValid, integerField, SelectField } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog } from "../widgets/form_dialog.js";
-import { attempt } from "../widgets/requests.js";
-import { sendsMail } from "../widgets/shop.js";
+import { canEmailCustomers } from "../widgets/shop.js";
 import {
   mayRetry,
   requestName,
@@ -232,13 +231,10 @@ function confirmEven(order, free, notice, { shop, account }) {
   restock.suggestFor(free.returned);
   restock.element.hidden = !account.hasPermission("catalogue");
   const notify = new CheckboxField("notify", "Email the order to the customer", { checked: true });
-  notify.element.hidden = !(shop.info.mail && free.contact?.email);
-  // A shop without a URL also sends emails, although `info.mail` is false.
-  if (free.contact?.email && !shop.info.mail) {
-    attempt(sendsMail).then((hasMail) => {
-      notify.element.hidden = !hasMail;
-    });
-  }
+  notify.element.hidden = true;
+  canEmailCustomers({ shop, account }).then((canEmail) => {
+    notify.element.hidden = !(canEmail && free.contact?.email);
+  });
   const units = listUnits(free.returned, order.lines);
   /** @type {import("./exchange_request.js").ExchangeRequest} */
   let request;

@@ -12,7 +12,7 @@ import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
 import { fieldRow, integerField, SelectField } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
-import { sendsMail } from "../widgets/shop.js";
+import { canEmailCustomers } from "../widgets/shop.js";
 
 export function invoicesSection({ shop, account }) {
   const series = new SeriesPanel(shop);
@@ -55,19 +55,17 @@ export function invoicesSection({ shop, account }) {
     hint: mailHint,
   });
   const fields = [invoiceAt, mail, note, untaxedNote, exemptNote, years];
-  let hasMail = false; // A shop without a URL also sends emails, although `info.mail` is false.
+  let lacksMail = false;
   let isOn = false;
 
   function drawMail() {
-    const lacksMail = shop.info?.mail === false && !hasMail;
     mail.input.disabled = lacksMail && !isOn;
     const advice = "Ask whoever runs your server to connect a mail server.";
     setText(mailHint, lacksMail ? `Your shop cannot send email yet. ${advice}` : "");
   }
 
   async function checkMail() {
-    if (shop.info?.mail || !account.hasPermission("orders")) return;
-    hasMail = (await attempt(sendsMail)) === true;
+    lacksMail = !(await canEmailCustomers({ shop, account }));
     drawMail();
   }
 

@@ -153,3 +153,13 @@ export async function sendsMail() {
   const { receivers } = await api("GET", "/receivers");
   return receivers.some(({ name }) => name.startsWith("mail to "));
 }
+
+/**
+ * Resolve to whether a form should offer to email a customer. `info.mail` alone does not tell,
+ * because it is false in a shop that has a mail server but no URL.
+ */
+export async function canEmailCustomers({ shop, account }) {
+  await shop.ready;
+  if (shop.info?.mail) return true;
+  return account.hasPermission("orders") && Boolean(await attempt(sendsMail));
+}
