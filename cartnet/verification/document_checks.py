@@ -104,24 +104,21 @@ def order_problems(cursor: Any, index: int) -> Iterator[str]:
 
 def _needs_invoice(cursor: Any, index: int, refunds: Sequence[dict[str, Any]]) -> bool:
     """Return whether an order that is not cancelled must have an invoice by now."""
-    is_due, units = cursor.execute(
-        "SELECT delivery IN ('shipped', 'returned') OR invoice_at = 'payment'"
-        " AND EXISTS (SELECT 1 FROM payments p WHERE p.log_index = o.log_index),"
+    row = cursor.execute(
+        "SELECT o.*, delivery IN ('shipped', 'returned') OR invoice_at = 'payment' AND"
+        " EXISTS (SELECT 1 FROM payments p WHERE p.log_index = o.log_index) AS is_due,"
         " (SELECT SUM(quantity) FROM order_lines l WHERE l.log_index = o.log_index)"
-        " FROM orders o WHERE log_index = ?",
+        " AS units FROM orders o WHERE log_index = ?",
         (index,),
     ).fetchone()
-    # The files of format versions below 10 lack the column staff_entry.
-    row = cursor.execute(
-        "SELECT * FROM orders WHERE log_index = ?", (index,)
-    ).fetchone()
     order = dict(zip([column[0] for column in cursor.description], row, strict=True))
+    # The files of format versions below 10 lack the column staff_entry.
     entry = json.loads(order.get("staff_entry") or "{}")
     if order["total"] or not entry.get("returned"):
-        return bool(is_due or order["refunds"])
+        return bool(order["is_due"] or order["refunds"])
     # Refunding free goods needs no credit note, and so no invoice.
     refunded = sum(line["quantity"] for credit in refunds for line in credit["lines"])
-    return bool(is_due) and refunded < units
+    return bool(order["is_due"] and refunded < order["units"])
 
 
 def _document_problems(documents: Sequence[dict[str, Any]]) -> Iterator[str]:
