@@ -101,7 +101,7 @@ def correct(
 
 
 def _only_ends_consent(order: OrderRow, command: CorrectOrder) -> bool:
-    """Return whether the contact loses its marketing consent, and keeps all else."""
+    """Return whether the only change to the contact withdraws marketing consent."""
     old, new = map(contacts.decode_stored, (order.contact, command.contact))
     return new != old and new == replace(old, marketing_consent=None)
 

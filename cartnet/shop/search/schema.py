@@ -175,9 +175,9 @@ class State(msgspec.Struct):
 
     @property
     def has_older_rows(self) -> bool:
-        """Whether the index may have rows in an older release's format.
+        """Whether an older release may have written some of the index's rows.
 
-        Such rows lack newer fields until a pass has rewritten them.
+        Such rows can lack reductions or options, or have outdated search text.
         """
         is_current = self.text_version == TEXT_VERSION
         return not (is_current and self.has_reductions and self.has_options)
