@@ -25,6 +25,8 @@ _FORMAT_PART: Final = re.compile(
 )
 """Matches a part of a number format. Its groups hold the text that is displayed."""
 
+_THOUSANDS: Final = re.compile(r"(?<=\d)(?=(?:\d{3})+$)")
+
 
 class FormattedNumber(Decimal):
     """A number with a format such as ``0.00%`` or ``0 "items"``."""
@@ -137,9 +139,9 @@ def with_unit(cell: Cell, find_unit: Callable[[str], str | None]) -> Cell:
 def as_shown_code(cell: Cell) -> Cell:
     """Return a whole number with its format's letters and zeros, as in ``GV-0042``.
 
-    A format that only adds decimals or separates thousands is ignored.
+    A format that only adds decimals or a fraction, or separates thousands, is ignored.
     """
-    if not isinstance(cell, FormattedNumber):
+    if not isinstance(cell, FormattedNumber) or "?/" in cell.number_format:
         return cell
     if not (whole := re.fullmatch(r"(\d+)(\.0*)?", f"{cell:f}")):
         return cell
@@ -154,15 +156,16 @@ def _fill_in_digits(number_format: str, digits: str) -> str:
     """Put a whole number into a format's placeholders. The first takes any surplus."""
     parts = _FORMAT_PART.findall(number_format)
     symbols = [part[-1] for part in parts]  # These are empty for quoted text.
-    if "," in symbols:
-        digits = f"{int(digits):,}"
     # Without a digit, only the placeholder 0 shows anything.
     texts = [
         "" if part[-1] in (",", "#", "?", "@") else "".join(part) for part in parts
     ]
     whole = symbols[: symbols.index(".")] if "." in symbols else symbols
     places = [at for at, symbol in enumerate(whole) if symbol in ("0", "#", "?", "@")]
+    if "," in symbols:
+        digits = _THOUSANDS.sub(",", digits.zfill(whole.count("0")))
+    left = re.findall(r"\d,?", digits)  # A comma stays with the digit before it.
     for at in reversed(places):
-        count = len(digits) if at == places[0] else 1
-        texts[at], digits = digits[-count:] or texts[at], digits[:-count]
+        count = len(left) if at == places[0] else 1
+        texts[at], left = "".join(left[-count:]) or texts[at], left[:-count]
     return "".join(texts).strip()
