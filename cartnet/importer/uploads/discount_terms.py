@@ -66,7 +66,7 @@ def parse_terms(code: str, cells: Cells, shop: Settings, now: float) -> Discount
         cells["usage limit"] = "1"
     uses = None
     if _NO_LIMIT.fullmatch(cells["usage limit"]):
-        if re.search("[.,]00", cells["used"]):
+        if _seems_spent(cells):
             raise Skipped("The code has been used, and Used seems to give an amount.")
     elif cells["usage limit"]:
         if not (limit := _parse_count(cells["usage limit"])):
@@ -89,6 +89,13 @@ def parse_terms(code: str, cells: Cells, shop: Settings, now: float) -> Discount
         exclude_reduced=_parse_flag(cells, "exclude sale items") or UNSET,
         once_per_customer=any(per_customer) or UNSET,
     )
+
+
+def _seems_spent(cells: Cells) -> bool:
+    """Return whether Used gives an amount that was spent, such as 50.00."""
+    may_be_money = cells["amount"] and cells["used as"] != "count"
+    is_money = re.search(r"[1-9][0-9]*[.,][0-9]{2}\D*$", cells["used"])
+    return bool(may_be_money and is_money)
 
 
 def _parse_percent(text: str) -> str | None:

@@ -145,8 +145,12 @@ CREATED = [
     (plain(discount="€10 OFF", usage_limit="no limit", last_day="Never"), AMOUNT),
     ("Code;Amount;Note\nVOUCHER;tbd;x\na;10;", AMOUNT),
     (plain(last_day="02.06.2030"), {"ends_at": utc("2030-06-02 22:00")}),
+    (plain(discount="10 EUR", usage_limit="unlimited", used="0.00"), AMOUNT),
+    (plain(discount="10%", usage_limit="unlimited", used="3.00"), {"uses": None}),
+    (plain(discount="10 EUR", usage_limit="no limit", times_used="3.00"), AMOUNT),
 ]
 SKIPPED = [
+    (plain(discount="10 EUR", usage_limit="unlimited", used="€2.50"), "has been used"),
     (plain(discount="10 EUR", usage_limit="unlimited", used="50.00"), "has been used"),
     (shopify(discount_class="product"), "certain products"),
     (shopify(customer_selection="prerequisite"), "certain customers"),
