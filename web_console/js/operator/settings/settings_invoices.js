@@ -55,17 +55,18 @@ export function invoicesSection({ shop, account }) {
     hint: mailHint,
   });
   const fields = [invoiceAt, mail, note, untaxedNote, exemptNote, years];
-  let lacksMail = false;
+  let canEmail = false;
   let isOn = false;
 
   function drawMail() {
+    const lacksMail = shop.info?.mail === false && !canEmail;
     mail.input.disabled = lacksMail && !isOn;
     const advice = "Ask whoever runs your server to connect a mail server.";
     setText(mailHint, lacksMail ? `Your shop cannot send email yet. ${advice}` : "");
   }
 
   async function checkMail() {
-    lacksMail = !(await canEmailCustomers({ shop, account }));
+    canEmail = await canEmailCustomers({ shop, account });
     drawMail();
   }
 
