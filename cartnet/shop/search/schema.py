@@ -175,7 +175,7 @@ class State(msgspec.Struct):
 
     @property
     def has_older_rows(self) -> bool:
-        """Whether an older release may have written some of the index's rows.
+        """Whether an older release has written rows that no pass has begun to rewrite.
 
         Such rows can lack reductions or options, or have outdated search text.
         """
