@@ -81,7 +81,10 @@ class PictureHandlers:
         shop = ShopClient(self._calls, self._environment.clock, request)
         await require_upload_permission(shop)
         if extension_of(data) is None:
-            message = "expected a picture: PNG, JPEG, WebP, GIF or AVIF"
+            message = (
+                "the file does not contain a PNG, JPEG, WebP, GIF or AVIF picture: "
+                "export it in one of these formats"
+            )
             if _HEIC.match(data):
                 message = (
                     "most browsers cannot show HEIC photos: export the photo as JPEG, "

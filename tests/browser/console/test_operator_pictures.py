@@ -114,3 +114,22 @@ def test_urls_and_limits(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.get_by_text("“extra.png” was not added")).to_contain_text("at most 12")
     save_item(page)
     assert stored(shop, item)["pictures"] == urls
+
+
+def test_the_save_bar_does_not_hide_a_refusal(browsers, shop):
+    browsers.allow_error("status of 415")
+    item = shop.put_item(shop.unique_name("VASE"), "Vase")
+    page = open_page(browsers, shop, f"items/{item}")
+    page.set_viewport_size({"width": 1200, "height": 600})
+
+    choose_files(page, {"a.png": png("red"), "bad.jpg": b"no picture"})
+
+    refusal = page.get_by_text("“bad.jpg” was not added")
+    expect(refusal).to_contain_text("export it in one of these formats")
+    expect(refusal).to_be_in_viewport(ratio=1)
+    assert refusal.evaluate(
+        """text => {
+            const { x, bottom } = text.getBoundingClientRect();
+            return text.contains(document.elementFromPoint(x + 1, bottom - 1));
+        }"""
+    )

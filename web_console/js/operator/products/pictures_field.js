@@ -174,6 +174,8 @@ export class PicturesField {
   #report(file, { code, message }) {
     const error = new ApiError(code, `“${file.name}” was not added: ${message}`);
     this.problem.append(errorNotice(error, { read: true }));
+    const isTyping = document.activeElement?.matches(":read-write");
+    if (!isTyping) this.problem.scrollIntoView({ block: "nearest" });
   }
 
   #drawUpload() {
