@@ -241,7 +241,7 @@ def _check_pidfile(path: Path, plan: ProcessPlan) -> None:
         f"Another twistd server is running, PID {pid}\n"
         f"To run another role beside it, put --pidfile={name}.pid before the word"
         " cartnet.\nEach process needs its own PID file, and its own --logfile if you"
-        " use that option."
+        " use that option.\nTo restart the shop instead, stop that server first."
     )
 
 

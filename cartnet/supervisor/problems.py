@@ -62,7 +62,9 @@ KINDS: Final = {
         "doctor to test the domain and its certificate.",
     ),
     "replica": Kind(
-        "a replica is not working", "Check the host, and read the replica's log."
+        "a replica is not working",
+        "If it was killed or paused on purpose, start or resume it under Cluster. "
+        "Otherwise check the host, and read the replica's log.",
     ),
     "older_release": Kind(
         "a process of an older release is shut out",

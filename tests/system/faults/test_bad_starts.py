@@ -169,7 +169,8 @@ class BadStartTests(SynchronousTestCase):
             self.assertRegex(
                 refused.stderr,
                 rf"\AAnother twistd server is running, PID {first.pid}\n"
-                r".* put --pidfile=s1r0\.pid before the word cartnet",
+                r".* put --pidfile=s1r0\.pid before the word cartnet.\n"
+                r".*\nTo restart the shop instead, stop that server first",
             )
             self.assertEqual(
                 (cluster.folder / "twistd.pid").read_text(), str(first.pid)
