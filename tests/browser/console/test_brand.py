@@ -68,7 +68,7 @@ def test_brand(browsers: Browsers, shop: ShopHelper) -> None:
     browsers.allow_error("415")
     page = open_page(browsers, shop, "settings?show=brand")
     upload(page, "Logo", b"not a picture")
-    expect(field(page, "Logo")).to_contain_text("Expected a picture")
+    expect(field(page, "Logo")).to_contain_text("The file does not contain a PNG")
     upload(page, "Logo", encode(Image.new("RGB", (300, 60), "teal"), "PNG"))
     expect(page.get_by_role("img", name="Logo")).to_be_visible()
     fill(page, {"Accent colour": "FC0"})
