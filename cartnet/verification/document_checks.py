@@ -112,7 +112,7 @@ def _needs_invoice(cursor: Any, index: int, refunds: Sequence[dict[str, Any]]) -
         (index,),
     ).fetchone()
     order = dict(zip([column[0] for column in cursor.description], row, strict=True))
-    # The files of format versions below 10 lack the column staff_entry.
+    # A replica file from before format version 10 has no column staff_entry.
     entry = json.loads(order.get("staff_entry") or "{}")
     if order["total"] or not entry.get("returned"):
         return bool(order["is_due"] or order["refunds"])

@@ -92,7 +92,7 @@ def parse_terms(code: str, cells: Cells, shop: Settings, now: float) -> Discount
 
 
 def _seems_spent(cells: Cells) -> bool:
-    """Return whether Used gives an amount that was spent, such as 50.00."""
+    """Return whether the column "Used" holds money that was spent, such as 50.00."""
     may_be_money = cells["amount"] and cells["used as"] != "count"
     is_money = re.search(r"[1-9][0-9]*[.,][0-9]{2}\D*$", cells["used"])
     return bool(may_be_money and is_money)

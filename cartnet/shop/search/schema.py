@@ -175,9 +175,10 @@ class State(msgspec.Struct):
 
     @property
     def has_older_rows(self) -> bool:
-        """Whether an older release has written rows that no pass has begun to rewrite.
+        """Whether the index is in an older release's format, and must be rewritten.
 
-        Such rows can lack reductions or options, or have outdated search text.
+        Its rows can then lack reductions or options, or have outdated search text.
+        This becomes false when the rewriting starts, not when it ends.
         """
         is_current = self.text_version == TEXT_VERSION
         return not (is_current and self.has_reductions and self.has_options)

@@ -32,15 +32,19 @@ def shop(shop_folders):
         smtp.stop()
 
 
-def test_long_delay_from_a_noreply_address(chromium, shop):
-    shop.put_item("JUG", "Jug", preorder_date="2099-03-01")
+def order_jug(shop):
     order = {
         "lines": [{"item": "JUG", "quantity": 1}],
         "contact": {"email": EMAIL},
         "address": BROOKLYN,
         "payment_method": "on_delivery",
     }
-    placed = shop.operator.call("create_order", order)
+    return shop.operator.call("create_order", order)
+
+
+def test_long_delay_from_a_noreply_address(chromium, shop):
+    shop.put_item("JUG", "Jug", preorder_date="2099-03-01")
+    placed = order_jug(shop)
     shop.operator.call("change_item", {"item": "JUG", "preorder_date": "2099-06-01"})
     with open_browsers(chromium, shop.cluster) as browsers:
         page = open_page(browsers, shop, "items/JUG")
@@ -78,13 +82,7 @@ def test_confirmation_can_be_turned_off_in_a_shop_without_a_url(chromium, shop):
 def test_exchange_can_be_kept_quiet_in_a_shop_without_a_url(chromium, shop):
     for item in "Jug", "Vase":
         shop.put_item(item.upper(), item)
-    order = {
-        "lines": [{"item": "JUG", "quantity": 1}],
-        "contact": {"email": EMAIL},
-        "address": BROOKLYN,
-        "payment_method": "on_delivery",
-    }
-    placed = shop.operator.call("create_order", order)
+    placed = order_jug(shop)
     payment = {"order": placed["id"], "amount": placed["total"], "reference": "cash"}
     shop.operator.call("confirm_payment", payment)
     shop.operator.call("mark_order", {"order": placed["id"], "delivery": "shipped"})

@@ -172,7 +172,7 @@ def test_download_has_reviews_while_they_are_off(browsers, shop) -> None:
 def test_download_has_reviews_that_fill_several_pages(browsers, shop, request) -> None:
     user, text = shop.create_account(), "\U00020bb7" * 2_000
     items = [shop.put_item(shop.unique_name("CUP"), "Cup") for _ in range(35)]
-    # They would push the items of other tests off the home page.
+    # Remove the cups afterwards, or they push other tests' items off the home page.
     request.addfinalizer(lambda: shop.operator.call("change_items", {"remove": items}))
     order = buy(shop, user, *items)
     for item in items:
