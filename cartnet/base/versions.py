@@ -55,6 +55,9 @@ V12: Final = 12
 V13: Final = 13
 """Adds the columns, tables and commands of release 0.12.0."""
 
+V14: Final = 14
+"""Adds the columns, tables and commands of release 0.13.0."""
+
 RELEASES: Final = {
     V7: "0.6.0",
     V8: "0.7.0",
@@ -63,6 +66,7 @@ RELEASES: Final = {
     V11: "0.10.0",
     V12: "0.11.0",
     V13: "0.12.0",
+    V14: "0.13.0",
 }
 """The release that introduced each format version. Only the versions that a shop can
 require all its processes to support are listed.

@@ -46,6 +46,9 @@ BEFORE_V12: Final = "0.10.0"
 BEFORE_V13: Final = "0.11.0"
 """The last release without the features of format version 13."""
 
+BEFORE_V14: Final = "0.12.0"
+"""The last release without the features of format version 14."""
+
 FORMATS: Final = {FIRST: versions.FIRST, BEFORE_V7: versions.V6} | {
     release: version
     for version, release in versions.RELEASES.items()
