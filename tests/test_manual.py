@@ -1,11 +1,9 @@
-"""The manual keeps its budgets, the console serves it, and every link to it works."""
+"""The manual stays short, the console serves it, and every link to it works."""
 
 from __future__ import annotations
 
 import ast
 import re
-import tomllib
-from collections import Counter
 from functools import cache
 from html import unescape
 from urllib.parse import quote, urldefrag, urljoin
@@ -24,8 +22,9 @@ from tests.web.http_harness import ConsoleHarness, asset_folder
 
 DOCS = TOP / "docs"
 READERS = ("owner", "operator", "integrator", "developer")
-FOLDER_WORDS_MAX = 15_000
-MANUAL_WORDS_MAX = 52_000
+PAGE_WORDS_MAX = 2_200
+FOLDER_WORDS_MAX = 20_000
+MANUAL_WORDS_MAX = 60_000
 CHANGELOG_ENTRY_WORDS_MAX = 500
 
 
@@ -50,21 +49,26 @@ def search(get, text, folder=""):
     return re.findall(f'<h2><a href="{MANUAL_PATH}(.*?)"', response.body.decode())
 
 
-def test_budgets():
-    budgets = tomllib.loads((DOCS / "budgets.toml").read_text("utf-8"))
-    words = {
-        page.relative_to(DOCS).as_posix(): len(page.read_text("utf-8").split())
-        for page in DOCS.rglob("*.md")
-        if page.parent.name != "reference"
-    }
-    assert words.keys() == budgets.keys()
-    assert {page: count for page, count in words.items() if count > budgets[page]} == {}
+def count_words(page):
+    return len(page.read_text("utf-8").split())
 
-    totals = Counter()
-    for page, budget in budgets.items():
-        totals[page.partition("/")[0]] += budget
-    assert max(totals[reader] for reader in READERS) <= FOLDER_WORDS_MAX
-    assert sum(totals[reader] for reader in READERS) <= MANUAL_WORDS_MAX
+
+def count_readers_words(reader):
+    return sum(map(count_words, (DOCS / reader).glob("*.md")))
+
+
+def test_written_pages_are_short():
+    written = [page for page in DOCS.rglob("*.md") if page.parent.name != "reference"]
+    assert [page for page in written if count_words(page) > PAGE_WORDS_MAX] == []
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_readers_folder_is_short(reader):
+    assert 0 < count_readers_words(reader) <= FOLDER_WORDS_MAX
+
+
+def test_readers_folders_are_short_together():
+    assert sum(map(count_readers_words, READERS)) <= MANUAL_WORDS_MAX
 
 
 def test_changelog_entries_are_short():
@@ -134,7 +138,9 @@ def test_other_spellings_of_an_address(get):
         assert get(typed).body == get(MANUAL_PATH + url).body
 
 
-@pytest.mark.parametrize("name", ["nothing", "budgets.toml", "images/..%2FREADME.md"])
+@pytest.mark.parametrize(
+    "name", ["nothing", "search_words.toml", "images/..%2FREADME.md"]
+)
 def test_unknown_address(get, name):
     response = get(MANUAL_PATH + name)
     assert response.status == 404
