@@ -183,7 +183,7 @@ class Options(usage.Options):
         configuration = load(None if self["config"] is None else Path(self["config"]))
         find = partial(find_local_hosts, wait=_wait_for_names)
         options = self._cli_options()
-        configuration = _read_mark(configuration, options)
+        configuration = _detect_rehearsal(configuration, options)
         if is_joining := self["rehearsal"] and configuration.rehearsal is None:
             configuration = replace(configuration, rehearsal=JOINING)
         self.plan = make_plan(options, configuration, find, _fetch_shards)
@@ -245,7 +245,9 @@ def _check_pidfile(path: Path, plan: ProcessPlan) -> None:
     )
 
 
-def _read_mark(configuration: Configuration, options: CliOptions) -> Configuration:
+def _detect_rehearsal(
+    configuration: Configuration, options: CliOptions
+) -> Configuration:
     """Find out whether the data is a rehearsal, before anyone is contacted."""
     # Imported here because twistd loads this module even to list its plugins.
     from cartnet.ops.rehearsal import with_rehearsal

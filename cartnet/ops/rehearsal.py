@@ -4,7 +4,7 @@
 kept in a file beside the databases. That file decides if no database does, as on a host
 that runs only a web server, or whose databases are damaged.
 
-The mark survives backups, restores and copies, and older releases refuse marked data. A
+The id survives backups, restores and copies, and older releases refuse such data. A
 process that starts without ``--rehearsal`` while PostgreSQL is down can reach the real
 shop until the database answers, and then exits. A rehearsal hides payment links, but
 browsers still load the pictures that items link to.
@@ -56,48 +56,48 @@ def with_rehearsal(
     if configuration.engine is not None:
         return replace(configuration, rehearsal=ask_database(configuration.engine)[0])
     files = [*_list_databases(configuration.data), *filter(None, [database])]
-    marks, _ = read_marks(files)
-    if len(marks) > 1:
-        rehearsal = marks.pop(next(filter(None, marks)))
+    ids, _ = read_rehearsal_ids(files)
+    if len(ids) > 1:
+        rehearsal = ids.pop(next(filter(None, ids)))
         raise ConfigurationError(
-            f"{rehearsal} belongs to a rehearsal, but {marks.popitem()[1]} belongs to"
+            f"{rehearsal} belongs to a rehearsal, but {ids.popitem()[1]} belongs to"
             " another copy of the shop. Give each copy a data folder of its own."
         )
-    found = next(iter(marks)) if marks else _read_marker(configuration.data)
+    found = next(iter(ids)) if ids else _read_marker(configuration.data)
     return replace(configuration, rehearsal=found)
 
 
 def ask_database(url: str) -> tuple[str | None, bool]:
     """Return the id of the rehearsal in PostgreSQL, and whether reading it failed."""
     try:
-        from cartnet.postgres.rehearsal import inspect_mark
+        from cartnet.postgres.rehearsal import fetch_rehearsal_id
     except ImportError:  # The driver is optional.
         return None, True
-    return inspect_mark(url)
+    return fetch_rehearsal_id(url)
 
 
 def is_unreadable(data: Path) -> bool:
-    """Return whether a folder may hold a shop whose mark cannot be read."""
+    """Return whether a folder may hold a shop whose rehearsal id cannot be read."""
     try:
         os.listdir(data)
     except OSError as error:
         return not isinstance(error, FileNotFoundError | NotADirectoryError)
-    marks, has_failed = read_marks(_list_databases(data))
-    return has_failed and not marks
+    ids, has_failed = read_rehearsal_ids(_list_databases(data))
+    return has_failed and not ids
 
 
-def read_marks(files: Iterable[Path]) -> tuple[dict[str | None, Path], bool]:
+def read_rehearsal_ids(files: Iterable[Path]) -> tuple[dict[str | None, Path], bool]:
     """Return a file for each rehearsal id, and whether any file was unreadable.
 
     The id None stands for the real shop. A shard without an id is left out, because it
     may have been added to a rehearsal.
     """
     dbapi = importlib.import_module(choose_library()[0])
-    marks: dict[str | None, Path] = {}
+    ids: dict[str | None, Path] = {}
     has_failed = False
     for path in filter(os.path.isfile, files):
         # An immutable connection takes no lock, and works on a full disk. It ignores
-        # the write-ahead log, but a restore writes the mark into the main file.
+        # the write-ahead log, but a restore writes the id into the main file.
         uri = f"{path.absolute().as_uri()}?mode=ro&immutable=1"
         try:
             with closing(dbapi.connect(uri, uri=True)) as connection:
@@ -107,17 +107,17 @@ def read_marks(files: Iterable[Path]) -> tuple[dict[str | None, Path], bool]:
                 values = cursor.execute("SELECT * FROM machine").fetchone() or ()
                 names = (column[0] for column in cursor.description)
                 row = dict(zip(names, values, strict=False))
-                if _ID.fullmatch(mark := str(row.get("rehearsal"))):
-                    marks[mark] = path
+                if _ID.fullmatch(found := str(row.get("rehearsal"))):
+                    ids[found] = path
                 elif row.get("rehearsal") is not None:
                     has_failed = True
                 elif row.get("group_id") and not SHARD_NAME.fullmatch(
                     owner.read(cursor)["group"]
                 ):
-                    marks[None] = path
+                    ids[None] = path
         except (dbapi.Error, Damaged, UnicodeDecodeError):
             has_failed = True  # The replica reports this, and sets the file aside.
-    return marks, has_failed
+    return ids, has_failed
 
 
 def write_marker(data: Path, rehearsal: str | None) -> None:

@@ -38,7 +38,7 @@ from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.orders import events as order_events
-from cartnet.shop.orders.holds.marks import MarkRow
+from cartnet.shop.orders.holds.flags import OrderFlagsRow
 from cartnet.shop.orders.rules import parse_log_index
 from cartnet.shop.orders.tables import (
     HoldRow,
@@ -370,7 +370,7 @@ def _queue_order(tables: TransactionObjects, order: str) -> list[Callable[[], ob
     index = parse_log_index(order)
     if index is None:
         return []
-    kinds = (OrderRow, HoldRow, PaymentRow, PaymentSessionRow, MarkRow)
+    kinds = (OrderRow, HoldRow, PaymentRow, PaymentSessionRow, OrderFlagsRow)
     queue = tables.cursor.queue
     events = queue(f"SELECT * FROM order_events WHERE {order_events.BY_ORDER}", [index])
     refunds = queue(f"SELECT * FROM refunds WHERE {history.BY_ORDER}", [index])

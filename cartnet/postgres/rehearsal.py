@@ -27,24 +27,24 @@ if TYPE_CHECKING:
 _SELECT: Final = f'SELECT max(rehearsal) FROM "{INVENTORY}".machine'.encode()
 
 
-def read_mark(connection: Connection[Any]) -> str | None:
+def read_rehearsal_id(connection: Connection[Any]) -> str | None:
     """Return the id of the rehearsal in the database, if any. This blocks."""
     try:
-        ((mark,),) = connection.execute(_SELECT).fetchall()
+        ((found,),) = connection.execute(_SELECT).fetchall()
     except (errors.UndefinedTable, errors.UndefinedColumn):
         return None  # It is empty, or an older release wrote it.
-    return None if mark is None else str(mark)
+    return None if found is None else str(found)
 
 
-def inspect_mark(url: str) -> tuple[str | None, bool]:
-    """Connect and call :func:`read_mark`. Also return whether that failed."""
+def fetch_rehearsal_id(url: str) -> tuple[str | None, bool]:
+    """Connect and call :func:`read_rehearsal_id`. Also return whether that failed."""
     try:
         with connect(url) as connection, socket(fileno=dup(connection.fileno())) as raw:
             # A pooler holds queries for minutes while its server is down.
             timer = Timer(DATABASE_SILENCE_SECONDS_MAX, raw.shutdown, [SHUT_RDWR])
             timer.start()
             try:
-                return read_mark(connection), False
+                return read_rehearsal_id(connection), False
             finally:
                 timer.cancel()
                 timer.join()
@@ -52,8 +52,8 @@ def inspect_mark(url: str) -> tuple[str | None, bool]:
         return None, True
 
 
-class MarkWatcher:
-    """Reads the mark when a server starts, and again on each new connection.
+class RehearsalWatcher:
+    """Reads the rehearsal id when a server starts, and again on each new connection.
 
     After an outage, the same address may lead to another database.
 
@@ -74,13 +74,13 @@ class MarkWatcher:
         self._has_changed = False
 
     async def prepare(self, create: Callable[[Connection[Any]], None]) -> None:
-        """Create the tables, compare the mark, and open the pool."""
+        """Create the tables, compare the rehearsal id, and open the pool."""
         found = self._is_rehearsal
 
         def job(connection: Connection[Any]) -> None:
             nonlocal found
             create(connection)
-            found = read_mark(connection) is not None
+            found = read_rehearsal_id(connection) is not None
             if found != self._is_rehearsal:
                 raise DatabaseLost  # Keep the pool closed.
 
@@ -92,16 +92,16 @@ class MarkWatcher:
         self._pool.on_connect = self._compare
 
     async def check(self) -> None:
-        """Read the mark again, since tables can be replaced under open connections."""
+        """Read the id again, since tables can be replaced under open connections."""
         with suppress(DatabaseLost, Error):  # The heartbeat reports these.
             await self._pool.run(self._compare, writes=False)
 
     async def _compare(self, connection: DatabaseConnection) -> None:
         try:
-            (((mark,),),) = await connection.execute([(_SELECT, ())])
+            (((found,),),) = await connection.execute([(_SELECT, ())])
         except (errors.UndefinedTable, errors.UndefinedColumn):
             return
-        self._require_same(is_rehearsal=mark is not None)
+        self._require_same(is_rehearsal=found is not None)
 
     def _require_same(self, *, is_rehearsal: bool) -> None:
         if is_rehearsal == self._is_rehearsal:

@@ -44,7 +44,7 @@ if TYPE_CHECKING:
 
     from cartnet.postgres.transaction import Transaction
     from cartnet.replication.cluster.topology import Topology
-    from cartnet.shop.machines.restore_reviews import ReviewRow
+    from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 
 _FEED_EPOCH: Final = 1_767_225_600
 """2026-01-01 as a Unix time. After a restore, the order feed's offset is derived from
@@ -221,7 +221,7 @@ def _skip_order_numbers(inventory: GroupCursor, name: str, gap: int) -> int:
 
 
 def _record_loss(
-    topology: Topology, transaction: Transaction, review: ReviewRow
+    topology: Topology, transaction: Transaction, review: RestoreReviewRow
 ) -> None:
     """Start a new series of invoice numbers, and begin the review in every group.
 

@@ -18,7 +18,7 @@ from cartnet.postgres.heartbeat import DatabaseHeartbeat
 from cartnet.postgres.leader_election import LeaderElection
 from cartnet.postgres.pictures import DatabasePictureStore
 from cartnet.postgres.pool import ConnectionPool
-from cartnet.postgres.rehearsal import MarkWatcher
+from cartnet.postgres.rehearsal import RehearsalWatcher
 from cartnet.postgres.schema import (
     LostSchema,
     ShardMismatch,
@@ -100,7 +100,9 @@ class DatabaseGroups:
         self._pool = pool = ConnectionPool(
             reactor, self._in_thread, configuration.engine
         )
-        self._mark = MarkWatcher(pool, environment.outside, self._on_database_replaced)
+        self._rehearsal = RehearsalWatcher(
+            pool, environment.outside, self._on_database_replaced
+        )
         self.pictures = DatabasePictureStore(pool, environment)
         self._notifier = ChangeNotifier(pool, clock, self._on_remote_change, logger)
         lossless = configuration.lossless_failover
@@ -185,7 +187,7 @@ class DatabaseGroups:
         self._election.stop()
 
     async def _clean_up(self) -> None:
-        await self._mark.check()
+        await self._rehearsal.check()
         for store in self._stores.values():
             if store.group.kind != "balancer":
                 with suppress(ApiError):
@@ -240,7 +242,7 @@ class DatabaseGroups:
         self._refuses_older_backups = create_decoy_schema(connection)
 
     async def _open(self) -> None:
-        prepare = self._mark.prepare
+        prepare = self._rehearsal.prepare
         while True:
             try:
                 # The generated operator password is stored in this directory.

@@ -295,8 +295,8 @@ def _assemble_replica(
 ) -> HostedReplica:
     """Create a replica, unless its file was replaced by another copy of the shop."""
     if plan.configuration.engine is None:
-        marks, _ = rehearsal.read_marks([plan.database(name)])
-        if marks.keys() - {plan.configuration.rehearsal}:
+        ids, _ = rehearsal.read_rehearsal_ids([plan.database(name)])
+        if ids.keys() - {plan.configuration.rehearsal}:
             raise StartError(
                 f"{plan.database(name)} and this process belong to different copies of"
                 " the shop, and one is a rehearsal. Move the file away."

@@ -10,13 +10,13 @@ from cartnet.base.limits import LOG_LINES_DEFAULT
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import LogLines, ReplicaName
 from cartnet.shop.api import responses
+from cartnet.shop.api.annotations import Logged
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import AnyCall, Call
 from cartnet.shop.api.field_types import (
     ControlCommand,
     GroupName,
 )
-from cartnet.shop.api.marks import Logged
 from cartnet.shop.shards.calls import AddShardArgs
 from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary
 from cartnet.web.report import ClusterReport, HistoryReport, ShardsReport

@@ -7,7 +7,7 @@ from typing import Final
 import msgspec
 
 from cartnet.base.docstrings import describe_json_fields
-from cartnet.shop.api.marks import marked_fields
+from cartnet.shop.api.annotations import annotated_fields
 from cartnet.shop.settings.model import Accepts, Settings
 from tests.reference.setting_labels import describe_place
 from tests.reference.structs import format_json, format_type
@@ -96,7 +96,7 @@ An item for 20.00 costs 30.49 delivered in New York, 28.00 delivered in Californ
 
 def generate_page() -> str:
     texts = describe_json_fields(Settings)
-    accepted = marked_fields(Settings, Accepts)
+    accepted = annotated_fields(Settings, Accepts)
     parts = [_INTRODUCTION]
     for name, default in sorted(msgspec.structs.asdict(Settings()).items()):
         parts += [f"## `{name}`", texts.get(name, "")]

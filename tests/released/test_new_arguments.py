@@ -1,6 +1,6 @@
 """Every call and argument that the frozen release lacks says which version adds it.
 
-The release gate derives from these marks when older processes must be shut out.
+The release gate derives from these annotations when older processes must be shut out.
 """
 
 from __future__ import annotations
@@ -12,9 +12,9 @@ import pytest
 
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Advertised, Needs, Omittable, annotated_fields
 from cartnet.shop.api.argument_versions import list_arguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.marks import Advertised, Needs, Omittable, marked_fields
 from cartnet.shop.assembly.definitions import ROUTED
 from cartnet.verification.simulator.release import load
 from tests.released import FROZEN, FROZEN_RELEASE, source
@@ -23,19 +23,19 @@ pytestmark = pytest.mark.standard
 
 
 def unmarked(call, released):
-    """Yield what a call adds without a mark to the released one, which may be None."""
+    """Yield a call's unannotated additions to the released one, which may be None."""
     if released is None:
         if call.is_staff_write and call.since <= FROZEN:
             yield call.name
         return
     known = {each.path: each.values for each in list_arguments(released.arguments)}
-    # The other marks make an argument wait for an upgrade, but shut nobody out.
+    # The other annotations make an argument wait for an upgrade, but shut nobody out.
     kinds = [Omittable] if call.is_staff_write else [Omittable, Needs, Advertised]
     added = [
         (name,)
         for kind in kinds
-        for name, mark in marked_fields(call.arguments, kind).items()
-        if mark.since > FROZEN and (name,) not in known
+        for name, annotation in annotated_fields(call.arguments, kind).items()
+        if annotation.since > FROZEN and (name,) not in known
     ]
     for each in list_arguments(call.arguments):
         name = ".".join((call.name, *each.path))

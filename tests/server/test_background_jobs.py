@@ -26,7 +26,7 @@ INSIDE = {
     "ProductIndexJob",
     "SalesJob",
     "DocumentMailJob",
-    "ReviewJob",
+    "RestoreReviewJob",
     "ReviewErasureJob",
     "HoldsJob",
     "WithdrawalsJob",

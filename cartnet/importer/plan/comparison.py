@@ -24,7 +24,7 @@ from cartnet.importer.plan.changes import (
     is_stock_ignored,
 )
 from cartnet.importer.plan.damage import SimilarIds
-from cartnet.importer.plan.items import ItemReview
+from cartnet.importer.plan.items import ItemChecker
 from cartnet.importer.plan.newer_fields import FIELD_VERSIONS
 from cartnet.importer.plan.option_items import RETIRED, OptionItems, RetiredItem
 from cartnet.importer.plan.option_spellings import OptionSpellings
@@ -142,7 +142,7 @@ class Comparison:
     ) -> None:
         self.prices = PriceChanges(parsed, decimals)
         self.wrongly_removed: tuple[str, str] | None = None
-        self._review = ItemReview(parsed, tax_classes)
+        self._checker = ItemChecker(parsed, tax_classes)
         self._similar_ids = SimilarIds(scratch)
         self._protected_ids = protected_ids
         self._has_sales = has_sales
@@ -245,7 +245,7 @@ class Comparison:
         if (after := self._next_unread_page()) is not None:
             return Query(after, compared=self._compared)
         for row, old_id in () if self._is_first else self._similar_ids.pairs():
-            self._review.findings.add(SIMILAR_ID, row, f"like {old_id}")
+            self._checker.findings.add(SIMILAR_ID, row, f"like {old_id}")
         if self._added and number_variants(self._scratch):
             self._changed_fields.add("variant_position")
         return None
@@ -333,7 +333,7 @@ class Comparison:
                 self._reject_incomplete(row, item)
                 continue
             self.valid_rows += 1
-            item = self._review.adapt(row, old, item)
+            item = self._checker.adapt(row, old, item)
             if old is not None and self._has_options:
                 item = self._keep_identity(row, old, item)
             if is_stock_ignored(old, item):
@@ -348,7 +348,7 @@ class Comparison:
             elif old is not None and old.price:
                 self.prices.add(row, old.price, item.price)
             if changes:
-                self._review.check(row, old, changes)
+                self._checker.check(row, old, changes)
             if old is None and "stock" not in changes:
                 changes["stock"] = self._stock or 0
                 if self._stock is None and item.track_stock is not False:
@@ -466,7 +466,7 @@ class Comparison:
 
     def notices(self, *, has_errors: bool) -> Iterator[Notice]:
         yield from self.prices.notices()
-        yield from self._review.findings.notices()
+        yield from self._checker.findings.notices()
         yield from self._source.findings.notices()
         yield from self._spellings.notices()
         if self._unstocked.count:

@@ -153,8 +153,8 @@ _ONLY_SLUG: Final = Note(
 )
 
 
-class ItemReview:
-    """Reviews each item of a file. ``old`` is always the shop's item, if it has one.
+class ItemChecker:
+    """Checks each item of a file. ``old`` is always the shop's item, if it has one.
 
     :param tax_classes: the classes for which the shop has a rate.
     """

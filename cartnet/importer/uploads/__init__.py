@@ -9,7 +9,7 @@ Read in this order::
     tax_notices.py      lists the effects that the owner may not expect
     tax_plan.py         checks the rows together, and splits them into calls
     tracking_numbers.py decides whether a text is one whole tracking number
-    label_marks.py      recognises voided labels and return labels
+    voided_labels.py    recognises voided labels and return labels
     shipment_rows.py    reads the tracking numbers in a label tool's export
     recipients.py       compares the recipient of a label with that of an order
     discount_terms.py   reads the terms of one discount code

@@ -32,7 +32,7 @@ from cartnet.importer.uploads.review_cells import (
     read_text,
 )
 from cartnet.importer.uploads.review_report import ReviewUploadReport
-from cartnet.importer.uploads.review_rows import OldProduct, ReviewFile, ReviewRow
+from cartnet.importer.uploads.review_rows import CommentRow, OldProduct, ReviewFile
 from cartnet.shop.api.field_types import ItemId, ItemName, is_valid
 from cartnet.shop.catalogue.details import ID_SEPARATOR
 from cartnet.shop.product_reviews.calls import REVIEW_TEXT_CHARACTERS_MAX
@@ -118,7 +118,7 @@ def explain_unknown(product: OldProduct) -> str:
     return _UNKNOWN_POST if product.post else _UNKNOWN_HANDLE
 
 
-def describe_place(row: ReviewRow | PlannedReview) -> str:
+def describe_place(row: CommentRow | PlannedReview) -> str:
     """Name a row and its product for the report."""
     name = next(filter(None, row.product), None)
     return f"{row.place} ({quoted(name)})" if name else row.place
@@ -144,13 +144,13 @@ def _add_notice(
         report.notices.append(f"{sentence}: {', '.join(first[:_NAMED_MAX])}{more}.")
 
 
-def _parent_of(row: ReviewRow) -> str:
+def _parent_of(row: CommentRow) -> str:
     """Return the id of the comment that a row replies to, or nothing."""
     parent = row.cells.get("parent", "")
     return parent if parent.strip("0.") else ""
 
 
-def _check_published(row: ReviewRow) -> None:
+def _check_published(row: CommentRow) -> None:
     if row.fault:
         raise Skipped(row.fault)
     status = row.cells.get("status", "ok").lower()
@@ -161,7 +161,7 @@ def _check_published(row: ReviewRow) -> None:
 class _Planner:
     """Turns a file's rows into reviews, and reports on the others."""
 
-    def __init__(self, rows: list[ReviewRow], zone: ZoneInfo, now: float) -> None:
+    def __init__(self, rows: list[CommentRow], zone: ZoneInfo, now: float) -> None:
         self.report = ReviewUploadReport(False, 0, 0, [], [], [])
         self._rows, self._zone, self._now = rows, zone, now
         self._dates = DateReader(
@@ -186,7 +186,7 @@ class _Planner:
         self._add_notices()
         return list(self._reviews.values())
 
-    def _add_review(self, row: ReviewRow) -> None:
+    def _add_review(self, row: CommentRow) -> None:
         cells, product = row.cells, row.product
         rating = read_rating(cells.get("rating", ""))
         if not any(product):
@@ -219,7 +219,7 @@ class _Planner:
         if comment := cells.get("id"):
             self._comments[product, comment] = fingerprint
 
-    def _read_time(self, row: ReviewRow) -> int:
+    def _read_time(self, row: CommentRow) -> int:
         utc_date = row.cells.get("utc_date", "")
         if utc_date.strip("0-: "):  # WordPress may write zeros there.
             seconds = self._dates.read(utc_date, UTC)
@@ -229,14 +229,14 @@ class _Planner:
             raise Skipped("The date is in the future.")
         return seconds
 
-    def _read_reply(self, row: ReviewRow, column: str) -> str | None:
+    def _read_reply(self, row: CommentRow, column: str) -> str | None:
         reply = read_text(row.cells.get(column, ""))
         if len(reply) > REVIEW_TEXT_CHARACTERS_MAX:
             self._long_replies.append(row.place)
             return None
         return reply or None
 
-    def _add_reply(self, row: ReviewRow) -> None:
+    def _add_reply(self, row: CommentRow) -> None:
         fingerprint = self._comments.get((row.product, _parent_of(row)))
         if fingerprint is None:
             raise Skipped("The row replies to a comment that is not a usable review.")

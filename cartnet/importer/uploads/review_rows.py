@@ -76,7 +76,7 @@ class OldProduct(NamedTuple):
     post: str
 
 
-class ReviewRow(NamedTuple):
+class CommentRow(NamedTuple):
     """A review, a reply or another comment, as the file has it.
 
     :ivar place: Its place in the file, such as ``row 7``.
@@ -108,7 +108,7 @@ class ReviewFile:
     unread_columns: dict[str, None] = field(default_factory=dict)
     _missing_titles: Sequence[str] = tuple(_NEEDED)
 
-    def read(self) -> Iterator[ReviewRow]:
+    def read(self) -> Iterator[CommentRow]:
         """Yield the file's rows.
 
         :raises UnreadableFile: if it is damaged, or has no table of reviews.
@@ -129,7 +129,7 @@ class ReviewFile:
                 " export of Judge.me, Shopify Product Reviews, WordPress or WebToffee"
             )
 
-    def _read_comments(self) -> Iterator[ReviewRow]:
+    def _read_comments(self) -> Iterator[CommentRow]:
         for post in read_posts(BytesIO(self.data), ["product", "product_variation"]):
             sku = post.meta.get("_sku", [""])[0]
             if post.type == "product_variation":
@@ -145,9 +145,9 @@ class ReviewFile:
                     if (column := _column_of(title))
                 }
                 cells.setdefault("status", "")
-                yield ReviewRow(f"comment {cells.get('id', '')[:20]}", product, cells)
+                yield CommentRow(f"comment {cells.get('id', '')[:20]}", product, cells)
 
-    def _read_sheet(self, sheet: Sheet) -> Iterator[ReviewRow]:
+    def _read_sheet(self, sheet: Sheet) -> Iterator[CommentRow]:
         hidden = sheet.hidden_rows() or frozenset()
         suffix = f" of {quoted(sheet.name)}" if sheet.name else ""
         table, above = None, []
@@ -203,7 +203,7 @@ class _Table:
                 self._positions.setdefault(column, at)
         self._is_judge_me = "reviewername" in map(_simplify, titles)
 
-    def to_review(self, place: str, row: list[str]) -> ReviewRow:
+    def to_review(self, place: str, row: list[str]) -> CommentRow:
         cells = {
             column: row[at] if at < len(row) else ""
             for column, at in self._positions.items()
@@ -215,7 +215,7 @@ class _Table:
         if any(row[len(self._titles) :]):
             fault = "The row has more cells than there are titles. Check its quotes."
         product = OldProduct(unquote(handle), sku, post)
-        return ReviewRow(place, product, cells, self._is_judge_me, fault)
+        return CommentRow(place, product, cells, self._is_judge_me, fault)
 
     def list_unread(self, row: list[str]) -> Iterator[str]:
         """Yield the titles under which a row has a value that is not read."""

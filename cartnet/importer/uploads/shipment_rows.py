@@ -51,12 +51,16 @@ from cartnet.importer.rows.letters import column_letters
 from cartnet.importer.rows.sheets import Cell, Sheet, read_sheets
 from cartnet.importer.rows.shown_cells import ShownRow, explain_error, shown_rows
 from cartnet.importer.rows.text import clean_cell, shorten
-from cartnet.importer.uploads.label_marks import IN_NUMBER, find_marks, is_marked
 from cartnet.importer.uploads.tracking_numbers import (
     ROUNDED,
     SPREADSHEET_DIGITS,
     find_fault,
     find_rounded,
+)
+from cartnet.importer.uploads.voided_labels import (
+    IN_NUMBER,
+    find_void_patterns,
+    is_voided,
 )
 from cartnet.shop.api.field_types import CONTACT_CHARACTERS_MAX
 from cartnet.shop.orders.references import normalise_tracking
@@ -222,7 +226,7 @@ def _read_tables(
 
 def _warn_of_heading(heading: str) -> str | None:
     """Return a warning for the rows below a heading about voided labels or returns."""
-    if is_marked(heading, IN_NUMBER):
+    if is_voided(heading, IN_NUMBER):
         return f"The row is below the heading “{heading}”."
     return None
 
@@ -245,8 +249,10 @@ def _make_reader(
 ) -> Callable[[int, list[str]], Parcel | None]:
     """Return a row parser, given the positions of the order and tracking number."""
     titles = list(map(_simplify, titles))
-    marks = {
-        at: found for at, title in enumerate(titles) if (found := find_marks(title))
+    patterns = {
+        at: found
+        for at, title in enumerate(titles)
+        if (found := find_void_patterns(title))
     }
     postcode_at = _find_title(titles, _POSTCODE_TITLES)
     # Outside an address, these could name a product, a carrier or a user's account.
@@ -261,8 +267,10 @@ def _make_reader(
             return None
         parcel = Parcel(number, order, tracking, reason=find_fault(tracking))
         parcel.recipient, parcel.postcode = name or None, postcode or None
-        flags = _texts(row, marks)
-        if is_marked(tracking, IN_NUMBER) or any(map(is_marked, flags, marks.values())):
+        flags = _texts(row, patterns)
+        if is_voided(tracking, IN_NUMBER) or any(
+            map(is_voided, flags, patterns.values())
+        ):
             parcel.reason = parcel.reason or _VOIDED
         parcel.reason = parcel.reason or explain_error(flags)
         return parcel

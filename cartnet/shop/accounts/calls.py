@@ -34,6 +34,7 @@ from cartnet.shop.accounts.totp.codes import is_recovery_code
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.addresses.calls import check_email
 from cartnet.shop.addresses.mail_addresses import is_address
+from cartnet.shop.api.annotations import Logged, Omittable, Trusted
 from cartnet.shop.api.arguments import NoArguments, describe_type
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -61,7 +62,6 @@ from cartnet.shop.api.identity import (
     IdentityArgs,
     OwnAccount,
 )
-from cartnet.shop.api.marks import Logged, Omittable, Trusted
 from cartnet.shop.sessions.users import OPERATOR
 
 TOKEN_DAYS_DEFAULT: Final = 365

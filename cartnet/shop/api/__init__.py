@@ -5,7 +5,7 @@ Read in this order::
     call.py               the definition of a call
     sender.py             sends a call and decodes its response
     field_types.py        the types and limits of argument values
-    marks.py              marks on arguments, such as trusted or safe to log
+    annotations.py        annotations of arguments, such as trusted or safe to log
     arguments.py          helpers for defining and describing arguments
     argument_versions.py  the format version that a request's arguments need
     decoder.py            decodes and validates arguments

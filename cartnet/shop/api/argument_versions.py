@@ -1,7 +1,7 @@
-"""Derives the format version that a request needs from the marks on its arguments.
+"""Derives the format version that a request needs from its arguments' annotations.
 
-From format version 12 on, a new argument has the mark ``Since``, at any depth. So does
-a new value of an existing one::
+From format version 12 on, a new argument has the annotation ``Since``, at any depth. So
+does a new value of an existing one::
 
     texts: Annotated[Texts, Since(versions.V12)] | None = None
     kind: Literal["post", "pickup"] | Annotated[Literal["drone"], Since(versions.V12)]
@@ -29,8 +29,8 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
+from cartnet.shop.api.annotations import OnlyFromCluster, annotated_fields
 from cartnet.shop.api.arguments import struct_fields
-from cartnet.shop.api.marks import OnlyFromCluster, marked_fields
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -49,7 +49,7 @@ class Argument(NamedTuple):
         stands for any key of a mapping.
     :ivar struct: The struct that has the field.
     :ivar default: The default as a JSON value, or None if there is none.
-    :ivar since: The version in the field's mark ``Since``, or 0.
+    :ivar since: The version in the field's annotation ``Since``, or 0.
     :ivar values: The version of each literal value that the field takes, or 0.
     """
 
@@ -61,7 +61,7 @@ class Argument(NamedTuple):
 
     @property
     def newest(self) -> int:
-        """The highest version in the marks of the field and of its values."""
+        """The highest version in the annotations of the field and of its values."""
         return max([self.since, *self.values.values()])
 
     def is_used(self, value: object) -> bool:
@@ -77,9 +77,9 @@ class Argument(NamedTuple):
 
 
 class ArgumentVersions:
-    """The arguments of one call that have marks of ``FIRST_DERIVED`` or later.
+    """The arguments of one call that have annotations of ``FIRST_DERIVED`` or later.
 
-    :ivar newest: The highest version in those marks, or 0 if there are none.
+    :ivar newest: The highest version in those annotations, or 0 if there are none.
     """
 
     def __init__(self, arguments: type) -> None:
@@ -146,7 +146,7 @@ def _list_nested(key: str, hint: Any) -> Iterator[Argument]:
 @cache  # Many calls share their nested types.
 def _list_fields(struct: type[msgspec.Struct]) -> list[Argument]:
     found: list[Argument] = []
-    trusted = marked_fields(struct, OnlyFromCluster)
+    trusted = annotated_fields(struct, OnlyFromCluster)
     for field in struct_fields(struct):
         if field.name in trusted:
             continue
@@ -155,25 +155,25 @@ def _list_fields(struct: type[msgspec.Struct]) -> list[Argument]:
         name, hint = field.encode_name, field.type
         values = dict(_literal_versions(hint))
         # A field with literal values is as old as the oldest of them.
-        since = min(values.values(), default=_marked_version(hint))
+        since = min(values.values(), default=_annotated_version(hint))
         found.append(Argument((name,), struct, default, since, values))
         found += _list_nested(name, hint)
     return found
 
 
-def _marked_version(hint: Any) -> int:
+def _annotated_version(hint: Any) -> int:
     if isinstance(hint, Since):
         return hint.version
-    return max(map(_marked_version, get_args(hint)), default=0)
+    return max(map(_annotated_version, get_args(hint)), default=0)
 
 
 def _literal_versions(hint: Any, since: int = 0) -> Iterator[tuple[object, int]]:
-    """Yield each literal value of a type, with the version of its mark or else 0."""
+    """Yield each literal value of a type, with its annotated version or else 0."""
     parts = get_args(hint)
     if get_origin(hint) is Literal:
         yield from ((value, since) for value in parts)
         return
     if get_origin(hint) is Annotated:
-        since = max(since, *map(_marked_version, parts[1:]))
+        since = max(since, *map(_annotated_version, parts[1:]))
     for part in parts:
         yield from _literal_versions(part, since)

@@ -51,8 +51,8 @@ from cartnet.base.limits import SESSIONS_CACHED_MAX
 from cartnet.base.logs.audit import AuditRecord
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import SafeToLog, annotated_fields
 from cartnet.shop.api.call import AnyCall
-from cartnet.shop.api.marks import SafeToLog, marked_fields
 from cartnet.shop.api.throttle import RateLimit
 from cartnet.shop.sessions.tokens import hash_token
 from cartnet.shop.sessions.users import OPERATOR
@@ -230,4 +230,4 @@ def _shown(value: object) -> object:
 
 @cache
 def _logged_fields(arguments: type) -> frozenset[str]:
-    return frozenset(marked_fields(arguments, SafeToLog))
+    return frozenset(annotated_fields(arguments, SafeToLog))

@@ -11,9 +11,9 @@ from typing_extensions import ParamSpec, TypeVar
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import SafeToLog, annotated_fields
 from cartnet.shop.api.argument_versions import ArgumentVersions
 from cartnet.shop.api.decoder import ArgumentDecoder
-from cartnet.shop.api.marks import SafeToLog, marked_fields
 from cartnet.shop.machines.commands import KeyedCommand
 
 if TYPE_CHECKING:
@@ -91,7 +91,7 @@ class Call(Generic[A, R, P]):
     signature of the arguments' constructor, which mypy infers from a definition.
 
     :ivar struct: The struct type of its arguments; see also
-        :mod:`cartnet.shop.api.marks`.
+        :mod:`cartnet.shop.api.annotations`.
     :ivar access: The callers who may make the call.
     :ivar description: Text for the documentation. The first sentence is the summary.
     :ivar response: The struct type of its response; None if the response is ``{}``.
@@ -153,13 +153,15 @@ class Call(Generic[A, R, P]):
         self.decode = decoder.decode
         self.count_keys = decoder.count_keys
         self.trusted_fields = decoder.trusted_fields
-        self.logged_fields = frozenset(marked_fields(self.arguments, SafeToLog))
+        self.logged_fields = frozenset(annotated_fields(self.arguments, SafeToLog))
         self.argument_versions = ArgumentVersions(self.arguments)
         names = self.arguments.__struct_fields__
         json_names = self.arguments.__struct_encode_fields__
         self._json_names = dict(zip(names, json_names, strict=True))
         if "by" in names and self.access != "replica":
-            assert "by" in self.trusted_fields, f"{self.name} must mark by as Trusted"
+            assert "by" in self.trusted_fields, (
+                f"{self.name} must annotate by as Trusted"
+            )
         if self.access == "staff" or self.shuts_out_older is True:
             assert self.right is not None, f"{self.name} must name a right"
         if self.query is not None:

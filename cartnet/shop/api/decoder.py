@@ -16,6 +16,7 @@ from cartnet.replication.rpc.strict_json import (
     NotJson,
     parse_strictly,
 )
+from cartnet.shop.api.annotations import OnlyFromCluster, annotated_fields
 from cartnet.shop.api.arguments import (
     describe_type,
     element_of,
@@ -23,7 +24,6 @@ from cartnet.shop.api.arguments import (
     struct_fields,
 )
 from cartnet.shop.api.field_types import is_valid
-from cartnet.shop.api.marks import OnlyFromCluster, marked_fields
 
 A = TypeVar("A", bound=Arguments)
 
@@ -54,7 +54,7 @@ class ArgumentDecoder(Generic[A]):
         optional = (each for each in fields if not each.required)
         self._optional = {each.name: each.default for each in optional}
         self._required_count = len(self._field_types) - len(self._optional)
-        self.trusted_fields = frozenset(marked_fields(arguments, OnlyFromCluster))
+        self.trusted_fields = frozenset(annotated_fields(arguments, OnlyFromCluster))
         self._decode = msgspec.json.Decoder(arguments).decode
 
     def decode(self, line: bytes, *, trusted: bool) -> A:

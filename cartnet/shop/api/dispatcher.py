@@ -18,12 +18,12 @@ from cartnet.replication.objects.group import time_at
 from cartnet.replication.objects.store import Versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api import calls
+from cartnet.shop.api.annotations import Needs, annotated_fields
 from cartnet.shop.api.audit import Audit
 from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.errors import read_timed_out, still_upgrading
 from cartnet.shop.api.identity import WHOAMI
 from cartnet.shop.api.idle_sessions import SessionKeepAlive
-from cartnet.shop.api.marks import Needs, marked_fields
 from cartnet.shop.api.request_context import (
     Handler,
     RequestContext,
@@ -120,7 +120,7 @@ class Dispatcher:
     def serve(self, call: Call[A, T], handler: Handler[A, T]) -> None:
         """Register the handler of a call."""
         assert not self.serves(call.name), f"{call.name} has a handler already"
-        if needs := marked_fields(call.arguments, Needs):
+        if needs := annotated_fields(call.arguments, Needs):
             handler = partial(self._check_arguments, needs, handler)
         # The version of a command is checked when it is proposed.
         if call.command is None and call.since > versions.FIRST:
@@ -220,13 +220,13 @@ class Dispatcher:
     async def _check_arguments(
         self, needs: Mapping[str, Needs], handler: Handler, context: RequestContext
     ) -> Any:
-        for name, mark in needs.items():
+        for name, annotation in needs.items():
             is_given = getattr(context.args, name) is not None
-            if is_given and self.store.version < mark.since:
+            if is_given and self.store.version < annotation.since:
                 is_shard = self.store.group.kind == "shard"
                 raise still_upgrading(
                     "this shard" if is_shard else "the inventory",
-                    f"omit {mark.noun} until the upgrade has finished",
+                    f"omit {annotation.noun} until the upgrade has finished",
                 )
         return await handler(context)
 

@@ -11,10 +11,10 @@ from typing import Final
 import msgspec
 
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import SingleLine, Timestamp, Username
-from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.sessions.users import AccountDetails
 
 

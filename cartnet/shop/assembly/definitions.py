@@ -12,8 +12,8 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.replication.rpc.call_table import CallTable
+from cartnet.shop.api.annotations import Omittable, annotated_fields
 from cartnet.shop.api.call import AnyCall
-from cartnet.shop.api.marks import Omittable, marked_fields
 from cartnet.shop.assembly.feature import Topic
 from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.machines.callers import CallerId
@@ -59,7 +59,7 @@ ROUTED: Final = {
 """The calls that a balancer or web server routes."""
 
 _OMITTABLE: Final = {
-    name: marked_fields(call.arguments, Omittable) for name, call in CALLS.items()
+    name: annotated_fields(call.arguments, Omittable) for name, call in CALLS.items()
 }
 
 
@@ -87,8 +87,10 @@ def downgrade_arguments(version: int, call: str, args: Any) -> Any:
     is_old = not versions.CALLER_KINDS.is_available(version)
     if is_old and isinstance(args, dict) and args.get("by"):
         args = {**args, "by": CallerId.parse(args["by"]).name}
-    marks = _OMITTABLE.get(call, {})
-    newer = [name for name, mark in marks.items() if mark.since > version]
+    annotations = _OMITTABLE.get(call, {})
+    newer = [
+        name for name, annotation in annotations.items() if annotation.since > version
+    ]
     if newer and isinstance(args, dict):
         args = {name: value for name, value in args.items() if name not in newer}
     if call in CALLS and CALLS[call].argument_versions.newest > version:

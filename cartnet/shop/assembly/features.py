@@ -127,9 +127,9 @@ from cartnet.shop.refunds import calls as refunds_calls
 from cartnet.shop.refunds import machine as refunds_machine
 from cartnet.shop.restores import calls as restores_calls
 from cartnet.shop.restores import machine as restores_machine
-from cartnet.shop.restores.handlers import ReviewFollower, ReviewReader
-from cartnet.shop.restores.job import ReviewJob
-from cartnet.shop.restores.routes import ReviewRoutes
+from cartnet.shop.restores.handlers import RestoreReviewFollower, RestoreReviewReader
+from cartnet.shop.restores.job import RestoreReviewJob
+from cartnet.shop.restores.routes import RestoreReviewRoutes
 from cartnet.shop.sales import calls as sales_calls
 from cartnet.shop.sales import machine as sales_machine
 from cartnet.shop.sales.job import SalesJob
@@ -378,10 +378,12 @@ FEATURES: Final = (
         restores_calls.CALLS,
         shard=restores_machine.SHARD,
         inventory=restores_machine.INVENTORY,
-        in_shard=lambda s: ReviewFollower(s.dispatcher, s.coordinator),
-        in_inventory=lambda i: ReviewReader(i.dispatcher, webhooks_machine.list_labels),
-        in_router=lambda r: ReviewRoutes(r.routes),
-        jobs=[ReviewJob],
+        in_shard=lambda s: RestoreReviewFollower(s.dispatcher, s.coordinator),
+        in_inventory=lambda i: RestoreReviewReader(
+            i.dispatcher, webhooks_machine.list_labels
+        ),
+        in_router=lambda r: RestoreReviewRoutes(r.routes),
+        jobs=[RestoreReviewJob],
     ),
     Feature("orders", numbers_calls.CALLS, inventory=numbers_machine.INVENTORY),
     Feature(

@@ -7,16 +7,16 @@ from typing import Any, Final, get_type_hints
 import msgspec
 from msgspec.structs import asdict
 
+from cartnet.shop.api.annotations import annotated_fields
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.marks import marked_fields
 from cartnet.shop.documents.pdf.extra import can_make_pdfs
 from cartnet.shop.pricing.order_prices import payment_seconds
 from cartnet.shop.pricing.tax import home_of
 from cartnet.shop.settings.model import Public, Settings
 from cartnet.shop.settings.upgrade import NEWER_SETTINGS
 
-_PUBLIC: Final = tuple(marked_fields(Settings, Public))
+_PUBLIC: Final = tuple(annotated_fields(Settings, Public))
 
 _FIRST_FIELDS: Final = (
     "name",

@@ -10,6 +10,7 @@ from msgspec import Meta
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
+from cartnet.shop.api.annotations import Logged, Omittable, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -19,7 +20,6 @@ from cartnet.shop.api.field_types import (
     OrdersLimit,
     SingleLine,
 )
-from cartnet.shop.api.marks import Logged, Omittable, Trusted
 from cartnet.shop.books import ledger, reports, series, shard_rules
 from cartnet.shop.books.commands import (
     FinishDocuments,

@@ -8,9 +8,9 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Omittable
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import PageCursor
-from cartnet.shop.api.marks import Omittable
 from cartnet.shop.buyers import queries
 from cartnet.shop.buyers.details import BuyerDetails
 

@@ -8,6 +8,7 @@ from msgspec.structs import force_setattr
 
 from cartnet.base.limits import CART_LINES_MAX
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -17,7 +18,6 @@ from cartnet.shop.api.field_types import (
     QuantityOrZero,
     Revision,
 )
-from cartnet.shop.api.marks import Trusted
 from cartnet.shop.carts.commands import (
     AddToCart,
     MergeCart,

@@ -21,7 +21,7 @@ class Cart(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar pending: The id of the pending order that has frozen the cart, or null.
     :ivar checkout_takes: The names of the arguments that later releases added to the
         ``checkout`` call, and that the shop already accepts; see
-        :class:`cartnet.shop.api.marks.Advertised`.
+        :class:`cartnet.shop.api.annotations.Advertised`.
     """
 
     version: int

@@ -15,6 +15,7 @@ from cartnet.base.limits import (
     STAGED_ITEMS_MAX,
 )
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged, Omittable, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import AnyCall, Call
 from cartnet.shop.api.field_types import (
@@ -36,7 +37,6 @@ from cartnet.shop.api.field_types import (
     Stock,
     Total,
 )
-from cartnet.shop.api.marks import Logged, Omittable, Trusted
 from cartnet.shop.carts.calls import FIND_ITEM
 from cartnet.shop.catalogue.commands import (
     AddImportItems,

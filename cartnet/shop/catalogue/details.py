@@ -16,6 +16,7 @@ from msgspec import Meta
 from cartnet.base import versions
 from cartnet.replication.objects.layout import LAYOUTS, Since
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.field_types import (
     Category,
@@ -37,7 +38,6 @@ from cartnet.shop.api.field_types import (
     TaxClassOrEmpty,
     Weight,
 )
-from cartnet.shop.api.marks import Logged
 from cartnet.shop.catalogue.tables import ItemRow
 
 ID_SEPARATOR: Final = "~~"
@@ -254,7 +254,7 @@ def _describe(name: str, hint: Any) -> Detail:
     # GROUP is a keyword in SQL.
     column = columns.get("item_group" if name == "group" else name)
     assert column is not None, f"{name} needs a column in ItemRow"
-    assert column.since > versions.FIRST, f"the column {name} needs a Since mark"
+    assert column.since > versions.FIRST, f"the column {name} needs a Since annotation"
     value_type = get_args(hint)[0]
     is_flag = value_type is bool
     assert column.required == is_flag, (

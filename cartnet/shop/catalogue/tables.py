@@ -56,7 +56,7 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     """A catalogue item. Removed items keep their row.
 
     ``initial_stock + operator_changes - stock`` is the number of units sold (guarantee
-    S7). Most columns with a ``Since`` mark store the fields of
+    S7). Most columns with a ``Since`` annotation store the fields of
     :class:`~cartnet.shop.catalogue.details.ItemDetails`.
 
     :ivar removed: 1 if the item has been removed from the catalogue.

@@ -15,6 +15,13 @@ from cartnet.base.limits import CART_LINES_MAX, JSON_DELIMITERS_MAX
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField, check_email
+from cartnet.shop.api.annotations import (
+    Advertised,
+    Needs,
+    Omittable,
+    Trusted,
+    annotated_fields,
+)
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
     Address,
@@ -27,7 +34,6 @@ from cartnet.shop.api.field_types import (
     SingleLine,
     Total,
 )
-from cartnet.shop.api.marks import Advertised, Needs, Omittable, Trusted, marked_fields
 from cartnet.shop.checkout.commands import (
     RequestedLine,
 )
@@ -122,7 +128,7 @@ def _count_set_fields(*objects: msgspec.Struct | None) -> int:
     return sum([len(values) - values.count(None) for values in fields])
 
 
-ADVERTISED: Final = marked_fields(CheckoutArgs, Advertised)
+ADVERTISED: Final = annotated_fields(CheckoutArgs, Advertised)
 
 
 @cache
@@ -131,7 +137,9 @@ def checkout_arguments(version: int) -> tuple[str, ...]:
 
     These are the newer arguments that format version ``version`` supports.
     """
-    return tuple(name for name, mark in ADVERTISED.items() if mark.since <= version)
+    return tuple(
+        name for name, annotation in ADVERTISED.items() if annotation.since <= version
+    )
 
 
 class _Lines(msgspec.Struct, array_like=True):

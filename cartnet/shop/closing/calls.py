@@ -8,9 +8,9 @@ import msgspec
 
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Hash
+from cartnet.shop.api.annotations import Trusted
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import SingleLine
-from cartnet.shop.api.marks import Trusted
 from cartnet.shop.closing.machine import CreateTrialLink
 
 

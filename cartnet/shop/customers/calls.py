@@ -8,10 +8,10 @@ from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.accounts.results import AccountList, UsernameList
+from cartnet.shop.api.annotations import Logged
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Email, OrderId, PageCursor
 from cartnet.shop.api.identity import IdentityArgs
-from cartnet.shop.api.marks import Logged
 from cartnet.shop.customers.commands import RaiseEpoch
 from cartnet.shop.customers.results import ErasedOrders, GuestData, OpenOrders
 

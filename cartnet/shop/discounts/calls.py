@@ -12,10 +12,10 @@ from cartnet.base import versions
 from cartnet.base.arithmetic import parse_percent
 from cartnet.base.escapes import quote_value
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged, Needs, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, Positive, SingleLine, Timestamp, Total
-from cartnet.shop.api.marks import Logged, Needs, Trusted
 from cartnet.shop.discounts import rules
 from cartnet.shop.discounts.commands import PutDiscount, RemoveDiscount
 from cartnet.shop.discounts.results import Discount, Discounts

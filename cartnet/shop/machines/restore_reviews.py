@@ -8,7 +8,7 @@ from cartnet.replication.objects.layout import stored
 
 
 @stored("restore_review", "id", kept=True)
-class ReviewRow(msgspec.Struct, frozen=True, gc=False):
+class RestoreReviewRow(msgspec.Struct, frozen=True, gc=False):
     """The review of the latest restore. The row stays after the review has ended.
 
     All times are wall-clock times in Unix seconds.

@@ -7,10 +7,10 @@ from typing import Final
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import check_email
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Email, OrderId, SingleLine
-from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.machines import owner_notices
 from cartnet.shop.notifications import document_rules
 from cartnet.shop.notifications.results import (

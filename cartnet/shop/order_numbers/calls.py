@@ -7,9 +7,9 @@ from typing import Annotated, Final
 from msgspec import Meta
 
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Trusted
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import SingleLine
-from cartnet.shop.api.marks import Trusted
 from cartnet.shop.order_numbers.machine import SetNextOrderNumber
 
 NEXT_ORDER_NUMBER_MAX: Final = 100_000_000

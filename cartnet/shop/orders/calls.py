@@ -13,6 +13,7 @@ from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField, check_email
+from cartnet.shop.api.annotations import Logged, Needs, Omittable, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.errors import still_upgrading
@@ -35,7 +36,6 @@ from cartnet.shop.api.field_types import (
     Total,
     Tracking,
 )
-from cartnet.shop.api.marks import Logged, Needs, Omittable, Trusted
 from cartnet.shop.carts.texts import Texts
 from cartnet.shop.checkout.calls import ContactObject
 from cartnet.shop.orders.commands import (

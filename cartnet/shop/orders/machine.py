@@ -36,7 +36,7 @@ from cartnet.shop.orders.commands import (
     ShipOrder,
     StoreLegacyDocuments,
 )
-from cartnet.shop.orders.holds.marks import MarkRow
+from cartnet.shop.orders.holds.flags import OrderFlagsRow
 from cartnet.shop.orders.holds.sync import sync
 from cartnet.shop.orders.move_to_cart import move_to_cart
 from cartnet.shop.orders.tables import (
@@ -179,7 +179,7 @@ def _assign_offsets(
 
 
 SHARD: Final = Part(
-    (OrderRow, ShardCountersRow, OrderEventRow, HoldRow, PaymentRow, MarkRow),
+    (OrderRow, ShardCountersRow, OrderEventRow, HoldRow, PaymentRow, OrderFlagsRow),
     (_apply_order_command, _expire, _store_legacy_documents, sync),
 )
 

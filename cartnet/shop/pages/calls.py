@@ -7,10 +7,10 @@ from typing import Annotated, Final, cast
 from msgspec import Meta
 
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import SingleLine
-from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.pages import rules
 from cartnet.shop.pages.commands import PutPage, RemovePage
 from cartnet.shop.pages.results import ContentPage, PageList, PagePreview

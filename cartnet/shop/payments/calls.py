@@ -8,6 +8,7 @@ from cartnet.base import versions
 from cartnet.base.stripe_api import PaymentAction
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
+from cartnet.shop.api.annotations import Logged, Needs, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -17,7 +18,6 @@ from cartnet.shop.api.field_types import (
     Timestamp,
     Total,
 )
-from cartnet.shop.api.marks import Logged, Needs, Trusted
 from cartnet.shop.orders.calls import GetOrderArgs
 from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.payments.commands import (

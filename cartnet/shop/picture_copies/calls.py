@@ -9,10 +9,10 @@ from msgspec import Meta
 from cartnet.base import versions
 from cartnet.base.limits import PICTURE_CHARACTERS_MAX
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import ItemId, SingleLine
-from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.picture_copies import rules
 from cartnet.shop.picture_copies.commands import UsePictureCopy
 from cartnet.shop.picture_copies.results import PictureCopies

@@ -10,9 +10,9 @@ from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
+from cartnet.shop.api.annotations import Logged, Omittable
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, ItemId, Note, OrderId, SingleLine, Stock
-from cartnet.shop.api.marks import Logged, Omittable
 from cartnet.shop.catalogue.details import PreorderDate
 from cartnet.shop.preorders import queries
 from cartnet.shop.preorders.delays import AnnounceDelay

@@ -11,10 +11,10 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField
+from cartnet.shop.api.annotations import Omittable
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.field_types import ItemId, Quantity, SingleLine, Total
-from cartnet.shop.api.marks import Omittable
 from cartnet.shop.discounts.calls import MethodId
 from cartnet.shop.pricing.results import Choice, Quote
 

@@ -20,7 +20,7 @@ from cartnet.shop.catalogue import sale_prices, view
 from cartnet.shop.catalogue.rules import to_response, with_description
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.machines.machine import Part
-from cartnet.shop.machines.restore_reviews import ReviewRow
+from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.product_ids import prices
 from cartnet.shop.product_ids.commands import IndexProducts, MarkHidden
@@ -54,7 +54,7 @@ def scan_state(tables: Tables) -> ProductScanRow:
 
 
 def restored_at(tables: Tables) -> int:
-    return (tables.get(ReviewRow, 1) or ReviewRow()).began_at
+    return (tables.get(RestoreReviewRow, 1) or RestoreReviewRow()).began_at
 
 
 def connected_at(tables: Tables) -> int | None:

@@ -8,10 +8,10 @@ from msgspec import Meta
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, ItemId, LinkSecret, OrderId, SingleLine
-from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.orders.rules import find_anonymised
 from cartnet.shop.product_reviews import queries
 from cartnet.shop.product_reviews.commands import (

@@ -8,10 +8,10 @@ from msgspec import Meta
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Revision, SingleLine
-from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.redirects import lookup, rules, targets
 from cartnet.shop.redirects.commands import ClearRedirects, PutRedirects, RemoveRedirect
 from cartnet.shop.redirects.paths import to_ascii

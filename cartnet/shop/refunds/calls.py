@@ -9,6 +9,7 @@ from msgspec import Meta
 from cartnet.base import versions
 from cartnet.base.limits import CART_LINES_MAX, INTEGER_MAX
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged, Needs, Omittable, Trusted
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -22,7 +23,6 @@ from cartnet.shop.api.field_types import (
     Timestamp,
     Total,
 )
-from cartnet.shop.api.marks import Logged, Needs, Omittable, Trusted
 from cartnet.shop.orders.calls import InternalNote
 from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.refunds.commands import (

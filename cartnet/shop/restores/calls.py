@@ -8,14 +8,14 @@ from cartnet.replication.objects.group import rehearsal
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.machines.restore_reviews import ReviewRow
+from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.restores import queries
 from cartnet.shop.restores.commands import FinishRestoreReview
 from cartnet.shop.restores.results import (
     OpenRestoreReview,
     Rehearsal,
     ShardOrders,
-    StoredReview,
+    StoredRestoreReview,
 )
 
 
@@ -55,7 +55,7 @@ FINISH_RESTORE_REVIEW: Final = Call(
 
 
 class FollowRestoreReviewArgs(Arguments, frozen=True):
-    review: ReviewRow | None = None
+    review: RestoreReviewRow | None = None
     reported: int | None = None
 
 
@@ -63,7 +63,7 @@ READ_RESTORE_REVIEW: Final = Call(
     "read_restore_review",
     NoArguments,
     "replica",
-    response=StoredReview,
+    response=StoredRestoreReview,
     group="inventory",
 )
 
@@ -71,7 +71,7 @@ FOLLOW_RESTORE_REVIEW: Final = Call(
     "follow_restore_review",
     FollowRestoreReviewArgs,
     "replica",
-    response=StoredReview,
+    response=StoredRestoreReview,
     group="shard",
 )
 

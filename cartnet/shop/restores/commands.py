@@ -5,7 +5,7 @@ from __future__ import annotations
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
-from cartnet.shop.machines.restore_reviews import ReviewRow
+from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 
 
 class FinishRestoreReview(Command, frozen=True, tag="finish_restore_review"):
@@ -21,7 +21,7 @@ class ReportRecovery(Command, frozen=True, tag="report_recovery"):
     since = versions.V9
     locks = (Lock.BOOKS,)
 
-    review: ReviewRow
+    review: RestoreReviewRow
 
 
 class FollowRestoreReview(Command, frozen=True, tag="follow_restore_review"):
@@ -33,5 +33,5 @@ class FollowRestoreReview(Command, frozen=True, tag="follow_restore_review"):
     since = versions.V9
     locks = (Lock.BOOKS, Lock.UNPAID_ORDERS)
 
-    review: ReviewRow
+    review: RestoreReviewRow
     reported: int | None = None

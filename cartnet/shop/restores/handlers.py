@@ -11,7 +11,7 @@ from cartnet.shop.accounts.apps.machine import list_apps
 from cartnet.shop.accounts.staff_rules import list_staff, list_tokens
 from cartnet.shop.restores import calls, rules
 from cartnet.shop.restores.commands import FollowRestoreReview
-from cartnet.shop.restores.results import Access, StoredReview
+from cartnet.shop.restores.results import Access, StoredRestoreReview
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from cartnet.shop.checkout.coordinator import Coordinator
 
 
-class ReviewReader:
+class RestoreReviewReader:
     """Returns the inventory's review while it is open."""
 
     def __init__(
@@ -32,13 +32,13 @@ class ReviewReader:
         self._list_webhooks = list_webhooks
         dispatcher.serve(calls.READ_RESTORE_REVIEW, self._read)
 
-    async def _read(self, context: RequestContext) -> StoredReview:
+    async def _read(self, context: RequestContext) -> StoredRestoreReview:
         return await self._dispatcher.read_linearizable(context, self._find_open)
 
-    def _find_open(self, tables: Tables) -> StoredReview:
+    def _find_open(self, tables: Tables) -> StoredRestoreReview:
         review, now = rules.latest(tables), self._dispatcher.store.now()
         if review is None or not review.is_open(now):
-            return StoredReview(None)
+            return StoredRestoreReview(None)
         tokens = list_tokens(tables, time_at(tables, now)).tokens
         access = (
             *(Access("staff", each.user) for each in list_staff(tables).staff),
@@ -46,10 +46,10 @@ class ReviewReader:
             *(Access("app", each.name) for each in list_apps(tables).apps),
             *(Access("webhook", each) for each in self._list_webhooks(tables)),
         )
-        return StoredReview(review, access)
+        return StoredRestoreReview(review, access)
 
 
-class ReviewFollower:
+class RestoreReviewFollower:
     """Updates a shard's review from the inventory's, and returns any unreported one."""
 
     def __init__(self, dispatcher: Dispatcher, coordinator: Coordinator) -> None:
@@ -61,10 +61,10 @@ class ReviewFollower:
 
     async def _follow(
         self, context: RequestContext[calls.FollowRestoreReviewArgs]
-    ) -> StoredReview:
+    ) -> StoredRestoreReview:
         dispatcher, args = self._dispatcher, context.args
         if not versions.RESTORE_REVIEWS.is_available(dispatcher.store.version):
-            return StoredReview(None)
+            return StoredRestoreReview(None)
         own = await dispatcher.read_linearizable(context, rules.latest)
         command = args.review and FollowRestoreReview(args.review, args.reported)
         has_unheld = partial(rules.has_unheld_orders, wall_time=dispatcher.store.now())
@@ -78,4 +78,4 @@ class ReviewFollower:
         if own != self._scanned:
             self._scanned = own
             self._coordinator.rescan()
-        return StoredReview(own if own and own.is_unreported else None)
+        return StoredRestoreReview(own if own and own.is_unreported else None)

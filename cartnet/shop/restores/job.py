@@ -9,7 +9,7 @@ from typing_extensions import override
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.jobs.base import ShardJob
-from cartnet.shop.machines.restore_reviews import ReviewRow
+from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.restores import calls, rules
 from cartnet.shop.restores.commands import ReportRecovery
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from cartnet.shop.jobs.context import JobContext
 
 
-class ReviewJob(ShardJob):
+class RestoreReviewJob(ShardJob):
     """Passes the inventory's review to the shards, and a shard's recovery back.
 
     It calls the context's ``on_loss`` whenever it learns of a loss under review.
@@ -29,7 +29,7 @@ class ReviewJob(ShardJob):
     def __init__(self, context: JobContext) -> None:
         super().__init__(context)
         self._on_loss = context.on_loss
-        self._announced: ReviewRow | None = None
+        self._announced: RestoreReviewRow | None = None
 
     @override
     async def prepare(self) -> None:
@@ -46,19 +46,22 @@ class ReviewJob(ShardJob):
             self._announce(review)
         if unreported := await self._pass_on(shard, review):
             merged = await store.propose(ReportRecovery(unreported))
-            if isinstance(merged, ReviewRow):
+            if isinstance(merged, RestoreReviewRow):
                 self._announce(merged)
                 await self._pass_on(shard, merged, unreported.began_at)
         return False
 
-    def _announce(self, review: ReviewRow) -> None:
+    def _announce(self, review: RestoreReviewRow) -> None:
         self._announced = review
         for notify in self._on_loss:
             notify(review.lost_since)
 
     async def _pass_on(
-        self, shard: Client, review: ReviewRow | None, reported: int | None = None
-    ) -> ReviewRow | None:
+        self,
+        shard: Client,
+        review: RestoreReviewRow | None,
+        reported: int | None = None,
+    ) -> RestoreReviewRow | None:
         """Send a review to a shard, and return the shard's own if it is unreported."""
         follow = calls.FOLLOW_RESTORE_REVIEW(review=review, reported=reported)
         try:

@@ -7,7 +7,7 @@ from typing import Final
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.machine import Part
-from cartnet.shop.machines.restore_reviews import ReviewRow
+from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.restores import rules
 from cartnet.shop.restores.commands import (
     FinishRestoreReview,
@@ -30,6 +30,6 @@ def _follow(tables: Tables, index: int, now: int, command: FollowRestoreReview) 
     rules.follow(tables, now, command)
 
 
-SHARD: Final = Part((ReviewRow,), (_follow,))
+SHARD: Final = Part((RestoreReviewRow,), (_follow,))
 
-INVENTORY: Final = Part((ReviewRow,), (_finish, _report))
+INVENTORY: Final = Part((RestoreReviewRow,), (_finish, _report))

@@ -6,7 +6,7 @@ from typing import Literal
 
 import msgspec
 
-from cartnet.shop.machines.restore_reviews import ReviewRow
+from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 
 
 class OrderToReview(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -79,8 +79,8 @@ class OpenRestoreReview(msgspec.Struct, frozen=True):
 # --- Internal ------------------------------------------------------------------------
 
 
-class StoredReview(msgspec.Struct, frozen=True, omit_defaults=True):
-    review: ReviewRow | None
+class StoredRestoreReview(msgspec.Struct, frozen=True, omit_defaults=True):
+    review: RestoreReviewRow | None
     access: tuple[Access, ...] | None = None
 
 

@@ -14,7 +14,7 @@ from cartnet.shop.restores.results import (
     OrdersToReview,
     RestoreReview,
     ShardOrders,
-    StoredReview,
+    StoredRestoreReview,
 )
 from cartnet.shop.sessions.users import OPERATOR
 
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from cartnet.shop.routing.routes import Routes
 
 
-class ReviewRoutes:
+class RestoreReviewRoutes:
     """Gathers the review from the inventory and from the shards that answer."""
 
     def __init__(self, routes: Routes) -> None:
@@ -65,14 +65,14 @@ class ReviewRoutes:
         )
 
 
-async def _read_review(inventory: Client, deadline: float) -> StoredReview:
+async def _read_review(inventory: Client, deadline: float) -> StoredRestoreReview:
     call = calls.READ_RESTORE_REVIEW()
     try:
         return await send(inventory.call, call, resend=True, deadline=deadline)
     except ApiError as error:
         if not error.is_from_older_release:
             raise
-        return StoredReview(None)  # An older release leads, and has no reviews.
+        return StoredRestoreReview(None)  # An older release leads, and has no reviews.
 
 
 async def _list_orders(shard: Client, deadline: float) -> ShardOrders | None:

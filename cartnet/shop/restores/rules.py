@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.machines import owner_notices
-from cartnet.shop.machines.restore_reviews import ReviewRow
+from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.orders import deadlines
 from cartnet.shop.orders.tables import HoldRow, OrderRow
 from cartnet.shop.payments.sessions import SESSION_GRACE_SECONDS
@@ -35,18 +35,20 @@ def is_supported(tables: Tables) -> bool:
     return versions.RESTORE_REVIEWS.is_available(group.version(tables))
 
 
-def latest(tables: Tables) -> ReviewRow | None:
+def latest(tables: Tables) -> RestoreReviewRow | None:
     """Return a group's latest review, which may have ended."""
-    return tables.get(ReviewRow, 1) if is_supported(tables) else None
+    return tables.get(RestoreReviewRow, 1) if is_supported(tables) else None
 
 
-def new_review(wall_time: int, lost_since: int) -> ReviewRow:
+def new_review(wall_time: int, lost_since: int) -> RestoreReviewRow:
     """Return the review of a restore that takes place at ``wall_time``."""
     ends_at = wall_time + REVIEW_DAYS * 24 * 3600
-    return ReviewRow(1, wall_time, min(lost_since, wall_time), ends_at)
+    return RestoreReviewRow(1, wall_time, min(lost_since, wall_time), ends_at)
 
 
-def _succeed(earlier: ReviewRow | None, review: ReviewRow) -> ReviewRow:
+def _succeed(
+    earlier: RestoreReviewRow | None, review: RestoreReviewRow
+) -> RestoreReviewRow:
     """Return ``review`` with a later id than ``earlier``, and its unreviewed losses."""
     if earlier is None:
         return review
@@ -58,7 +60,9 @@ def _succeed(earlier: ReviewRow | None, review: ReviewRow) -> ReviewRow:
 # --- The inventory -------------------------------------------------------------------
 
 
-def begin(tables: Tables, review: ReviewRow, *, is_certain: bool = True) -> ReviewRow:
+def begin(
+    tables: Tables, review: RestoreReviewRow, *, is_certain: bool = True
+) -> RestoreReviewRow:
     """Begin the shop's review, queue the owner's mail, and return the stored review.
 
     :param is_certain: False if PostgreSQL shows only signs of a restore.
@@ -81,7 +85,9 @@ def begin(tables: Tables, review: ReviewRow, *, is_certain: bool = True) -> Revi
     return review
 
 
-def report_recovery(tables: Tables, now: int, shard: ReviewRow) -> ReviewRow:
+def report_recovery(
+    tables: Tables, now: int, shard: RestoreReviewRow
+) -> RestoreReviewRow:
     """Make the shop's review cover a recovered shard's, and return it."""
     review = latest(tables)
     if review is None or not review.is_open(group.to_wall_time(tables, now)):
@@ -105,7 +111,7 @@ def finish(tables: Tables) -> None:
 # --- A shard -------------------------------------------------------------------------
 
 
-def begin_in_shard(tables: Tables, review: ReviewRow, wall_time: int) -> None:
+def begin_in_shard(tables: Tables, review: RestoreReviewRow, wall_time: int) -> None:
     """Keep a restored shard's unpaid orders from expiring during a review.
 
     Below format version 9, the earlier deadlines cannot be stored, so the new ones are
@@ -122,7 +128,7 @@ def begin_in_shard(tables: Tables, review: ReviewRow, wall_time: int) -> None:
     _hold_orders(tables, own.last_order, until)
 
 
-def is_behind(own: ReviewRow | None, command: FollowRestoreReview) -> bool:
+def is_behind(own: RestoreReviewRow | None, command: FollowRestoreReview) -> bool:
     """Return whether a command has news for a shard whose review is ``own``."""
     if own is None:
         return True

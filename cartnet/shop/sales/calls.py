@@ -11,10 +11,10 @@ from cartnet.base import versions
 from cartnet.base.arithmetic import parse_percent
 from cartnet.base.categories import category_path
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged, Needs, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import ItemId, SingleLine, Timestamp
-from cartnet.shop.api.marks import Logged, Needs, Trusted
 from cartnet.shop.discounts.selection import Categories, Groups, ItemIds, SelectionArgs
 from cartnet.shop.sales import rules
 from cartnet.shop.sales.commands import PutSale, RemoveSale

@@ -11,9 +11,9 @@ from cartnet.base import versions
 from cartnet.base.limits import LABEL_CHARACTERS_MAX
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Omittable, Trusted
 from cartnet.shop.api.call import BoundCall, Call
 from cartnet.shop.api.field_types import Category, Flag, ItemId, Label, Stock
-from cartnet.shop.api.marks import Omittable, Trusted
 from cartnet.shop.search import cursors
 from cartnet.shop.search.results import (
     Categories,

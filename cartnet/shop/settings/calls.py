@@ -10,10 +10,10 @@ from msgspec import UNSET, UnsetType
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import Country
+from cartnet.shop.api.annotations import Omittable, Trusted, annotated_fields
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, SingleLine, Total
-from cartnet.shop.api.marks import Omittable, Trusted, marked_fields
 from cartnet.shop.settings import upgrade
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.field_types import TimeZone
@@ -43,8 +43,8 @@ else:
     _Changes = msgspec.defstruct(
         "_Changes",
         [
-            _argument(name, mark.field_type)
-            for name, mark in marked_fields(Settings, Accepts).items()
+            _argument(name, annotation.field_type)
+            for name, annotation in annotated_fields(Settings, Accepts).items()
         ],
         bases=(_ExpectedVersion,),
         namespace={"described_by": (Settings,)},

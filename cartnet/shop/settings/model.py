@@ -1,7 +1,7 @@
 """The shop's settings. Amounts are in minor units, and rates are percentages.
 
 A setting is declared once, as a field of :class:`Settings` with a plain type, a default
-and marks::
+and annotations::
 
     motto: Annotated[str | None, Accepts(Text), Public(), Since(VERSION)] = None
 
@@ -31,6 +31,7 @@ from cartnet.config.shop import PAYMENT_MINUTES_DEFAULT, format_tax_rate
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import AddressText, Country
+from cartnet.shop.api.annotations import Logged
 from cartnet.shop.api.field_types import (
     Category,
     Flag,
@@ -42,7 +43,6 @@ from cartnet.shop.api.field_types import (
     Stock,
     Total,
 )
-from cartnet.shop.api.marks import Logged
 from cartnet.shop.pictures.calls import PictureName
 from cartnet.shop.settings.field_types import (
     MENU_LINKS_MAX,
@@ -635,7 +635,11 @@ class Settings(msgspec.Struct, frozen=True):
         If the shop has shipping methods, the chosen method decides whether an address
         is needed.
         """
-        required = {name for name, mark in CONTACT_FIELDS.items() if not mark.optional}
+        required = {
+            name
+            for name, annotation in CONTACT_FIELDS.items()
+            if not annotation.optional
+        }
         if self.shipping_methods:
             required.remove("address")
         return tuple(name for name in self.ask if name in required)

@@ -14,8 +14,8 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
+from cartnet.shop.api.annotations import annotated_fields
 from cartnet.shop.api.argument_versions import FIRST_DERIVED
-from cartnet.shop.api.marks import marked_fields
 from cartnet.shop.settings.model import PaymentMethod, Settings, ShippingMethod
 
 if TYPE_CHECKING:
@@ -23,13 +23,14 @@ if TYPE_CHECKING:
 
 
 NEWER_SETTINGS: Final = {
-    name: mark.version for name, mark in marked_fields(Settings, Since).items()
+    name: annotation.version
+    for name, annotation in annotated_fields(Settings, Since).items()
 }
 """The format version of each setting that release 0.6.0 lacks."""
 
 NEWER_METHOD_FIELDS: Final = {
-    "shipping_methods": marked_fields(ShippingMethod, Since),
-    "payment_methods": marked_fields(PaymentMethod, Since),
+    "shipping_methods": annotated_fields(ShippingMethod, Since),
+    "payment_methods": annotated_fields(PaymentMethod, Since),
 }
 """The fields that release 0.6.0 lacks, for each setting that lists methods."""
 
@@ -59,10 +60,10 @@ def version_for(changes: Mapping[str, Any]) -> int:
     needed = [NEWER_SETTINGS[name] for name in names]
     # An older leader refuses these fields even if they are empty.
     needed += [
-        mark.version
+        annotation.version
         for setting, fields in NEWER_METHOD_FIELDS.items()
         for method in changes.get(setting) or ()
-        for name, mark in fields.items()
-        if name in method and mark.version < FIRST_DERIVED
+        for name, annotation in fields.items()
+        if name in method and annotation.version < FIRST_DERIVED
     ]
     return max(needed, default=versions.SAVED_SETTINGS.since)

@@ -11,9 +11,9 @@ from cartnet.base.limits import HELLO_MEMBERS_MAX
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.topology import SHARD_NAME, VACANT
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.marks import Logged
 from cartnet.shop.shards.tables import ShardRow
 
 ShardName = Annotated[

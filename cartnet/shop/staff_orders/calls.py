@@ -9,6 +9,7 @@ from cartnet.base.limits import CART_LINES_MAX
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import AddressField, check_email
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -20,7 +21,6 @@ from cartnet.shop.api.field_types import (
     SingleLine,
     Total,
 )
-from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.carts.calls import check_text_units
 from cartnet.shop.carts.texts import Texts, encode_texts
 from cartnet.shop.checkout.calls import ContactObject

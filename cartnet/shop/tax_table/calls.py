@@ -8,10 +8,10 @@ from msgspec import Meta
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Batch, Flag, Label, Positive, SingleLine
-from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.settings.field_types import Rate, TaxClass
 from cartnet.shop.settings.model import STANDARD_CLASS
 from cartnet.shop.tax_table import commands

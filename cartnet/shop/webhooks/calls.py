@@ -8,9 +8,9 @@ from msgspec import Meta
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, SingleLine, Total
-from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.webhooks.commands import PutWebhook, RemoveWebhook
 from cartnet.shop.webhooks.results import Webhook, Webhooks
 

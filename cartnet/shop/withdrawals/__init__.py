@@ -20,6 +20,6 @@ Read in this order::
     routes.py    rate-limits new statements, picks their shard, and merges shards' lists
     invoices.py  looks up the invoice numbers that a withdrawal mentions
     job.py       the background job, which carries out the due tasks
-    holds_job.py the job that marks the orders which open statements name
+    holds_job.py the job that flags the orders which open statements name
     mails.py     the acknowledgement, and the mail to the shop's owner
 """

@@ -8,6 +8,7 @@ from msgspec import Meta
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -18,7 +19,6 @@ from cartnet.shop.api.field_types import (
     OrderId,
     SingleLine,
 )
-from cartnet.shop.api.marks import Logged, Trusted
 from cartnet.shop.withdrawals import queries
 from cartnet.shop.withdrawals.commands import (
     DiscardWithdrawals,

@@ -1,4 +1,4 @@
-"""The background job that marks the orders which open withdrawals name."""
+"""The background job that flags the orders which open withdrawals name."""
 
 from __future__ import annotations
 
@@ -10,29 +10,29 @@ from typing_extensions import override
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.shop.jobs.base import Job
-from cartnet.shop.orders.holds.calls import LIST_MARKS, SYNC_HOLDS
+from cartnet.shop.orders.holds.calls import LIST_FLAGS, SYNC_HOLDS
 from cartnet.shop.withdrawals.calls import LIST_NAMED_ORDERS
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable
 
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.orders.holds.marks import Withdrawal
+    from cartnet.shop.orders.holds.flags import Withdrawal
 
 PASS_SECONDS: Final = 5.0
-"""The pause between two comparisons of the statements with the marks."""
+"""The pause between two comparisons of the statements with the flags."""
 
 T = TypeVar("T")
 
 
 class HoldsJob(Job):
-    """Compares all shards' statements with all shards' marks, and mends the marks.
+    """Compares all shards' statements with all shards' flags, and mends the flags.
 
     It also has the shards announce the holds that have begun or ended. Each pass starts
     afresh, so nothing needs repair after a failover or a restore.
     """
 
-    action = "mark the withdrawn orders"
+    action = "flag the withdrawn orders"
 
     @override
     async def run(self) -> None:
@@ -89,28 +89,28 @@ class HoldsJob(Job):
     async def _mend(
         self, shard: Client, named: dict[str, bool], is_complete: bool
     ) -> int:
-        """Mend one shard's marks, and return how many of them were wrong.
+        """Mend one shard's flags, and return how many of them were wrong.
 
         :param is_complete: Whether every shard has listed its statements.
         """
-        page = await self.send(shard, LIST_MARKS())
-        marks = page.withdrawals
+        page = await self.send(shard, LIST_FLAGS())
+        flags = page.withdrawals
         while page.next is not None:
-            page = await self.send(shard, LIST_MARKS(after=page.next))
-            marks |= page.withdrawals
+            page = await self.send(shard, LIST_FLAGS(after=page.next))
+            flags |= page.withdrawals
         own = {o: v for o, v in named.items() if o.startswith(f"{page.group_id}-")}
-        if not is_complete:  # A mark's statement may be on the silent shard.
-            for order, mark in marks.items():
-                own[order] = own.get(order, False) or mark != "unverified"
-        wanted = {order: self._to_mark(each) for order, each in own.items()}
-        changed = [o for o in wanted | marks if wanted.get(o) != marks.get(o)]
+        if not is_complete:  # A flag's statement may be on the silent shard.
+            for order, flag in flags.items():
+                own[order] = own.get(order, False) or flag != "unverified"
+        wanted = {order: self._to_flag(each) for order, each in own.items()}
+        changed = [o for o in wanted | flags if wanted.get(o) != flags.get(o)]
         # Verified statements come first, so that a stranger's cannot delay them.
         changed.sort(key=lambda order: not own.get(order))
         for order in dict.fromkeys([*page.unannounced, *changed]):
             await self.send(shard, SYNC_HOLDS(order, wanted.get(order)))
         return len(changed)
 
-    def _to_mark(self, is_verified: bool) -> Withdrawal:
+    def _to_flag(self, is_verified: bool) -> Withdrawal:
         if not is_verified:
             return "unverified"
         return "manual" if self._settings.current.withdrawal_holds else "verified"

@@ -54,14 +54,14 @@ def transfer_shop(
         read(shop)
         shop.require_complete()
         notes = reconcile(shop) or []
-        notes += _spread_rehearsal_mark(shop)
+        notes += _spread_rehearsal_id(shop)
         shop.require_stock_conserved()
         summary = shop.summary()
         destination.write(shop)
     return "\n".join([summary, *notes])
 
 
-def _spread_rehearsal_mark(shop: ShopCopy) -> list[str]:
+def _spread_rehearsal_id(shop: ShopCopy) -> list[str]:
     """If any group is part of a rehearsal, mark all, including the added shards."""
     copies = (shop.inventory, *shop.groups.values())
     mark = next(filter(None, (groups.rehearsal(each.objects) for each in copies)), None)

@@ -62,7 +62,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from cartnet.config.shop import Terms
-    from cartnet.shop.machines.restore_reviews import ReviewRow
+    from cartnet.shop.machines.restore_reviews import RestoreReviewRow
     from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
 DAY_SECONDS: Final = 24 * 3600
@@ -164,7 +164,7 @@ def after_shard_recovery(shard: GroupCopy, now: int) -> list[str]:
     ]
 
 
-def _review_of_recovery(copy: GroupCopy, now: int) -> ReviewRow:
+def _review_of_recovery(copy: GroupCopy, now: int) -> RestoreReviewRow:
     """Return a review of the time since a recovered group's last command."""
     group = copy.objects.get(GroupRow, 1)
     assert group is not None, "every group has this row from the start"
@@ -214,8 +214,8 @@ def _skip_settings_versions(inventory: GroupCopy) -> None:
 
 
 def _skip_order_numbers(
-    inventory: GroupCopy, review: ReviewRow, highest_known: int
-) -> ReviewRow:
+    inventory: GroupCopy, review: RestoreReviewRow, highest_known: int
+) -> RestoreReviewRow:
     """Skip the numbers that lost orders may have used. Add that gap to the review.
 
     Orders may have followed ``highest_known`` too, so a margin is skipped above it.

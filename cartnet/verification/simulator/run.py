@@ -492,9 +492,9 @@ class Simulation:
             self._last_deadline(),
         )
         self._wait_until(
-            "P12 O8 marks match withdrawals, and events match holds",
+            "P12 O8 flags match withdrawals, and events match holds",
             CONVERGENCE_SECONDS_MAX,
-            partial(shipping_holds.outdated_mark_or_event, self.cluster),
+            partial(shipping_holds.outdated_flag_or_event, self.cluster),
         )
         self._wait_until(equal, CONVERGENCE_SECONDS_MAX, self.checks.unconverged)
         self._wait_until(

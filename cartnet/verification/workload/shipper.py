@@ -18,7 +18,7 @@ _STATEMENTS_MAX: Final = 40
 
 WITHDRAWAL_LEAD_SECONDS: Final = (0.5, 1.5, 1.5)
 """The possible pauses between a withdrawal and the shipment. Without faults, the order
-has its mark after the longest.
+has its flag after the longest.
 """
 
 _Order = dict[str, Any]

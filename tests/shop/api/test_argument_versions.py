@@ -16,9 +16,9 @@ from cartnet.config.configuration import load
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.requests import Request
+from cartnet.shop.api.annotations import Trusted
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.dispatcher import Dispatcher
-from cartnet.shop.api.marks import Trusted
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.assembly import definitions
 from cartnet.shop.shards.release_gate import ReleaseGate

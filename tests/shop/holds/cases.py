@@ -332,7 +332,7 @@ async def check_case(shop, name):
     make, expected = CASES[name]
     order_id = await make(shop)
     await shop.run_job()
-    await shop.run_job()  # An exchange is announced after its original is marked.
+    await shop.run_job()  # An exchange is announced after its original is flagged.
     read = await shop.get(order_id)
     order = msgspec.convert(read, Order)
 

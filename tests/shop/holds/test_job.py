@@ -1,4 +1,4 @@
-"""The job that marks withdrawn orders, and has holds announced."""
+"""The job that flags withdrawn orders, and has holds announced."""
 
 from functools import wraps
 from types import SimpleNamespace
@@ -9,7 +9,7 @@ from twisted.internet.defer import fail
 from cartnet.base.errors import ApiError
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
 from cartnet.shop.orders.holds import sync
-from cartnet.shop.orders.holds.marks import MarkRow
+from cartnet.shop.orders.holds.flags import OrderFlagsRow
 from cartnet.shop.withdrawals import holds_job, queries
 
 pytestmark = pytest.mark.standard
@@ -35,9 +35,13 @@ async def announced(shop, order):
     return [f"{c['what']} {c['note']}" for c in changes if c["by"] is None]
 
 
-def marks(shop):
+def flags(shop):
     shards = [shop.market.groups[name] for name in ("s1", "s2")]
-    return [row for s in shards for row in s.query(lambda t: t.select(MarkRow, "TRUE"))]
+    return [
+        row
+        for s in shards
+        for row in s.query(lambda t: t.select(OrderFlagsRow, "TRUE"))
+    ]
 
 
 def count_writes(shop, monkeypatch):
@@ -67,7 +71,7 @@ async def test_hold_ends_with_the_last_statement_and_not_with_a_release(shop):
 
     await shop.staff("resolve_withdrawal", withdrawal=statements[1])
     assert await announced(shop, order) == ["held withdrawal", "released withdrawal"]
-    assert (await levels(shop, order), marks(shop)) == ([], [])
+    assert (await levels(shop, order), flags(shop)) == ([], [])
 
 
 @in_shop
@@ -113,7 +117,7 @@ async def test_shard_that_refuses_is_logged_once(shop):
     await shop.run_job()
 
     assert [(event["task"], event["why"]) for event in shop.log] == [
-        ("mark the withdrawn orders of shard s2", "the disk is full")
+        ("flag the withdrawn orders of shard s2", "the disk is full")
     ]
 
 
@@ -134,7 +138,7 @@ async def test_each_hold_of_an_exchange_has_its_own_events(shop):
         "released exchange",
         "released withdrawal",
     ]
-    assert (await announced(shop, original), marks(shop)) == ([], [])
+    assert (await announced(shop, original), flags(shop)) == ([], [])
 
 
 @in_shop
@@ -145,7 +149,7 @@ async def test_shipping_ends_an_announced_hold_without_an_event(shop):
 
     await shop.staff("mark_order", order=free, delivery="shipped")
 
-    assert (await announced(shop, free), marks(shop)) == (["held exchange"], [])
+    assert (await announced(shop, free), flags(shop)) == (["held exchange"], [])
 
 
 @in_shop
@@ -169,17 +173,17 @@ async def test_limit_of_changes_stops_only_the_event_of_a_new_hold(shop):
 @in_shop
 async def test_statements_and_marks_are_read_in_pages(shop, monkeypatch):
     monkeypatch.setattr(queries, "_NAMED_ORDERS_PER_PAGE", 2)
-    monkeypatch.setattr(sync, "_MARKS_PER_PAGE", 2)
+    monkeypatch.setattr(sync, "_FLAGS_PER_PAGE", 2)
     orders = [await shop.paid() for _ in range(7)]
     statements = [await shop.withdraw(order) for order in orders]
     await shop.run_job()
-    assert len(marks(shop)) == len(orders)
+    assert len(flags(shop)) == len(orders)
 
     for statement in statements:
         await shop.staff("resolve_withdrawal", withdrawal=statement)
     await shop.run_job()
 
-    assert marks(shop) == []
+    assert flags(shop) == []
 
 
 @in_shop
@@ -199,7 +203,7 @@ async def test_job_writes_nothing_at_rest(shop, monkeypatch):
     )
     shop.job.on_elected()
     shop.market.run(holds_job.PASS_SECONDS + 1)
-    assert len(marks(shop)) == 1
+    assert len(flags(shop)) == 1
 
     proposed = count_writes(shop, monkeypatch)
     shop.market.run(3 * holds_job.PASS_SECONDS)

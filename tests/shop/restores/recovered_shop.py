@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from cartnet.base import versions
 from cartnet.shop.machines.owner_notices import OwnerNoticeRow
-from cartnet.shop.restores.job import ReviewJob
+from cartnet.shop.restores.job import RestoreReviewJob
 from cartnet.tools.backup.reconcile import after_recovery, after_shard_recovery
 from cartnet.tools.backup.working_copy import GroupCopy
 from tests.fake_stripe.server import FakeStripe
@@ -17,7 +17,7 @@ class RecoveredShop(CardShop):
         super().__init__(stripe, version)
         context = self.job_context()
         context.on_loss.append(self.job.read_again)
-        self.review_job = ReviewJob(context)
+        self.review_job = RestoreReviewJob(context)
         self.review_job.on_elected()
 
     def log(self, group: str) -> MemoryLog:

@@ -16,7 +16,7 @@ OUTAGE_SECONDS = 5
 
 _ORDER = "SELECT 1 FROM orders WHERE order_id = ?"
 _STATEMENT = "SELECT 1 FROM withdrawals WHERE withdrawal = ?"
-_MANUAL_MARK = """SELECT 1 FROM order_marks JOIN orders USING (log_index)
+_MANUAL_FLAG = """SELECT 1 FROM order_marks JOIN orders USING (log_index)
     WHERE order_id = ? AND withdrawal = 'manual'"""
 
 
@@ -77,12 +77,12 @@ def ship_while_statement_is_away(run: ScriptedRun) -> None:
     open_shop_with_form(run)
     original, away = withdraw_on_another_shard(run)
     free = exchange(run, original)
-    run.wait("the mark", lambda: find_shard(run, _MANUAL_MARK, original))
+    run.wait("the flag", lambda: find_shard(run, _MANUAL_FLAG, original))
     run.cluster.kill(f"{away}r0")
     run.cluster.run_for(OUTAGE_SECONDS)
-    is_kept = find_shard(run, _MANUAL_MARK, original) is not None
+    is_kept = find_shard(run, _MANUAL_FLAG, original) is not None
     run.tally.require(
-        "P12 O8 a mark stays while its statement's shard is down", is_kept
+        "P12 O8 a flag stays while its statement's shard is down", is_kept
     )
     attempt(run, "ship_order", order=free)
     run.cluster.start(f"{away}r0")

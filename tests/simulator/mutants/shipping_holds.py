@@ -6,12 +6,12 @@ from typing import Any
 
 from msgspec.structs import replace as changed
 
-from cartnet.shop.orders.holds import marks, refunded, sync
+from cartnet.shop.orders.holds import flags, refunded, sync
 from cartnet.shop.withdrawals.holds_job import HoldsJob
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
-@mutant("M520", "the job removes marks although a shard is silent")
+@mutant("M520", "the job removes flags although a shard is silent")
 def _(replace: Replace) -> None:
     async def attempt(*args: Any) -> Any:
         return await original(*args) or {}
@@ -19,12 +19,12 @@ def _(replace: Replace) -> None:
     original = replace(HoldsJob, "_attempt", attempt)
 
 
-@mutant("M521", "a mark does not cover its order's exchanges")
+@mutant("M521", "a flag does not cover its order's exchanges")
 def _(replace: Replace) -> None:
     def find_withdrawals(tables: Any, order: Any) -> Any:
         return original(tables, changed(order, is_follow_up=0))
 
-    original = replace(marks, "find_withdrawals", find_withdrawals)
+    original = replace(flags, "find_withdrawals", find_withdrawals)
 
 
 @mutant("M522", "ship_order ships goods that have been refunded")

@@ -11,10 +11,10 @@ from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Hash
 from cartnet.shop.accounts.apps import machine
 from cartnet.shop.accounts.apps.machine import AppRefusal, Scope
+from cartnet.shop.api.annotations import Logged, Needs, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, Timestamp, TokenName
-from cartnet.shop.api.marks import Logged, Needs, Trusted
 
 _Scope = Annotated[Scope, msgspec.Meta(description="read, write or read_write")]
 _Refusals = Annotated[

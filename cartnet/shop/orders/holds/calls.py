@@ -1,4 +1,4 @@
-"""The internal calls by which a job keeps a shard's marks up to date."""
+"""The internal calls by which a job keeps a shard's flags up to date."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import OrderId, Total
 from cartnet.shop.orders.holds import sync
-from cartnet.shop.orders.holds.marks import Withdrawal
+from cartnet.shop.orders.holds.flags import Withdrawal
 
 
-class ListMarksArgs(Arguments, frozen=True):
+class ListFlagsArgs(Arguments, frozen=True):
     after: Total = 0
 
 
@@ -21,13 +21,13 @@ class SyncHoldsArgs(Arguments, frozen=True):
     withdrawal: Withdrawal | None = None
 
 
-LIST_MARKS: Final = Call(
-    "list_marks",
-    ListMarksArgs,
+LIST_FLAGS: Final = Call(
+    "list_marks",  # Released processes know the call by this name.
+    ListFlagsArgs,
     "replica",
-    response=sync.Marks,
+    response=sync.FlagsPage,
     group="shard",
-    query=sync.list_marks,
+    query=sync.list_flags,
     since=versions.HOLD_LISTS.since,
 )
 
@@ -35,4 +35,4 @@ SYNC_HOLDS: Final = Call(
     "sync_holds", SyncHoldsArgs, "replica", group="shard", command=sync.SyncHolds
 )
 
-CALLS: Final = (LIST_MARKS, SYNC_HOLDS)
+CALLS: Final = (LIST_FLAGS, SYNC_HOLDS)

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple, get_args
 
 from cartnet.base import versions
 from cartnet.shop.orders import exchanges
-from cartnet.shop.orders.holds import marks, refunded
+from cartnet.shop.orders.holds import flags, refunded
 from cartnet.shop.orders.results import HoldLevel, ShippingHold
 from cartnet.shop.orders.tables import IS_TEST_PAYMENT, PREORDER_HOLDER
 from cartnet.shop.refunds.disputes import DISPUTED_ORDERS
@@ -24,7 +24,7 @@ _LEVELS: Final = get_args(HoldLevel)
 class Circumstances(NamedTuple):
     """The facts about an order's holds that its own rows do not show.
 
-    :ivar withdrawals: The result of :func:`marks.find_withdrawals`.
+    :ivar withdrawals: The result of :func:`flags.find_withdrawals`.
     :ivar is_under_review: Whether the open review of a restore covers the order.
     """
 
@@ -134,7 +134,7 @@ KINDS: Final = (
         "manual",
         lambda _, known: known.withdrawals,
         _list_withdrawals,
-        find=lambda tables, _: marks.find_withdrawn(tables),
+        find=lambda tables, _: flags.find_withdrawn(tables),
     ),
     Kind("restored", "warning", lambda _, known: known.is_under_review),
 )

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
-from cartnet.shop.machines.restore_reviews import ReviewRow
+from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.orders import exchanges
-from cartnet.shop.orders.holds import marks
+from cartnet.shop.orders.holds import flags
 from cartnet.shop.orders.holds.kinds import KINDS, Circumstances, find_holds
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.tables import ALL_ORDERS
@@ -34,23 +34,23 @@ class HoldReader:
 
     def __init__(self, tables: Tables, rows: Sequence[OrderRow], now: int) -> None:
         self._tables = tables
-        self._has_marks = marks.has_marks(tables)
-        self._marked: set[int] = set()
+        self._has_flags = flags.has_flags(tables)
+        self._flagged: set[int] = set()
         self._last_reviewed = 0
-        if self._has_marks and rows:
-            self._marked = marks.find_marked(tables, [row.log_index for row in rows])
-            if (review := tables.get(ReviewRow, 1)) and review.is_open(now):
+        if self._has_flags and rows:
+            self._flagged = flags.find_flagged(tables, [row.log_index for row in rows])
+            if (review := tables.get(RestoreReviewRow, 1)) and review.is_open(now):
                 self._last_reviewed = review.last_order
 
     def add_to(self, row: OrderRow, order: Order) -> Order:
         """Return an order with its holds. It may be as it was at an earlier event.
 
-        A shard without marks leaves the list out, because it would lack withdrawals.
+        A shard without flags leaves the list out, because it would lack withdrawals.
         """
-        if not self._has_marks:
+        if not self._has_flags:
             return order
         known = _NO_CIRCUMSTANCES
-        may_have_some = row.is_follow_up or row.log_index in self._marked
+        may_have_some = row.is_follow_up or row.log_index in self._flagged
         if may_have_some and order.delivery != "shipped":
             known = _read_circumstances(self._tables, row)
         if row.log_index <= self._last_reviewed and row.delivery != "returned":
@@ -65,7 +65,7 @@ def find_obstacles(tables: Tables, row: OrderRow) -> list[ShippingHold]:
 
 
 def _read_circumstances(tables: Tables, row: OrderRow) -> Circumstances:
-    withdrawals = list(marks.find_withdrawals(tables, row))
+    withdrawals = list(flags.find_withdrawals(tables, row))
     return Circumstances(exchanges.has_problem(tables, row), withdrawals)
 
 
@@ -74,7 +74,7 @@ def find_held_from_outside(tables: Tables) -> list[int]:
 
     Such a hold begins and ends before the order has an event for it.
     """
-    return [*exchanges.find_held(tables, ALL_ORDERS), *marks.find_withdrawn(tables)]
+    return [*exchanges.find_held(tables, ALL_ORDERS), *flags.find_withdrawn(tables)]
 
 
 def build_held_query(tables: Tables, scope: Scope = ALL_ORDERS) -> str:

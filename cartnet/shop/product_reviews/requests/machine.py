@@ -7,7 +7,7 @@ from typing import Final
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.machine import Part
-from cartnet.shop.machines.restore_reviews import ReviewRow
+from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.product_reviews.requests.commands import (
     DeferReviewRequest,
     QueueReviewRequests,
@@ -36,7 +36,7 @@ def find_due(tables: Tables, shard: str, now: int) -> ReviewRequestRow | None:
     None is due while a restore is being reviewed, because staff have yet to repeat the
     objections and erasures that it has undone.
     """
-    restore = tables.get(ReviewRow, 1)
+    restore = tables.get(RestoreReviewRow, 1)
     if restore is not None and restore.is_open(now):
         return None
     condition = "shard = ? AND due_at <= ? ORDER BY due_at LIMIT 1"

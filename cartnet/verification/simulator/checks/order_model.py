@@ -98,7 +98,7 @@ class OrderModel:
     :ivar known_dates: for each pre-ordered item, the dates that need no announcement.
         Its own date comes first.
     :ivar told_day: the shipping day that the customer was last given.
-    :ivar mark: the kind of open withdrawal that the job last reported for it, if any.
+    :ivar flag: the kind of open withdrawal that the job last reported for it, if any.
     """
 
     user: str
@@ -127,7 +127,7 @@ class OrderModel:
     texts: dict[str, Counter[str]] = field(default_factory=dict)
     known_dates: dict[str, list[str]] = field(default_factory=dict)
     told_day: str | None = None
-    mark: str | None = None
+    flag: str | None = None
 
     def unrefunded_units(self, item: str) -> int:
         gone: int = sum(ln["quantity"] for ln in self.refunded if ln["item"] == item)
@@ -405,17 +405,17 @@ class ShardOrdersModel:
         return [kind for kind, applies in kinds.items() if applies]
 
     def _is_withdrawn(self, order: OrderModel) -> bool:
-        """Return whether an order, or one that it follows, has a ``manual`` mark."""
-        if order.mark == "manual":
+        """Return whether an order, or one that it follows, has a ``manual`` flag."""
+        if order.flag == "manual":
             return True
         return bool(order.follows) and self._is_withdrawn(self.known[order.follows])
 
-    def sync_holds(self, name: str, mark: str | None, cursor: Any) -> None:
-        """Set an order's mark, and copy the event of a hold that has begun or ended."""
+    def sync_holds(self, name: str, flag: str | None, cursor: Any) -> None:
+        """Set an order's flag, and copy the event of a hold that has begun or ended."""
         order = self.known.get(name)
         if order is None or order.purchase is None:
             return
-        order.mark = mark
+        order.flag = flag
         sql = "SELECT at, what, note FROM order_events WHERE number = ?"
         for at, what, note in cursor.execute(sql, (len(self.events) + 1,)).fetchall():
             self._record(name, at, what, None, note)

@@ -98,8 +98,8 @@ class ShardModel(LogModel):
             case "announce_delay":
                 self.orders.announce_delay(self.date, **command)
             case "sync_holds":
-                mark = command.get("withdrawal")
-                self.orders.sync_holds(command["order"], mark, self.outcome.cursor)
+                flag = command.get("withdrawal")
+                self.orders.sync_holds(command["order"], flag, self.outcome.cursor)
             case "expire_order":
                 self.orders.expire(command["order"], self.time, self.date)
             case "finish_return":

@@ -4,8 +4,8 @@ For the manual:
 
 :invariant O7: ``ship_order`` never ships an order that is unpaid, cancelled, returned
     or held by someone else, or whose units are all refunded. Nor does it ship one that
-    the mark of a ``manual`` withdrawal covers. It ships every order without a hold.
-:invariant O8: Once faults have ended, each order's mark matches the open withdrawals
+    the flag of a ``manual`` withdrawal covers. It ships every order without a hold.
+:invariant O8: Once faults have ended, each order's flag matches the open withdrawals
     that name it. The events ``held`` and ``released`` of an ``exchange`` or a
     ``withdrawal`` alternate, and an unshipped order's last one matches its holds.
 """
@@ -35,7 +35,7 @@ _ANNOUNCED_KINDS: Final = ("exchange", "withdrawal")
 _STATEMENTS: Final = (
     "SELECT order_id, verified FROM withdrawals WHERE resolved_at IS NULL"
 )
-_MARKS: Final = """SELECT order_id, withdrawal
+_FLAGS: Final = """SELECT order_id, withdrawal
     FROM orders LEFT JOIN order_marks USING (log_index) WHERE placed_at NOT NULL"""
 _UNSHIPPED: Final = """placed_at NOT NULL AND status IS NOT 'cancelled'
     AND COALESCE(delivery, 'packed') = 'packed'"""
@@ -80,8 +80,8 @@ def check_events(model: ShardModel, tally: Tally) -> None:
                 last[event.order, kind] = event.what
 
 
-def outdated_mark_or_event(cluster: SimulatedCluster) -> str | None:
-    """Describe an order whose mark or last event is out of date, if any.
+def outdated_flag_or_event(cluster: SimulatedCluster) -> str | None:
+    """Describe an order whose flag or last event is out of date, if any.
 
     Call this only once every withdrawal has been matched with its order.
     """
@@ -95,11 +95,11 @@ def outdated_mark_or_event(cluster: SimulatedCluster) -> str | None:
     wanted = {order: "unverified" for order, _ in statements}
     wanted |= {order: strongest for order, is_verified in statements if is_verified}
     for cursor in cursors:
-        marks = dict(cursor.execute(_MARKS))
-        for order, mark in marks.items():
-            if mark != wanted.get(order):
-                return f"{order} has the mark {mark}, not {wanted.get(order)}"
-        for problem in _list_outdated_events(cursor, marks):
+        flags = dict(cursor.execute(_FLAGS))
+        for order, flag in flags.items():
+            if flag != wanted.get(order):
+                return f"{order} has the flag {flag}, not {wanted.get(order)}"
+        for problem in _list_outdated_events(cursor, flags):
             return problem
     return None
 
@@ -110,12 +110,12 @@ def _has_withdrawal_holds(cluster: SimulatedCluster) -> bool:
     return bool(row and json.loads(row[0]).get("withdrawal_holds"))
 
 
-def _list_outdated_events(cursor: Any, marks: dict[str, str | None]) -> Iterator[str]:
+def _list_outdated_events(cursor: Any, flags: dict[str, str | None]) -> Iterator[str]:
     tables = Tables(cursor)
     for order in tables.select(OrderRow, _UNSHIPPED):
         holds = {
             "exchange": exchanges.has_problem(tables, order),
-            "withdrawal": _is_withdrawn(tables, order, marks),
+            "withdrawal": _is_withdrawn(tables, order, flags),
         }
         for kind, is_held in holds.items():
             row = cursor.execute(_LAST_EVENT, (order.log_index, kind)).fetchone()
@@ -128,10 +128,10 @@ def _list_outdated_events(cursor: Any, marks: dict[str, str | None]) -> Iterator
 
 
 def _is_withdrawn(
-    tables: Tables, order: OrderRow, marks: dict[str, str | None]
+    tables: Tables, order: OrderRow, flags: dict[str, str | None]
 ) -> bool:
-    """Return whether an order, or one that it follows, has a ``manual`` mark."""
-    if marks[order.order_id] == "manual":
+    """Return whether an order, or one that it follows, has a ``manual`` flag."""
+    if flags[order.order_id] == "manual":
         return True
     original = tables.get(OrderRow, order.copied_from) if order.is_follow_up else None
-    return original is not None and _is_withdrawn(tables, original, marks)
+    return original is not None and _is_withdrawn(tables, original, flags)

@@ -1,6 +1,6 @@
-"""The marks by which a shard knows which of its orders have an open withdrawal.
+"""The flags by which a shard knows which of its orders have an open withdrawal.
 
-A mark covers its order, and that order's successors and exchanges at any depth.
+A flag covers its order, and that order's successors and exchanges at any depth.
 """
 
 from __future__ import annotations
@@ -26,13 +26,13 @@ It is ``manual`` if it is verified, and the setting ``withdrawal_holds`` is on.
 """
 
 _ORDERS: Final = f"SELECT log_index, {IS_UNSHIPPED} FROM orders"  # noqa: S608 (a constant)
-_MANUALLY_MARKED: Final = f"""{_ORDERS} WHERE log_index IN (
+_MANUALLY_FLAGGED: Final = f"""{_ORDERS} WHERE log_index IN (
   SELECT log_index FROM order_marks WHERE withdrawal = 'manual')"""  # noqa: S608 (a constant)
 _FOLLOW_UPS: Final = f"{_ORDERS} WHERE copied_from IS NOT NULL AND is_follow_up = 1"
 
 
 @stored("order_marks", "log_index")
-class MarkRow(msgspec.Struct, frozen=True, gc=False):
+class OrderFlagsRow(msgspec.Struct, frozen=True, gc=False):
     """An order's open withdrawal and announced holds. A row with neither is deleted.
 
     :ivar withdrawal: A :data:`Withdrawal`, or null.
@@ -45,23 +45,23 @@ class MarkRow(msgspec.Struct, frozen=True, gc=False):
     announced: str = ""
 
 
-def has_marks(tables: Tables) -> bool:
-    """Return whether a shard's format version has the table of marks."""
+def has_flags(tables: Tables) -> bool:
+    """Return whether a shard's format version has the table of flags."""
     return versions.HOLD_LISTS.is_available(group.version(tables))
 
 
 def find_withdrawals(tables: Tables, order: OrderRow) -> Iterator[tuple[str, str]]:
-    """Yield the order id and the :data:`Withdrawal` of each mark over an order."""
-    row = order if has_marks(tables) else None
+    """Yield the order id and the :data:`Withdrawal` of each flag over an order."""
+    row = order if has_flags(tables) else None
     while row is not None:
-        mark = tables.get(MarkRow, row.log_index)
-        if mark is not None and mark.withdrawal is not None:
-            yield row.order_id, mark.withdrawal
+        flag = tables.get(OrderFlagsRow, row.log_index)
+        if flag is not None and flag.withdrawal is not None:
+            yield row.order_id, flag.withdrawal
         row = tables.get(OrderRow, row.copied_from) if row.is_follow_up else None
 
 
-def find_marked(tables: Tables, indexes: Sequence[int]) -> set[int]:
-    """Return the marked orders among some log indexes, and any between them."""
+def find_flagged(tables: Tables, indexes: Sequence[int]) -> set[int]:
+    """Return the flagged orders among some log indexes, and any between them."""
     tables.cursor.execute(
         "SELECT log_index FROM order_marks WHERE log_index BETWEEN ? AND ?",
         (min(indexes), max(indexes)),
@@ -70,11 +70,11 @@ def find_marked(tables: Tables, indexes: Sequence[int]) -> set[int]:
 
 
 def find_withdrawn(tables: Tables) -> list[int]:
-    """Return the log indexes of the unshipped orders that a ``manual`` mark covers."""
-    if not has_marks(tables):
+    """Return the log indexes of the unshipped orders that a ``manual`` flag covers."""
+    if not has_flags(tables):
         return []
     covered: list[int] = []
-    tables.cursor.execute(_MANUALLY_MARKED)
+    tables.cursor.execute(_MANUALLY_FLAGGED)
     while generation := tables.cursor.fetchall():
         covered += [index for index, is_unshipped in generation if is_unshipped]
         originals = ", ".join([str(index) for index, _ in generation])

@@ -1,6 +1,6 @@
-"""Marks that say how an argument is treated, for example whether it may be logged.
+"""Annotations that say how an argument is treated, such as whether it may be logged.
 
-A mark is metadata in an ``Annotated`` type. Decoding ignores it::
+An annotation is metadata in an ``Annotated`` type. Decoding ignores it::
 
     slug: Logged[Slug]
     by: Trusted[SingleLine] | None = None
@@ -38,9 +38,9 @@ Logged = Annotated[T, SafeToLog()]
 class Omittable:
     """Marks an argument that is not sent to peers below format version ``since``.
 
-    New arguments without this mark are sent regardless, and an older peer rejects the
-    call. For example, a checkout must fail rather than go through without its shipping
-    cost.
+    New arguments without this annotation are sent regardless, and an older peer rejects
+    the call. For example, a checkout must fail rather than go through without its
+    shipping cost.
     """
 
     since: int
@@ -69,19 +69,27 @@ class Advertised:
     since: int
 
 
-def marked_fields(struct: type, mark_type: type[T]) -> dict[str, T]:
-    """Return the marks of type ``mark_type`` on a struct's fields, by field name."""
-    return {name: mark for name, mark in _marks(struct) if isinstance(mark, mark_type)}
+def annotated_fields(struct: type, kind: type[T]) -> dict[str, T]:
+    """Return the annotations of type ``kind`` on a struct's fields, by field name."""
+    return {
+        name: annotation
+        for name, annotation in _annotations(struct)
+        if isinstance(annotation, kind)
+    }
 
 
 @cache  # Evaluating annotations is slow, and each replica needs those of every call.
-def _marks(struct: type) -> list[tuple[str, object]]:
+def _annotations(struct: type) -> list[tuple[str, object]]:
     hints = get_type_hints(struct, include_extras=True)
-    return [(name, mark) for name, hint in hints.items() for mark in _metadata(hint)]
+    return [
+        (name, annotation)
+        for name, hint in hints.items()
+        for annotation in _metadata(hint)
+    ]
 
 
 def _metadata(hint: Any) -> list[object]:
     if get_origin(hint) is Annotated:
         return [*hint.__metadata__, *_metadata(hint.__origin__)]
     parts = get_args(hint) if get_origin(hint) is Union else ()
-    return [mark for part in parts for mark in _metadata(part)]
+    return [annotation for part in parts for annotation in _metadata(part)]

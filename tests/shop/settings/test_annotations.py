@@ -1,4 +1,4 @@
-"""The marks on a setting decide its argument, its visibility and its upgrade."""
+"""The annotations on a setting decide its argument, its visibility and its upgrade."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import minimum_version
-from cartnet.shop.api.marks import Omittable, marked_fields
+from cartnet.shop.api.annotations import Omittable, annotated_fields
 from cartnet.shop.settings import calls, rules, upgrade
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.model import Settings
@@ -38,7 +38,9 @@ def minimum_versions(market):
 def test_every_newer_setting_has_its_version():
     unmarked = set(Settings.__struct_fields__) - upgrade.NEWER_SETTINGS.keys()
 
-    assert len(unmarked) == RELEASE_0_6_0_SETTINGS, "mark the new setting with Since"
+    assert len(unmarked) == RELEASE_0_6_0_SETTINGS, (
+        "annotate the new setting with Since"
+    )
     assert set(upgrade.NEWER_SETTINGS.values()) <= versions.RELEASES.keys()
 
 
@@ -99,7 +101,7 @@ class TestNewerSetting:
         argument = calls._argument("low_stock", int)
         arguments = msgspec.defstruct("Change", [argument])
 
-        assert marked_fields(arguments, Omittable) == {
+        assert annotated_fields(arguments, Omittable) == {
             "low_stock": Omittable(versions.V8)
         }
 
