@@ -13,4 +13,5 @@ here fails, make the change depend on ``group.version(tables)``. The modules are
     version_10.py   the commands that release 0.9.0 added
     version_11.py   the commands that release 0.10.0 added
     version_12.py   the commands that release 0.11.0 added
+    version_13.py   the commands that release 0.12.0 added
 """

@@ -26,8 +26,12 @@ _COMMAND_MODULES: Final = (
     "machines/registry.py",
     "machines/owner_notices.py",
     "accounts/apps/machine.py",
+    "closing/machine.py",
+    "order_index/machine.py",
     "order_numbers/machine.py",
+    "orders/holds/sync.py",
     "preorders/delays.py",
+    "product_reviews/upload_rules.py",
     "staff_orders/machine.py",
     "token_expiry/machine.py",
 )

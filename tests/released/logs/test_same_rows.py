@@ -22,6 +22,7 @@ from tests.released import (
     BEFORE_V11,
     BEFORE_V12,
     BEFORE_V13,
+    BEFORE_V14,
     releases_from,
     source,
 )
@@ -34,6 +35,7 @@ from tests.released.logs.version_9 import Version9Customers, Version9Staff
 from tests.released.logs.version_10 import Version10Customers, Version10Staff
 from tests.released.logs.version_11 import Version11Customers, Version11Staff
 from tests.released.logs.version_12 import Version12Customers, Version12Staff
+from tests.released.logs.version_13 import Version13Customers, Version13Staff
 
 ACTORS: Final = {
     BEFORE_V8: (Staff, Customers),
@@ -42,6 +44,7 @@ ACTORS: Final = {
     BEFORE_V11: (Version10Staff, Version10Customers),
     BEFORE_V12: (Version11Staff, Version11Customers),
     BEFORE_V13: (Version12Staff, Version12Customers),
+    BEFORE_V14: (Version13Staff, Version13Customers),
 }
 
 each_release = pytest.mark.parametrize("release", releases_from(BEFORE_V8))
@@ -70,6 +73,7 @@ LIMITS: Final = {
     "STAFF_NOTES_MAX": 2,
     "TAX_TABLE_ROWS_MAX": 4,
     "TAX_TABLE_STEP_ROWS_MAX": 2,
+    "UPLOADED_REVIEWS_MAX": 8,
     "WEBHOOKS_MAX": 2,
 }
 """Limits for both releases, small enough for a short log to reach each of them."""
