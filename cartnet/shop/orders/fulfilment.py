@@ -144,15 +144,10 @@ def _check_not_blocked(tables: Tables, order: OrderRow) -> CommandRejected | Non
 
 
 def _check_not_held(tables: Tables, order: OrderRow) -> CommandRejected | None:
-    """Return the rejection for the first hold that a program cannot pass, if any.
-
-    Earlier format versions passed some holds, and their logs must replay unchanged.
-    """
+    """Return the rejection for the first hold that a program cannot pass, if any."""
     for hold in find_obstacles(tables, order):
         if hold.kind == "refunded":
             rejection = _check_refunded(tables, order)
-        elif hold.kind == "exchange":
-            rejection = _check_exchange(tables)
         else:
             rejection = _refuse(hold.kind, order)
         if rejection is not None:
@@ -161,21 +156,18 @@ def _check_not_held(tables: Tables, order: OrderRow) -> CommandRejected | None:
 
 
 def _check_refunded(tables: Tables, order: OrderRow) -> CommandRejected | None:
-    """Refuse an order whose goods are refunded, if the format version does so."""
-    view = orders.to_response(tables, order)
+    """Refuse an order whose goods are refunded, if the format version does so.
+
+    The three cases began in different versions, whose logs must replay unchanged.
+    """
+    view, version = orders.to_response(tables, order), group.version(tables)
     if is_paid_back(order.total or 0, view.refunds):
         return ON_HOLD
     is_exchange = view.staff_entry and view.staff_entry.returned
     if is_exchange and not view.unrefunded_units():
-        return _check_exchange(tables)
-    is_refused = versions.HOLD_LISTS.is_available(group.version(tables))
-    return ON_HOLD if is_refused else None
-
-
-def _check_exchange(tables: Tables) -> CommandRejected | None:
-    """Refuse a refunded or unsettled exchange, if the format version does so."""
-    is_refused = versions.OPEN_EXCHANGES.is_available(group.version(tables))
-    return EXCHANGE_ON_HOLD if is_refused else None
+        is_refused = versions.OPEN_EXCHANGES.is_available(version)
+        return EXCHANGE_ON_HOLD if is_refused else None
+    return ON_HOLD if versions.HOLD_LISTS.is_available(version) else None
 
 
 def _refuse(kind: str, order: OrderRow) -> CommandRejected:
@@ -186,6 +178,8 @@ def _refuse(kind: str, order: OrderRow) -> CommandRejected:
             return UNPAID
         case "cancelled" | "returned":
             return CANCELLED
+        case "exchange":
+            return EXCHANGE_ON_HOLD
         case "withdrawal":
             return WITHDRAWN
     return ON_HOLD

@@ -1,4 +1,4 @@
-"""The kinds of hold. To add a reason not to ship, add an entry to :data:`KINDS`."""
+"""The kinds of hold. ``docs/developer/extending.md`` has the recipe for a new one."""
 
 from __future__ import annotations
 
@@ -38,6 +38,9 @@ class Kind(NamedTuple):
 
     A kind without SQL is either a warning, or has a list and a status of its own.
 
+    :ivar refuses_from: The format version from which a shard refuses to ship for this
+        reason or, for a warning, lists it. Below that version, the state machine never
+        runs the rule, because replicas on an older release would not run it either.
     :ivar applies: The rule, for an order that is neither shipped nor cancelled.
     :ivar describe: Lists the holds, if they have more fields than a kind and a level.
     :ivar query: An SQL query for the log indexes of the orders under **On hold**. It
@@ -45,11 +48,12 @@ class Kind(NamedTuple):
     :ivar find: Returns those log indexes itself, where SQL alone cannot decide.
     :ivar condition: An SQL condition for orders that are ``on-hold`` for apps, but that
         stay under **To pack**.
-    :ivar since: The format version that ``query`` needs.
+    :ivar since: The format version whose tables and columns the SQL needs.
     """
 
     name: str
     level: HoldLevel
+    refuses_from: int
     applies: Callable[[Order, Circumstances], object]
     describe: Callable[[Order, Circumstances], Iterable[ShippingHold]] | None = None
     query: str | None = None
@@ -80,30 +84,53 @@ def _list_withdrawals(_: Order, known: Circumstances) -> Iterator[ShippingHold]:
 
 
 KINDS: Final = (
-    Kind("pending", "blocked", lambda order, _: order.status == "pending"),
-    Kind("unpaid", "blocked", lambda order, _: order.status == "unpaid"),
-    Kind("cancelled", "blocked", lambda order, _: order.status == "cancelled"),
+    Kind(
+        "pending", "blocked", versions.FIRST, lambda order, _: order.status == "pending"
+    ),
+    Kind(
+        "unpaid", "blocked", versions.FIRST, lambda order, _: order.status == "unpaid"
+    ),
+    Kind(
+        "cancelled",
+        "blocked",
+        versions.FIRST,
+        lambda order, _: order.status == "cancelled",
+    ),
     Kind(
         "holder",
         "blocked",
+        versions.APP_HOLDS.since,
         lambda order, _: order.held_by,
         _list_holders,
         query="SELECT log_index FROM orders WHERE held_by IS NOT NULL",
         since=versions.APP_HOLDS.since,
     ),
     # A pre-ordered item is stored as a holder, so the query above selects it too.
-    Kind("preorder", "blocked", lambda order, _: order.held_by, _list_preorders),
+    Kind(
+        "preorder",
+        "blocked",
+        versions.APP_HOLDS.since,
+        lambda order, _: order.held_by,
+        _list_preorders,
+    ),
     Kind(
         "refunding",
         "blocked",
+        versions.SHIPPING_HOLDS.since,
         lambda order, _: order.refunding,
         query="SELECT log_index FROM payments WHERE is_refunding = 1",
         since=versions.SHIPPING_HOLDS.since,
     ),
-    Kind("returned", "manual", lambda order, _: order.delivery == "returned"),
+    Kind(
+        "returned",
+        "manual",
+        versions.FIRST,
+        lambda order, _: order.delivery == "returned",
+    ),
     Kind(
         "disputed",
         "manual",
+        versions.FIRST,
         lambda order, _: (
             order.disputes and any(d.status != "won" for d in order.disputes)
         ),
@@ -112,6 +139,7 @@ KINDS: Final = (
     Kind(
         "test_payment",
         "manual",
+        versions.FIRST,
         lambda order, _: order.payment is not None and order.payment.test,
         # These orders stay under "To pack", so that an owner can try packing.
         condition="EXISTS (SELECT 1 FROM payments AS p"  # noqa: S608 (made of constants)
@@ -120,39 +148,62 @@ KINDS: Final = (
     Kind(
         "refunded",
         "manual",
+        versions.FIRST,  # Two of its three cases refuse only from later versions.
         lambda order, _: refunded.is_refunded(order),
         find=refunded.find_refunded,
     ),
     Kind(
         "exchange",
         "manual",
+        versions.OPEN_EXCHANGES.since,
         lambda _, known: known.has_exchange_problem,
         find=exchanges.find_held,
     ),
     Kind(
         "withdrawal",
         "manual",
+        versions.HOLD_LISTS.since,
         lambda _, known: known.withdrawals,
         _list_withdrawals,
         find=lambda tables, _: flags.find_withdrawn(tables),
     ),
-    Kind("restored", "warning", lambda _, known: known.is_under_review),
+    Kind(
+        "restored",
+        "warning",
+        versions.HOLD_LISTS.since,
+        lambda _, known: known.is_under_review,
+    ),
 )
 """All kinds, in the order in which ``ship_order`` reports them."""
 
 _CANCELLED: Final = (ShippingHold("cancelled", "blocked"),)
 
 
-def find_holds(order: Order, known: Circumstances) -> tuple[ShippingHold, ...]:
-    """Return the reasons not to ship an order, the most severe first."""
+def list_enforced_kinds(version: int) -> list[Kind]:
+    """Return the kinds that a state machine at a format version may consider."""
+    return [kind for kind in KINDS if kind.refuses_from <= version]
+
+
+def list_shown_kinds(version: int) -> list[Kind]:
+    """Return the kinds that reads of a shard at a format version show.
+
+    Shards that are too old to list their holds show more kinds than they enforce.
+    """
+    return list_enforced_kinds(max(version, versions.HOLD_LISTS.since))
+
+
+def find_holds(
+    order: Order, known: Circumstances, kinds: Iterable[Kind]
+) -> tuple[ShippingHold, ...]:
+    """Return an order's holds of some kinds, the most severe first."""
     if order.delivery == "shipped":
         return ()
     if order.status == "cancelled":
         return _CANCELLED
-    if not (kinds := [each for each in KINDS if each.applies(order, known)]):
+    if not (applying := [each for each in kinds if each.applies(order, known)]):
         return ()
     holds: list[ShippingHold] = []
-    for kind in kinds:
+    for kind in applying:
         if kind.describe is None:
             holds.append(ShippingHold(kind.name, kind.level))
         else:
@@ -168,4 +219,4 @@ def holds_of(order: Order) -> tuple[ShippingHold, ...]:
     """
     if order.shipping_holds is not None:
         return order.shipping_holds
-    return find_holds(order, Circumstances(order.exchange_problem is not None))
+    return find_holds(order, Circumstances(order.exchange_problem is not None), KINDS)

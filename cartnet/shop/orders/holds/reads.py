@@ -10,7 +10,12 @@ from cartnet.replication.objects import group
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.orders import exchanges
 from cartnet.shop.orders.holds import flags
-from cartnet.shop.orders.holds.kinds import KINDS, Circumstances, find_holds
+from cartnet.shop.orders.holds.kinds import (
+    Circumstances,
+    find_holds,
+    list_enforced_kinds,
+    list_shown_kinds,
+)
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.tables import ALL_ORDERS
 
@@ -18,6 +23,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.holds.kinds import Kind
     from cartnet.shop.orders.results import Order, ShippingHold
     from cartnet.shop.orders.tables import OrderRow, Scope
 
@@ -34,6 +40,7 @@ class HoldReader:
 
     def __init__(self, tables: Tables, rows: Sequence[OrderRow], now: int) -> None:
         self._tables = tables
+        self._kinds = list_shown_kinds(group.version(tables))
         self._has_flags = flags.has_flags(tables)
         self._flagged: set[int] = set()
         self._last_reviewed = 0
@@ -55,12 +62,13 @@ class HoldReader:
             known = _read_circumstances(self._tables, row)
         if row.log_index <= self._last_reviewed and row.delivery != "returned":
             known = known._replace(is_under_review=True)
-        return replace(order, shipping_holds=find_holds(order, known))
+        return replace(order, shipping_holds=find_holds(order, known, self._kinds))
 
 
 def find_obstacles(tables: Tables, row: OrderRow) -> list[ShippingHold]:
     """Return an order's holds above the level ``warning``, for a state machine."""
-    holds = find_holds(to_response(tables, row), _read_circumstances(tables, row))
+    order, known = to_response(tables, row), _read_circumstances(tables, row)
+    holds = find_holds(order, known, list_enforced_kinds(group.version(tables)))
     return [hold for hold in holds if hold.level != "warning"]
 
 
@@ -82,9 +90,9 @@ def build_held_query(tables: Tables, scope: Scope = ALL_ORDERS) -> str:
 
     It may also select shipped and cancelled orders, and orders outside the scope.
     """
-    version = group.version(tables)
-    queries = [kind.query for kind in KINDS if kind.query and kind.since <= version]
-    found = {i for kind in KINDS if kind.find for i in kind.find(tables, scope)}
+    kinds = _list_searchable_kinds(tables)
+    queries = [kind.query for kind in kinds if kind.query]
+    found = {i for kind in kinds if kind.find for i in kind.find(tables, scope)}
     if found:
         listed = ", ".join(map(str, sorted(found)))
         queries.append(f"SELECT log_index FROM orders WHERE log_index IN ({listed})")  # noqa: S608 (only integers)
@@ -93,7 +101,14 @@ def build_held_query(tables: Tables, scope: Scope = ALL_ORDERS) -> str:
 
 def build_held_condition(tables: Tables, scope: Scope = ALL_ORDERS) -> str:
     """Return the SQL condition that a placed, unshipped order has an obstacle."""
-    conditions = [kind.condition for kind in KINDS if kind.condition]
+    kinds = _list_searchable_kinds(tables)
+    conditions = [kind.condition for kind in kinds if kind.condition]
     return " OR ".join(
         [f"log_index IN ({build_held_query(tables, scope)})", *conditions]
     )
+
+
+def _list_searchable_kinds(tables: Tables) -> list[Kind]:
+    """Return the kinds that a shard shows, and whose SQL its tables support."""
+    version = group.version(tables)
+    return [kind for kind in list_shown_kinds(version) if kind.since <= version]
