@@ -45,7 +45,11 @@ class ApiError(Exception):
     :ivar message: a sentence for people, saying what is wrong and how to fix it.
     :ivar details: JSON-encodable data for programs, such as ``leader``, ``shortages``,
         ``total``, ``lines`` or ``retry_after``. May be empty.
+    :ivar rejection: the result of the command that this process's state machine has
+        rejected, if that caused the error. It is never sent to another process.
     """
+
+    rejection: object = None
 
     def __init__(
         self, code: Code, message: str, details: dict[str, Any] | None = None

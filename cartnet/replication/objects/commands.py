@@ -67,7 +67,17 @@ class CommandRejected(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     def to_error(self) -> ApiError:
         """Convert the rejection to the exception that callers receive."""
-        return ApiError(self.code, self.message, dict(self.details))
+        error = ApiError(self.code, self.message, dict(self.details))
+        error.rejection = self
+        return error
+
+    def caused(self, error: ApiError) -> bool:
+        """Return whether an error was made from this very rejection, in this process.
+
+        A handler recognises a rule's constant with this, whatever its wording. An error
+        from another process needs a ``reason`` in its details instead.
+        """
+        return error.rejection is self
 
     def raise_(self) -> NoReturn:
         """Raise the rejection as :class:`~cartnet.base.errors.ApiError`."""

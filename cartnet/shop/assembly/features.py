@@ -42,7 +42,8 @@ from cartnet.shop.catalogue.handlers import CatalogueHandlers
 from cartnet.shop.catalogue.routes import CatalogueRoutes
 from cartnet.shop.checkout import calls as checkout_calls
 from cartnet.shop.checkout import machine as checkout_machine
-from cartnet.shop.checkout.handlers import AllocationHandlers, CheckoutHandlers
+from cartnet.shop.checkout.allocation_handlers import AllocationHandlers
+from cartnet.shop.checkout.handlers import CheckoutHandlers
 from cartnet.shop.checkout.routes import CheckoutRoutes
 from cartnet.shop.closing import calls as closing_calls
 from cartnet.shop.closing import machine as closing_machine

@@ -17,7 +17,10 @@ Read in this order::
     coordinator.py    runs those steps on a shard's leader
     batches.py        sends the allocations of several checkouts as one request
     private_links.py  creates the secret in an order's private link
-    handlers.py       handles the calls in a shard and in the inventory
+    recipient.py      builds and checks the recipient of an order
+    handlers.py       handles a checkout in a shard
+    allocation_handlers.py  handles the saga's calls in the inventory
+    older_formats.py  the steps that only a group at an older format needs
     routes.py         forwards a checkout from a balancer
     failures.py       notices when the forwarded checkouts keep failing
 """

@@ -196,7 +196,7 @@ class OrderHandlers:
             try:
                 order = await self._dispatcher.propose(command, context.deadline)
             except ApiError as error:
-                if error.message != CHANGED_MEANWHILE.message:
+                if not CHANGED_MEANWHILE.caused(error):
                     raise
             else:
                 assert isinstance(order, Order)

@@ -1,0 +1,115 @@
+"""The inventory group's handlers for the steps of a checkout or a restock."""
+
+from __future__ import annotations
+
+from itertools import zip_longest
+from typing import TYPE_CHECKING, Final, cast
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.api.errors import read_timed_out
+from cartnet.shop.checkout import allocation, calls, older_formats
+from cartnet.shop.checkout.commands import AllocateBatch, AllocateStock, Restock
+from cartnet.shop.tax_table import lookup as tax_table
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.checkout.results import BatchDecided
+
+_OUTDATED: Final = allocation.TAX_TABLE_CHANGED, allocation.CODE_CHANGED
+
+
+class AllocationHandlers:
+    """Handles the calls by which shards allocate and restock in the inventory group."""
+
+    def __init__(self, dispatcher: Dispatcher) -> None:
+        self._dispatcher = dispatcher
+        # Assume that there is no tax table until the state machine objects. A shop
+        # without one then reads nothing before it proposes an allocation.
+        self._has_tax_table = False
+        dispatcher.serve(calls.TAKE, self._allocate)
+        dispatcher.serve(calls.TAKE_BATCH, self._allocate_batch)
+        dispatcher.serve(calls.TAKE_BACK, self._restock)
+
+    async def _allocate(
+        self, context: RequestContext[calls.AllocateStockArgs]
+    ) -> object:
+        args, deadline = context.args, context.deadline
+        while True:
+            (command,) = await self._build_commands(
+                [args], [args.postcode], [args.email], deadline
+            )
+            try:
+                return await self._dispatcher.propose(command, deadline)
+            except ApiError as error:
+                if not any(each.caused(error) for each in _OUTDATED):
+                    raise
+            self._has_tax_table = True
+
+    async def _allocate_batch(
+        self, context: RequestContext[calls.AllocateBatchArgs]
+    ) -> BatchDecided:
+        older_formats.require_batches(self._dispatcher.store.version)
+        args, deadline = context.args, context.deadline
+        takes = await self._build_commands(
+            args.takes, args.postcodes, args.emails, deadline
+        )
+        result = await self._dispatcher.propose(AllocateBatch(tuple(takes)), deadline)
+        decided = cast("BatchDecided", result)
+        if None in decided.decisions:
+            # The shard resends these orders one by one. They may have lacked rates.
+            self._has_tax_table = True
+        return decided
+
+    async def _build_commands(
+        self,
+        takes: Sequence[calls.AllocateStockArgs],
+        postcodes: Sequence[str | None],
+        emails: Sequence[str | None],
+        deadline: float,
+    ) -> list[AllocateStock]:
+        """Build allocations, with the lookups for their postcodes and addresses."""
+        commands = list(map(self._build_command, takes))
+        has_code = any(each.choice and each.choice.discount_code for each in commands)
+        if not (self._has_tax_table or has_code):
+            return commands
+
+        def query(tables: Tables) -> tuple[list[AllocateStock], bool]:
+            orders = zip_longest(commands, postcodes, emails)
+            completed = [allocation.with_lookups(tables, *each) for each in orders]
+            return completed, tax_table.current(tables) is not None
+
+        # A stale read is enough, because the state machine rejects outdated lookups.
+        reading = self._dispatcher.store.read(query, stale=True)
+        commands, self._has_tax_table = await self._dispatcher.wait_until(
+            deadline, reading, read_timed_out
+        )
+        return commands
+
+    def _build_command(self, args: calls.AllocateStockArgs) -> AllocateStock:
+        command = AllocateStock(
+            group_id=args.group_id,
+            index=args.index,
+            lines=args.lines,
+            expected_total=args.expected_total,
+            finished=args.finished,
+            numbered=args.numbered,
+            shipping=args.shipping,
+            shipping_free_from=args.shipping_free_from,
+            tax=args.tax,
+            itemised=args.itemised,
+            choice=args.choice,
+        )
+        return older_formats.downgrade_allocation(
+            command, self._dispatcher.store.version
+        )
+
+    async def _restock(self, context: RequestContext[calls.RestockArgs]) -> object:
+        args = context.args
+        if args.refund is not None:
+            older_formats.require_partial_restocks(self._dispatcher.store.version)
+        command = Restock(args.group_id, args.index, args.refund, args.lines)
+        return await self._dispatcher.propose(command, context.deadline)
