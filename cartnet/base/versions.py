@@ -342,3 +342,6 @@ CLOSING: Final = Capability(V13)
 
 SETTLED_ORDERS: Final = Capability(V13)
 """An order's own row records its payment on delivery, so an index can omit it."""
+
+LOGIN_CHANGES: Final = Capability(V14)
+"""A shard queues changes of logins, so that the owner hears of those of staff."""

@@ -76,7 +76,7 @@ def test_clients_can_never_name_the_staff_member():
     class Unmarked(Arguments, frozen=True):
         by: str | None = None
 
-    with pytest.raises(AssertionError, match="must mark by as Trusted"):
+    with pytest.raises(AssertionError, match="must annotate by as Trusted"):
         Call("act", Unmarked, "staff", group="inventory", right="orders")
 
 

@@ -12,6 +12,7 @@ Read in this order::
     directory.py       the state machine that assigns usernames to shards
     assigner.py        handles the directory's calls that find and assign shards
     access_notices.py  tells the owner about new staff, tokens and passwords
+    login_changes.py   queues changes of logins, to report those of staff
     staff_rules.py     staff rights and API tokens in the state machine
     machine.py         lists the tables, and passes each command to its rule
     usernames.py       validates usernames and detects confusable ones

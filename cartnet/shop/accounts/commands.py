@@ -136,6 +136,15 @@ class EndSessions(Command, frozen=True, tag="end_sessions"):
     username: str
 
 
+class RemoveLoginChanges(Command, frozen=True, tag="remove_login_changes"):
+    """Dequeue the changes of logins with these usernames and log indexes."""
+
+    since = versions.LOGIN_CHANGES.since
+    locks = ()
+
+    changes: tuple[tuple[str, int], ...]
+
+
 class DeleteAccount(Command, frozen=True, tag="delete_account"):
     """Delete an account and anonymise its orders, one batch of orders per command."""
 

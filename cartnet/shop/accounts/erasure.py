@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from cartnet.shop.accounts import login_changes
 from cartnet.shop.accounts.tables import AccountRow, LookAlikeRow, ResetTokenRow
 from cartnet.shop.accounts.totp import rules as totp
 from cartnet.shop.carts import rules as carts
@@ -36,6 +37,7 @@ def erase_user(tables: Tables, username: str) -> None:
     """Remove all of a user's data except their orders."""
     idempotency.delete_for_user(tables, username)
     totp.erase(tables, username)
+    login_changes.erase(tables, username)
     rows = [
         tables.get(AccountRow, username),
         tables.get(CartRow, username),

@@ -6,7 +6,13 @@ from typing import Final, assert_never
 
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.accounts import directory, rules, shard_rules, staff_rules
+from cartnet.shop.accounts import (
+    directory,
+    login_changes,
+    rules,
+    shard_rules,
+    staff_rules,
+)
 from cartnet.shop.accounts.access_notices import (
     watch_password,
     watch_staff,
@@ -102,7 +108,10 @@ def _remove_staff(
 DIRECTORY: Final = Part((ShardAssignmentRow,), (_assign,))
 
 # The package ``customers`` applies CreateAccount and DeleteAccount.
-SHARD: Final = Part((AccountRow, LookAlikeRow, ResetTokenRow), (_apply_in_shard,))
+SHARD: Final = Part(
+    (AccountRow, LookAlikeRow, ResetTokenRow, login_changes.LoginChangeRow),
+    (_apply_in_shard, login_changes.remove),
+)
 
 INVENTORY: Final = Part(
     (AccountRow, ApiTokenRow, StaffMemberRow),

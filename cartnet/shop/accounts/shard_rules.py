@@ -10,6 +10,7 @@ from cartnet.base import versions
 from cartnet.base.limits import SESSIONS_ENDED_AT_ONCE_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.accounts import login_changes
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
     ChangeAccount,
@@ -31,6 +32,7 @@ from cartnet.shop.sessions.tables import SessionRow
 if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.accounts.login_changes import Change
     from cartnet.shop.sessions.users import AccountDetails
 
 RESET_SECONDS_MAX: Final = 3600
@@ -74,7 +76,7 @@ def apply_account_command(
         case CloseSession():
             return accounts.close_session(tables, now, command.session)
         case SetPassword():
-            return _set_password(tables, now, command)
+            return _set_password(tables, index, now, command)
         case CreateResetToken():
             _allow_reset(tables, now, command)
             return NoResult()
@@ -82,16 +84,7 @@ def apply_account_command(
             _revoke_resets(tables, command.username)
             return NoResult()
         case ChangeAccount():
-            account = accounts.find(tables, command.username)
-            if account is None:
-                return accounts.UNKNOWN_ACCOUNT
-            if command.email != account.email and versions.REVOKED_RESETS.is_available(
-                group.version(tables)
-            ):
-                _revoke_resets(tables, command.username)
-            account = replace(account, email=command.email)
-            tables.put(account)
-            return accounts.to_response(tables, account, now)
+            return _change_email(tables, index, now, command)
         case EndSessions():
             accounts.end_sessions(tables, command.username)
             if versions.REVOKED_RESETS.is_available(group.version(tables)):
@@ -123,15 +116,36 @@ def may_reset(tables: Tables, now: int, username: str, token: str | None) -> boo
 
 
 def _set_password(
-    tables: Tables, now: int, command: SetPassword
+    tables: Tables, index: int, now: int, command: SetPassword
 ) -> AccountDetails | CommandRejected:
     """Set a password, given the old one or a reset token; revoke all reset links."""
     is_reset = may_reset(tables, now, command.username, command.reset)
+    old = accounts.find(tables, command.username)
     result = accounts.set_password(tables, now, command, is_reset=is_reset)
     if isinstance(result, CommandRejected):
         return result if command.reset is None else INVALID_RESET_LINK
     _revoke_resets(tables, command.username)
+    if accounts.find(tables, command.username) != old:
+        change: Change = "password_reset" if is_reset else "password_changed"
+        login_changes.queue(tables, index, now, command.username, change)
     return result
+
+
+def _change_email(
+    tables: Tables, index: int, now: int, command: ChangeAccount
+) -> AccountDetails | CommandRejected:
+    """Set or remove an email address. A new one revokes all reset links."""
+    account = accounts.find(tables, command.username)
+    if account is None:
+        return accounts.UNKNOWN_ACCOUNT
+    if command.email != account.email:
+        if versions.REVOKED_RESETS.is_available(group.version(tables)):
+            _revoke_resets(tables, command.username)
+        change: Change = "email_changed" if command.email else "email_removed"
+        login_changes.queue(tables, index, now, command.username, change)
+    account = replace(account, email=command.email)
+    tables.put(account)
+    return accounts.to_response(tables, account, now)
 
 
 def _revoke_resets(tables: Tables, username: str) -> None:

@@ -6,6 +6,8 @@ from typing import Final
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.accounts import login_changes
+from cartnet.shop.accounts.commands import RemoveLoginChanges
 from cartnet.shop.addresses.calls import check_email
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
@@ -71,6 +73,10 @@ class ListNoticesArgs(Arguments, frozen=True):
 
 class RemoveNoticesArgs(Arguments, frozen=True):
     notices: tuple[tuple[str, str], ...]
+
+
+class RemoveLoginChangesArgs(Arguments, frozen=True):
+    changes: tuple[tuple[str, int], ...]
 
 
 LIST_RECEIVERS: Final = Call(
@@ -188,6 +194,24 @@ REMOVE_SHARD_NOTICES: Final = Call(
     command=owner_notices.RemoveShardNotices,
 )
 
+LIST_LOGIN_CHANGES: Final = Call(
+    "list_login_changes",
+    ListNoticesArgs,
+    "replica",
+    response=list[login_changes.LoginChangeRow],
+    group="shard",
+    query=lambda tables, args: login_changes.oldest(tables, args.limit),
+    since=versions.LOGIN_CHANGES.since,
+)
+
+REMOVE_LOGIN_CHANGES: Final = Call(
+    "remove_login_changes",
+    RemoveLoginChangesArgs,
+    "replica",
+    group="shard",
+    command=RemoveLoginChanges,
+)
+
 CALLS: Final = (
     LIST_RECEIVERS,
     RESUME_RECEIVER,
@@ -199,4 +223,6 @@ CALLS: Final = (
     READ_RECIPIENT,
     LIST_SHARD_NOTICES,
     REMOVE_SHARD_NOTICES,
+    LIST_LOGIN_CHANGES,
+    REMOVE_LOGIN_CHANGES,
 )

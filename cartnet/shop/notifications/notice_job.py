@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -14,11 +14,17 @@ from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.shop.accounts.staff_rules import rights_of
 from cartnet.shop.api.sender import send
 from cartnet.shop.jobs.base import QUEUE_POLL_SECONDS, QueueJob
 from cartnet.shop.machines import owner_notices
 from cartnet.shop.machines.owner_notices import OwnerNoticeRow, RemoveOwnerNotices
-from cartnet.shop.notifications.calls import LIST_SHARD_NOTICES, REMOVE_SHARD_NOTICES
+from cartnet.shop.notifications.calls import (
+    LIST_LOGIN_CHANGES,
+    LIST_SHARD_NOTICES,
+    REMOVE_LOGIN_CHANGES,
+    REMOVE_SHARD_NOTICES,
+)
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.sending.mail_retries import after_failure
 from cartnet.shop.orders.calls import GET_ORDER
@@ -28,8 +34,13 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
     from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.accounts.login_changes import LoginChangeRow
+    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.notifications.mails.mail_layout import MailMessage
+
+T = TypeVar("T")
 
 _BATCH_SIZE: Final = 25
 _DISCARD_SECONDS: Final = 3600.0
@@ -63,7 +74,10 @@ class NoticeJob(QueueJob):
     async def run(self) -> None:
         await self._settings.when_loaded()
         interval = QUEUE_POLL_SECONDS if self._owner else _DISCARD_SECONDS
-        self.start(self._poll_shards(interval))
+        shard_notices = LIST_SHARD_NOTICES(limit=_BATCH_SIZE)
+        self.start(self._poll_shards(interval, shard_notices, self._mail_shard_notices))
+        login_changes = LIST_LOGIN_CHANGES(limit=_BATCH_SIZE)
+        self.start(self._poll_shards(interval, login_changes, self._mail_login_changes))
         read = partial(owner_notices.oldest, limit=_BATCH_SIZE)
         while True:
             await pause(self._clock, interval)
@@ -71,21 +85,45 @@ class NoticeJob(QueueJob):
                 while notices := await self.in_time(self._store.read(read)):
                     await self.record(RemoveOwnerNotices(await self._mail(notices)))
 
-    async def _poll_shards(self, interval: float) -> None:
-        """Mail the shards' notices. A dead shard does not delay the inventory's."""
-        listing = LIST_SHARD_NOTICES(limit=_BATCH_SIZE)
+    async def _poll_shards(
+        self,
+        interval: float,
+        listing: BoundCall[list[T]],
+        mail: Callable[[list[T]], Awaitable[BoundCall[object]]],
+    ) -> None:
+        """Mail one queue of each shard. A dead shard does not delay the inventory's.
+
+        :param mail: Mails some rows, and returns the call that dequeues them.
+        """
         # A shard that cannot write must not have its notices mailed at every poll.
-        mailed: dict[Client, tuple[tuple[str, str], ...]] = {}
+        removals: dict[Client, BoundCall[object]] = {}
         while True:
             await pause(self._clock, interval)
             for shard in list(self._shards.values()):
                 with suppress(ApiError):
-                    while notices := await send(shard.call, listing, resend=True):
-                        if shard not in mailed:
-                            mailed[shard] = await self._mail(notices)
-                        done = REMOVE_SHARD_NOTICES(notices=mailed[shard])
-                        await send(shard.call, done, resend=True)
-                        del mailed[shard]
+                    while rows := await send(shard.call, listing, resend=True):
+                        if shard not in removals:
+                            removals[shard] = await mail(rows)
+                        await send(shard.call, removals[shard], resend=True)
+                        del removals[shard]
+
+    async def _mail_shard_notices(
+        self, notices: list[OwnerNoticeRow]
+    ) -> BoundCall[object]:
+        return REMOVE_SHARD_NOTICES(notices=await self._mail(notices))
+
+    async def _mail_login_changes(
+        self, changes: list[LoginChangeRow]
+    ) -> BoundCall[object]:
+        """Mail the changes of staff's logins, and drop those of customers."""
+
+        def select_staff(tables: Tables) -> list[LoginChangeRow]:
+            return [c for c in changes if rights_of(tables, c.username, c.created_at)]
+
+        if of_staff := await self.in_time(self._store.read(select_staff)):
+            await self._mail([_to_notice(change) for change in of_staff])
+        keys = tuple((change.username, change.log_index) for change in changes)
+        return REMOVE_LOGIN_CHANGES(changes=keys)
 
     async def _mail(self, oldest: list[OwnerNoticeRow]) -> tuple[tuple[str, str], ...]:
         """Mail the first notice with the others of its kind, and return their keys."""
@@ -158,3 +196,8 @@ class NoticeJob(QueueJob):
             self._logger.failure("cannot compose a notice for the owner")
             return MailRejected("the mail cannot be made", permanent=True)
         return None
+
+
+def _to_notice(row: LoginChangeRow) -> OwnerNoticeRow:
+    details = msgspec.json.encode({"name": row.username, "change": row.change}).decode()
+    return OwnerNoticeRow("staff_login", str(row.log_index), row.at, details)

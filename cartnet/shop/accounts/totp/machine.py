@@ -9,7 +9,7 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.accounts import staff_rules
+from cartnet.shop.accounts import login_changes, staff_rules
 from cartnet.shop.accounts.rules import end_sessions
 from cartnet.shop.accounts.totp import rules
 from cartnet.shop.accounts.totp.codes import find_step
@@ -83,6 +83,8 @@ def _confirm(
     end_sessions(tables, username, command.session)
     if username == OPERATOR:
         _tell_owner(tables, index, now, "enabled")
+    else:
+        login_changes.queue(tables, index, now, username, "factor_enabled")
     return None
 
 
@@ -101,6 +103,10 @@ def _remove(
     rules.erase(tables, username)
     if username == OPERATOR:
         _tell_owner(tables, index, now, "removed")
+    elif isinstance(command, RemoveTotp):
+        login_changes.queue(tables, index, now, username, "factor_removed")
+    else:
+        login_changes.queue(tables, index, now, username, "factor_disabled")
     return None
 
 

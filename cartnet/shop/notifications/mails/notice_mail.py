@@ -39,6 +39,17 @@ _CHANGES: Final = {
     "optional": "Staff no longer need a second factor.",
 }
 
+_LOGIN_CHANGES: Final = {
+    "password_changed": "The password of {} was changed.",
+    "password_reset": "The password of {} was changed with a reset link.",
+    "email_changed": "The email address of {} was changed.",
+    "email_removed": "The email address of {} was removed.",
+    "factor_enabled": "A second factor was set up for {}.",
+    "factor_disabled": "The second factor of {} was turned off.",
+    "factor_removed": "The second factor of {} was removed with a command on the"
+    " server.",
+}
+
 _LABELS: Final = {"iban": "IBAN", "payment_url": "Payment page"}
 
 _UNMATCHED_REASONS: Final = {
@@ -87,6 +98,11 @@ def _describe_rights(shop: SettingsCache, details: _Details) -> Iterator[str]:
 
 def _describe_change(shop: SettingsCache, details: _Details) -> Iterator[str]:
     yield _CHANGES.get(details["change"], details["change"])
+
+
+def _describe_login(shop: SettingsCache, details: _Details) -> Iterator[str]:
+    sentence = _LOGIN_CHANGES.get(details["change"], "The login of {} was changed.")
+    yield sentence.format(_quote(details["name"]))
 
 
 def _describe_webhook(shop: SettingsCache, details: _Details) -> Iterator[str]:
@@ -181,6 +197,13 @@ _KINDS: Final = {
     "webhook": _Kind("Orders are sent to a new address", _describe_webhook),
     "password": _Kind("The operator's password has changed", _describe_change),
     "totp": _Kind("The second factor for logins has changed", _describe_change),
+    "staff_login": _Kind(
+        "A staff member's login has changed",
+        _describe_login,
+        "Ask your colleague whether they know of this. If they do not, somebody may"
+        " have stolen their login. Remove them under Settings, Staff at once, and"
+        ' follow the steps in the owner\'s guide under "If a login is stolen".',
+    ),
     "wrong_codes": _Kind(
         "A password may have been stolen",
         _describe_wrong_codes,

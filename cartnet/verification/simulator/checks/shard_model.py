@@ -61,6 +61,8 @@ class ShardModel(LogModel):
                 pass
             case "finish_documents" | "store_legacy_documents" | "erase_buyers":
                 pass  # Documents have checks of their own.
+            case "remove_shard_notices" | "remove_login_changes":
+                pass  # The queues of mail to the owner are not modelled.
             case "index_orders":
                 pass  # Lookups have checks of their own.
             case "store_withdrawal" | "finish_withdrawal_task":
