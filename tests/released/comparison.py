@@ -155,6 +155,9 @@ def normalise(value: Any, names: Mapping[str, str], key: str = "") -> Any:
             rest = {name: part for name, part in value.items() if name != "documents"}
             masked = [{**each, "number": "N", "date": ""} for each in documents]
             return {**normalise(rest, names), "documents": normalise(masked, names)}
+        case {"id": str(review), "rating": _} if review != "N":
+            # A product review's id starts with a log index.
+            return normalise({**value, "id": "N"}, names)
         case dict():
             return {
                 normalise(name, names): normalise(part, names, name)
@@ -164,9 +167,6 @@ def normalise(value: Any, names: Mapping[str, str], key: str = "") -> Any:
             # The events depend on timing, but there is always one about a leader.
             event = next(event for event in value if event["kind"] == "leader")
             return [{name: f"({type(part).__name__})" for name, part in event.items()}]
-        case [*earlier, {"key": "shipping_holds"}] if key == "meta_data":
-            # Apps find an entry by its key, so a further one is like a new field.
-            return normalise(earlier, names)
         case [{"id": str()}, *_] if key == "refunds":
             # A refund's id is a log index.
             return [normalise({**refund, "id": "N"}, names) for refund in value]
@@ -204,6 +204,11 @@ def differences(
                     yield _difference(request, path, part, "(missing)")
         case list(), list() if has_only_new_names(key, released, today):
             return
+        case list(), [*earlier, {"key": "shipping_holds"}] if len(today) > len(
+            released
+        ):
+            # Apps find an entry of `meta_data` by its key, so this is like a new field.
+            yield from differences(request, released, earlier, at)
         case list(), list() if len(released) == len(today):
             for n, pair in enumerate(zip(released, today, strict=True)):
                 yield from differences(request, *pair, f"{at}.{n}")

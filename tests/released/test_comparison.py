@@ -45,6 +45,16 @@ class ComparisonTests(SynchronousTestCase):
             self.assertEqual(self.found(old, {"rights": other}), ["rights"])
         self.assertEqual(self.found({"ask": []}, {"ask": ["settings"]}), ["ask"])
 
+    def test_holds_in_meta_data(self) -> None:
+        """The entry may be new, but must not change once a release has it."""
+        label = {"key": "label", "value": "1"}
+        holds = {"key": "shipping_holds", "value": "refunded"}
+        without, held = {"meta_data": [label]}, {"meta_data": [label, holds]}
+        changed = {"meta_data": [label, holds | {"value": "exchange"}]}
+        self.assertEqual(self.found(without, held), [])
+        self.assertEqual(self.found(held, without), ["meta_data"])
+        self.assertEqual(self.found(held, changed), ["meta_data.1.value"])
+
     def test_varying_fields(self) -> None:
         """Fields that vary between runs are compared only by type."""
         self.assertEqual(self.found(CART, CART | {"version": 4}), [])
