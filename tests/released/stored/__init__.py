@@ -19,6 +19,7 @@ again to make a test pass: a later release adds an archive of its own. The modul
     version_10.py  further actions, which use those of format version 10
     version_11.py  further actions, which use those of format version 11
     version_12.py  further actions, which use those of format version 12
+    version_13.py  further actions, which use those of format version 13
     record.py      the recorded requests and responses
     __main__.py    writes the archive
 """

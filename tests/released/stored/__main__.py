@@ -15,7 +15,8 @@ from tests.postgres import server as postgresql
 from tests.released import LATEST
 from tests.released.stored.record import Record
 from tests.released.stored.shop import Shop, patched, shop_in
-from tests.released.stored.version_12 import Version12 as LatestHistory
+from tests.released.stored.version_13 import REQUEST_FLAG
+from tests.released.stored.version_13 import Version13 as LatestHistory
 from tests.released.write_files import lose_file, without_owner
 from tests.system.backups.offsite_shop import wait_until_uploaded
 from tests.system.conditions import eventually
@@ -43,6 +44,18 @@ async def wait(self):
 NoticeJob.run = wait
 """
 """A patch that keeps the notices to the owner in their queue."""
+
+UNASKED: Final = f"""
+from pathlib import Path
+from cartnet.shop.product_reviews.requests import machine as requests
+
+def find_none(tables, shard, now):
+    if tables.select(requests.ReviewRequestRow, "TRUE"):
+        Path("{REQUEST_FLAG}").touch()
+
+requests.find_due = find_none
+"""
+"""A patch that keeps the requests for reviews in their queue."""
 
 HURRIED: Final = """
 from cartnet.shop.payments.stripe import job as stripe
@@ -113,7 +126,7 @@ def write_replicas(shop: Shop, kept: Path) -> Record:
     bucket = kept / "offsite" / "bucket"
     bucket.mkdir(parents=True)
     with shop.using_bucket(bucket), shop.answering_at_its_url():
-        shop.start(wrapper=patched(UNMERGED, UNSENT, HURRIED))
+        shop.start(wrapper=patched(UNMERGED, UNSENT, UNASKED, HURRIED))
         lose_file(cluster, "it1")
         # it2 keeps its write-ahead log, and will need a snapshot.
         cluster.admin_command("kill it2")
@@ -147,7 +160,7 @@ def write_postgresql(shop: Shop, kept: Path) -> None:
     """Write the folder ``postgresql``."""
     history = open_shop(shop)
     with shop.answering_at_its_url():
-        shop.start(wrapper=patched(UNMERGED, UNSENT, HURRIED))
+        shop.start(wrapper=patched(UNMERGED, UNSENT, UNASKED, HURRIED))
     history.sell()
     history.use_features()
     history.leave_loose_ends()

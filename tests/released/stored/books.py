@@ -164,14 +164,16 @@ class Books(Features):
         for email, more in statements.items():
             args = {"name": "Zoë", "email": email, "contract": "My order", **more}
             ids[email] = self._call("", "withdraw", **args)["id"]
+        self._wait_for_acknowledgements()
+        junk = {"withdrawal": ids[UNKNOWN_ADDRESS], "internal_note": "No such order"}
+        self._call("clerk", "resolve_withdrawal", **junk)
 
+    def _wait_for_acknowledgements(self) -> None:
         def are_tried() -> bool:
             found = self._call("clerk", "list_withdrawals")["withdrawals"]
             return all(s.get("acknowledged_at") or s.get("mail_problem") for s in found)
 
         eventually(are_tried, "the acknowledgements are tried")
-        junk = {"withdrawal": ids[UNKNOWN_ADDRESS], "internal_note": "No such order"}
-        self._call("clerk", "resolve_withdrawal", **junk)
 
     def _erase_guest(self) -> None:
         email = "erased@example.org"

@@ -33,6 +33,7 @@ CONTACT: Final = {
 
 _STAFF: Final = ("operator", "clerk", "provider")
 _NEXT_NUMBER: Final = r'("next_number": "R-)[\d-]+'
+_RESTORED_HOLD: Final = r'(, )?\{"kind": "restored", "level": "warning"\}'
 _SET_WHEN_DECIDED: Final = frozenset({"placed_at", "pay_by", "first_tried_at"})
 """The times of a pending order, and of its mail if that is held back."""
 
@@ -56,6 +57,7 @@ class Record(msgspec.Struct):
     :ivar app_key: an app's key and secret, joined by a colon.
     :ivar totp_secrets: the secret of each second factor, by username.
     :ivar recovery_codes: the unused recovery codes of each second factor, by username.
+    :ivar trial: the secret of an unused trial link.
     :ivar questions: requests that change nothing. ``as`` names the user who sends one.
         For the user ``app``, ``call`` is a path in WooCommerce's API.
     :ivar answers: the response to each of those requests.
@@ -74,6 +76,7 @@ class Record(msgspec.Struct):
     app_key: str = ""
     totp_secrets: dict[str, str] = {}
     recovery_codes: dict[str, list[str]] = {}
+    trial: str = ""
     questions: list[dict[str, Any]] = []
     answers: list[dict[str, Any]] = []
 
@@ -166,6 +169,9 @@ class Record(msgspec.Struct):
         if restored or shop.server is not None:
             # A restore, even of a dump, starts a series that is named after its time.
             both = json.loads(re.sub(_NEXT_NUMBER, r"\1", json.dumps(both)))
+        if shop.server is not None and not restored:
+            # The release answered before its dump was loaded, which opens a review.
+            both = json.loads(re.sub(_RESTORED_HOLD, "", json.dumps(both)))
         for question, today, released in zip(self.questions, *both, strict=True):
             if not shop.runs_release:
                 is_export = question["call"] == "export_guest"

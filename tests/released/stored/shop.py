@@ -170,7 +170,8 @@ class Shop:
         self._console = f"http://127.0.0.1:{cluster.console_port}"
         self._addresses = dict(cluster.addresses)
         self._offset = 0.0
-        self.runs_release = self.runs_holds_job = False
+        self.runs_release = False
+        self.runs_holds_job = FORMATS[release] >= versions.V13
         self.set_members(without="s1r0")
 
     def close(self) -> None:

@@ -42,6 +42,13 @@ from tests.released.stored.version_12 import (
     LATE_REFERENCE,
     SHIPPED_TEXT,
 )
+from tests.released.stored.version_13 import (
+    CONSENTING_BUYER,
+    REQUEST_DAYS,
+    UPLOADED_REVIEW,
+    WITHDRAWING_BUYER,
+    is_announced_as_held,
+)
 from tests.system.clusters import free_ports
 from tests.system.conditions import eventually
 from tests.system.webhooks import ScriptedWebhook
@@ -293,6 +300,8 @@ def finish_orders(shop: Shop, record: Record) -> None:
     assert new["id"] not in {order["id"] for order in known}
     if shop.release != BEFORE_V7:
         finish_refunds(shop, record)
+    if FORMATS[shop.release] >= versions.V13:
+        end_holds(shop, record)  # The next step resolves every withdrawal.
     if shop.release not in (BEFORE_V7, BEFORE_V8):
         continue_books(shop, record)
     if FORMATS[shop.release] >= versions.V9:
@@ -307,6 +316,9 @@ def finish_orders(shop: Shop, record: Record) -> None:
         continue_delays(shop, record)
         continue_late_payments(shop, record)
         settle_exchanges(shop, record)
+    if FORMATS[shop.release] >= versions.V13:
+        continue_product_reviews(shop, record)
+        use_trial_link(shop, record)
 
 
 def finish_refunds(shop: Shop, record: Record) -> None:
@@ -353,7 +365,8 @@ def continue_books(shop: Shop, record: Record) -> None:
 
     for each in call("list_withdrawals", resolved=False)["withdrawals"]:
         call("resolve_withdrawal", withdrawal=each["id"])
-    assert len(call("list_withdrawals", resolved=True)["withdrawals"]) == 3
+    stored = 4 if "withdrawn" in record.orders else 3
+    assert len(call("list_withdrawals", resolved=True)["withdrawals"]) == stored
 
 
 def continue_selling(shop: Shop, record: Record) -> None:
@@ -499,6 +512,73 @@ def settle_exchanges(shop: Shop, record: Record) -> None:
     call("annotate_order", **free, meta=ACCEPTED)
     assert call("ship_order", **free)["delivery"] == "shipped"
     assert call("find_orders", exchange_problem=True)["orders"] == []
+
+
+def end_holds(shop: Shop, record: Record) -> None:
+    """Check that stored holds stop programs, and that a withdrawal's hold can end."""
+    call = partial(record.call, shop, "operator")
+    for state in ("withdrawn", "goods refunded"):
+        args = {"order": record.orders[state]}
+        request = {"as": "provider", "call": "ship_order", "args": args}
+        assert record.send(shop, request)["error"]["code"] == "conflict"
+
+    statements = call("list_withdrawals")["withdrawals"]
+    (own,) = [each for each in statements if each["email"] == WITHDRAWING_BUYER]
+    call("resolve_withdrawal", withdrawal=own["id"])
+    withdrawn = {"order": record.orders["withdrawn"]}
+    eventually(
+        lambda: not is_announced_as_held(call("get_order", **withdrawn)),
+        "the hold is released",
+    )
+    assert call("ship_order", **withdrawn)["delivery"] == "shipped"
+
+
+def save_settings(shop: Shop, record: Record, **settings: Any) -> None:
+    call = partial(record.call, shop, "operator")
+    version = call("get_settings")["version"]
+    call("change_settings", expected_version=version, **settings)
+
+
+def continue_product_reviews(shop: Shop, record: Record) -> None:
+    """Publish the pending review, repeat no review, and send the queued request."""
+    call = partial(record.call, shop, "operator")
+    (pending,) = call("find_product_reviews", status="pending")["reviews"]
+    call("change_product_review", review=pending["id"], status="published")
+    call("add_uploaded_reviews", reviews=[UPLOADED_REVIEW])
+    for product in ("shirt-m", "hat-m"):
+        found = call("find_product_reviews", item=product, status="published")
+        assert len(found["reviews"]) == 1
+
+    args = {"order": record.orders["shipped"], "item": "tea", "rating": 1}
+    request = {"as": "zoë", "call": "submit_product_review", "args": args}
+    refused = record.send(shop, request)
+    assert refused["error"]["details"]["reason"] == "already_reviewed"
+
+    save_settings(shop, record, review_request_days=REQUEST_DAYS)
+    mail = shop.mail
+    assert mail is not None
+    eventually(
+        lambda: any(
+            CONSENTING_BUYER in each.message["To"]
+            and "review-request" in each.message["Message-ID"]
+            for each in mail.received
+        ),
+        "the review request",
+    )
+
+
+def use_trial_link(shop: Shop, record: Record) -> None:
+    """Close the shop, and check that the stored trial link places exactly one order."""
+
+    def check_out() -> dict[str, Any]:
+        record.call(shop, "ann", "add_to_cart", item="tea", quantity=1)
+        args = {**record.terms, "trial": record.trial}
+        request = {"as": "ann", "call": "checkout", "args": args, "key": uuid4().hex}
+        return record.send(shop, request)
+
+    save_settings(shop, record, closed=True)
+    assert "ok" in check_out()
+    assert check_out()["error"]["details"]["reason"] == "shop_closed"
 
 
 def resume_webhook(shop: Shop, record: Record) -> None:
