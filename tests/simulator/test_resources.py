@@ -10,7 +10,21 @@ from cartnet.verification.simulator.resources import find_leak
 
 
 class ResourcesTests(SynchronousTestCase):
-    """Leaked connections, and half-open ones that only look leaked."""
+    """Leaked timers and connections, and half-open ones that only look leaked."""
+
+    def test_timers(self) -> None:
+        """The inventory's leader, which runs the jobs, cannot hide many timers."""
+        cluster = SimulatedCluster(1)
+        cluster.start()
+        cluster.run_until_serving()
+        cluster.run_for(5)
+        self.assertIsNone(find_leak(cluster))
+
+        leader = cluster.leader("it")
+        clock = cluster.world.hosts[leader].environment.clock
+        for _ in range(15):
+            clock.callLater(60, lambda: None)
+        self.assertRegex(find_leak(cluster), rf"{leader} has \d+ delayed calls")
 
     def test_connections(self) -> None:
         """Several connections from one host are a leak, unless they are half-open."""

@@ -5,14 +5,17 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
+from cartnet.shop.assembly.features import FEATURES
+from cartnet.shop.jobs.base import ShardJob
+
 if TYPE_CHECKING:
     from cartnet.verification.simulator.cluster import SimulatedCluster
 
-IDLE_TIMERS_MAX: Final = 32
-"""The most timers that an idle replica needs for ticks, pings, polls and feeds."""
+IDLE_TIMERS_MAX: Final = 15
+"""The most timers that an idle replica needs for ticks, pings, polls and feeds.
 
-TIMERS_PER_SHARD_MAX: Final = 8
-"""The extra timers that the inventory's leader needs for each shard that it polls."""
+The timers of the features' jobs come on top of these.
+"""
 
 
 def find_leak(cluster: SimulatedCluster) -> str | None:
@@ -21,7 +24,7 @@ def find_leak(cluster: SimulatedCluster) -> str | None:
     # For discovery, each process has an extra client for every group.
     discovery_allowance = 2 if cluster.has_member_changes else 0
     topology = cluster.topology
-    timers_max = IDLE_TIMERS_MAX + TIMERS_PER_SHARD_MAX * len(topology.shards)
+    timers_max = IDLE_TIMERS_MAX + _count_job_timers(len(topology.shards))
     timers_max += discovery_allowance * len(topology.groups)
     for name in cluster.replicas:
         calls = len(world.hosts[name].environment.clock.getDelayedCalls())
@@ -36,6 +39,15 @@ def find_leak(cluster: SimulatedCluster) -> str | None:
             if ends > _connections_max(cluster, name, other) + discovery_allowance:
                 return f"{name} has {ends} connections with {other}"
     return None
+
+
+def _count_job_timers(shards: int) -> int:
+    """Return how many timers the features' jobs need while they are idle.
+
+    Each job has one for its main loop, and a ``ShardJob`` has another for each shard.
+    """
+    jobs = sum(len(feature.jobs) + len(feature.outside_jobs) for feature in FEATURES)
+    return jobs + len(ShardJob.__subclasses__()) * shards
 
 
 def _connections_max(cluster: SimulatedCluster, name: str, other: str) -> int:
