@@ -37,8 +37,10 @@ _RESTORED_HOLD: Final = r'(, )?\{"kind": "restored", "level": "warning"\}'
 _SET_WHEN_DECIDED: Final = frozenset({"placed_at", "pay_by", "first_tried_at"})
 """The times of a pending order, and of its mail if that is held back."""
 
-_SET_WHEN_OPENED: Final = frozenset({"retry_at", "last_order_at"})
-"""The times of a retry, and of a buyer's latest order, which may have been pending."""
+_SET_WHEN_OPENED: Final = frozenset({"retry_at", "last_order_at", "backlog_seconds"})
+"""The times of a retry and of a buyer's latest order, which may have been pending, and
+the age of the oldest unsent mail.
+"""
 
 
 class Record(msgspec.Struct):
