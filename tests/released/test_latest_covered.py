@@ -17,6 +17,7 @@ from tests.released import (
     BEFORE_V9,
     BEFORE_V10,
     FORMATS,
+    LATEST,
     RELEASES,
     releases_from,
     source,
@@ -133,7 +134,10 @@ def test_tools_admin_commands_and_keys(release: str) -> None:
     assert missing == set()
 
 
-@pytest.mark.parametrize("release", releases_from(BEFORE_V9))
+@pytest.mark.parametrize(
+    "release",
+    [*releases_from(BEFORE_V9)[:-1], pytest.param(LATEST, marks=pytest.mark.standard)],
+)
 def test_go_back_knows_the_keys_that_a_release_rejects(release: str) -> None:
     known = set(list_names(source(release), IMPORTS)["keys"])
     added = set(list_names(TOP, IMPORTS)["keys"]) - known
@@ -159,6 +163,7 @@ def test_woocommerce_routes(release: str) -> None:
     assert missing == set()
 
 
+@pytest.mark.quick
 def test_full_tier_simulates_an_upgrade_from_each_release() -> None:
     script = (TOP / ".ci" / "seeds").read_text("utf-8")
     assert re.findall(r"(?m)^simulate (\S+) ", script) == list(RELEASES)

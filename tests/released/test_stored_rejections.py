@@ -13,6 +13,8 @@ from contextlib import closing
 from functools import cache
 from pathlib import Path
 
+import pytest
+
 import cartnet.shop
 from cartnet.base import versions
 from cartnet.base.limits import (
@@ -192,6 +194,7 @@ def test_both_releases_store_the_same_rows():
             assert group.replica.rows(table) == rows, (name, table)
 
 
+@pytest.mark.quick
 def test_logs_provoke_every_stored_rejection():
     """A new call of ``stored_rejection`` needs a command in one of the logs.
 
@@ -204,6 +207,7 @@ def test_logs_provoke_every_stored_rejection():
     assert len(stored_messages()) == call_count - sum(NEWER_CALLS.values())
 
 
+@pytest.mark.quick
 def test_every_rewording_applies_to_a_stored_message():
     reasons = ("region_missing", "payment_method_unavailable")
     newer = [Declined(reason).to_rejection().message for reason in reasons]

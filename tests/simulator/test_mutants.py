@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from inspect import getfullargspec, isfunction
+from typing import Any
+
 import pytest
 
 from tests.released import BEFORE_V7, source
@@ -13,17 +16,36 @@ STANDARD = {"M1"}
 """Enough to show that the simulator can still catch a mutant."""
 
 
-@pytest.mark.standard
+@pytest.mark.quick
 def test_every_mutant_has_a_plan() -> None:
     assert MUTANTS.keys() == PLANS.keys()
     assert {plan.profile for plan in PLANS.values()} == PROFILES.keys()
 
 
-@pytest.mark.standard
+@pytest.mark.quick
 def test_every_mutant_finds_what_it_replaces() -> None:
     for each in MUTANTS.values():
         with each.applied():
             pass
+
+
+@pytest.mark.quick
+def test_every_replacement_takes_the_arguments_of_its_original() -> None:
+    """A mutant that crashes instead of misbehaving is caught by no check."""
+    outdated = []
+
+    def compare(owner: Any, attribute: str, replacement: Any) -> Any:
+        original = vars(owner)[attribute]
+        if isfunction(original) and isfunction(replacement):
+            old, new = getfullargspec(original), getfullargspec(replacement)
+            required = len(old.args) - len(old.defaults or ())
+            if len(new.args) < required and not (new.varargs or new.varkw):
+                outdated.append((each.name, attribute))
+        return original
+
+    for each in MUTANTS.values():
+        each.install(compare)
+    assert outdated == []
 
 
 @pytest.mark.parametrize(

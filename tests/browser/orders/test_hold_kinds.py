@@ -11,9 +11,10 @@ from typing import NamedTuple
 import pytest
 from playwright.sync_api import expect
 
+from cartnet.base.resources import resource
 from cartnet.shop.orders.holds.kinds import KINDS
 from tests.browser.accessibility import check_accessibility
-from tests.browser.operator_page import dialog, open_page, page_module
+from tests.browser.operator_page import dialog, open_page
 from tests.browser.order_pages import click_action, open_order, order_action, order_row
 from tests.browser.settings_page import click
 
@@ -167,10 +168,11 @@ def serve(page, order):
     )
 
 
-def test_every_kind_has_texts_and_a_case(browsers, shop):
-    page = open_page(browsers, shop, "orders")
-    module = page_module(page, "operator/orders/shipping_holds.js")
-    with_texts = module.evaluate("(module) => Object.keys(module.HOLD_TEXTS)")
+@pytest.mark.quick
+def test_every_kind_has_texts_and_a_case():
+    script = resource("web_console") / "js/operator/orders/shipping_holds.js"
+    [texts] = re.findall(r"(?ms)HOLD_TEXTS = {$(.*?)^};", script.read_text("utf-8"))
+    with_texts = re.findall(r"(?m)^  (\w+): ", texts)
     kinds = {kind.name for kind in KINDS}
     assert set(with_texts) == {*kinds, "unchecked"}
     assert {case.kind for case in CASES} == {*kinds, "later_kind", "older_shard"}

@@ -13,6 +13,7 @@ from msgspec.structs import fields
 
 from cartnet.shop.settings.model import Settings
 from tests.postgres.server import Server
+from tests.shop.books.bookshop import Bookshop
 from tests.system.bookkeeping import (
     OPERATOR,
     Bookkeeper,
@@ -111,10 +112,25 @@ def sell_twice(cluster: ProcessCluster, replica: str) -> list[dict[str, Any]]:
     return [first, second]
 
 
+def list_changes() -> dict[str, Any]:
+    """Return a new value for every setting that needs no upload and no service."""
+    names = {field.name for field in fields(Settings)}
+    return dict.fromkeys(names - UNCHANGED_SETTINGS, "Other") | OTHER_SETTINGS
+
+
+@pytest.mark.quick
+def test_every_setting_has_a_valid_new_value(request: pytest.FixtureRequest) -> None:
+    """A new setting may belong in ``OTHER_SETTINGS`` or ``UNCHANGED_SETTINGS``."""
+    shop = Bookshop()
+    request.addfinalizer(shop.stop)
+
+    saved = shop.change_settings(**list_changes())
+
+    assert saved.keys() == list_changes().keys() | UNCHANGED_SETTINGS
+
+
 def test_documents_never_change(cluster: ProcessCluster, server: Server) -> None:
     """They outlive their customer, the settings, a restore and both copies."""
-    names = {field.name for field in fields(Settings)}
-    changes = dict.fromkeys(names - UNCHANGED_SETTINGS, "Other") | OTHER_SETTINGS
 
     def read(shop: Bookkeeper) -> list[Any]:
         documents = shop.documents(order["id"])
@@ -132,7 +148,7 @@ def test_documents_never_change(cluster: ProcessCluster, server: Server) -> None
         assert [each["buyer"]["name"] for each in original[0]] == ["Ada Lovelace"] * 2
 
         shop.staff("delete_account", user="ada")
-        shop.change_settings(**changes)
+        shop.change_settings(**list_changes())
         shop.staff("change_item", item="mug", name="Cup", price=1)
         assert read(shop) == original
         run_tool(cluster, "backup", "--with-credentials", "shop.backup")
