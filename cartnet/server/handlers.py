@@ -59,7 +59,7 @@ def make_handlers(
     :param shard_map: this process's copy of the shard map; None on PostgreSQL.
     :param search_index: the storage of the inventory's search index.
     :param pictures: an inventory replica's copy of the pictures.
-    :param checkout_failures: records the outcomes of a balancer's checkouts.
+    :param checkout_failures: records the outcomes of the steps of purchases.
     """
     topology, timeout = configuration.topology, configuration.timing.request_timeout
     match store.group.kind:

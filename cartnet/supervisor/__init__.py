@@ -11,7 +11,7 @@ Read in this order::
     alarm_state.py         keeps what an alarm has counted for the next leader
     due_backups.py         remembers since when a backup has been due
     stalls.py              logs the stalls of this process, and warns of frequent ones
-    checkout_reports.py    collects the processes' reports of failing checkouts
+    checkout_reports.py    collects the reports of failing checkouts and payments
     problems.py            the list of problems, derived from the statuses
     alerts/                mails the problems, or pings a monitor if there are none
     periodic_check.py      the base class of checks that run in the background

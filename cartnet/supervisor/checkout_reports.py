@@ -1,4 +1,4 @@
-"""Collects, on a balancer, the reports of processes whose checkouts keep failing."""
+"""Collects, on a balancer, the reports of failing checkouts and card payments."""
 
 from __future__ import annotations
 
@@ -35,11 +35,11 @@ class CheckoutReports:
 
     def __init__(self, clock: IReactorTime) -> None:
         self._clock = clock
-        self._reports: dict[str, tuple[CheckoutReport, float]] = {}
+        self._reports: dict[tuple[str, str], tuple[CheckoutReport, float]] = {}
 
-    def describe(self) -> str:
-        """Return the problem that any process reports, or the empty string."""
-        return next((each.text for each in self._list_current() if each.text), "")
+    def describe(self, kind: str) -> str:
+        """Return the problem of a kind that any process reports, or else nothing."""
+        return next((each.text for each in self._list_current(kind) if each.text), "")
 
     def add(self, report: CheckoutReport) -> ReportReply:
         """Record a report, and choose the process that mails the alert.
@@ -47,18 +47,18 @@ class CheckoutReports:
         That is the one that has mailed it already, or else the earliest that can.
         """
         expires_at = self._clock.seconds() + REPORT_LIFETIME_SECONDS
-        self._reports[report.sender] = report, expires_at
+        self._reports[report.kind, report.sender] = report, expires_at
         mailer = max(
-            self._list_current(),
+            self._list_current(report.kind),
             key=lambda each: (each.has_mailed, each.can_mail and bool(each.text)),
         )
-        return ReportReply(self.describe(), mailer is report)
+        return ReportReply(self.describe(report.kind), mailer is report)
 
-    def _list_current(self) -> list[CheckoutReport]:
+    def _list_current(self, kind: str) -> list[CheckoutReport]:
         now = self._clock.seconds()
         self._reports = {
-            sender: (report, expires_at)
-            for sender, (report, expires_at) in self._reports.items()
+            key: (report, expires_at)
+            for key, (report, expires_at) in self._reports.items()
             if expires_at > now
         }
-        return [report for report, _ in self._reports.values()]
+        return [report for report, _ in self._reports.values() if report.kind == kind]

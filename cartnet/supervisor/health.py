@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from cartnet.replication.replica.status import CertificateStatus, Status
 from cartnet.shop.checkout.failures import CheckoutFailures
+from cartnet.shop.payments.stripe.problems import stops_sales
 from cartnet.supervisor.checkout_reports import CheckoutReports
 
 if TYPE_CHECKING:
@@ -97,7 +98,7 @@ class ProcessHealth:
         that sends webhooks and mails has any.
     :ivar url_failure: why ``[shop] url`` fails, if this process sends the pings.
     :ivar mail_waiting_since: the field of the same name in ``Status``.
-    :ivar checkout_failures: the failures of the checkouts that this process routes.
+    :ivar checkout_failures: the failures of the purchases that this process routes.
     :ivar checkout_problem: their description at the last check, if they keep failing.
     :ivar checkout_reports: the reports that processes send to this one's balancer.
     """
@@ -186,10 +187,10 @@ class ProcessHealth:
         """
         if status.state != "alive":
             return status
-        stripe, due = self.environment.stripe, self.due_backups
+        due, reports = self.due_backups, self.checkout_reports
         uploads = None if self.environment.outside.is_rehearsal else self.uploads
         refused = self.database.refused if self.database else ()
-        checkout_problem = self.checkout_problem or self.checkout_reports.describe()
+        checkout_problem = self.checkout_problem or reports.describe("checkouts")
         return replace(
             status,
             refused=(*(status.refused or ()), *refused) or msgspec.UNSET,
@@ -208,11 +209,26 @@ class ProcessHealth:
             deliveries=self.deliveries,
             url_failure=self.url_failure,
             mail_waiting_since=self.mail_waiting_since,
-            stripe_refusals=() if stripe is None else stripe.list_key_refusals(),
+            stripe_refusals=self._list_stripe_refusals(),
             setup_problems=dict(self.environment.setup_problems) or msgspec.UNSET,
             checkout_problem=checkout_problem or msgspec.UNSET,
             stalls=(self.stalls and self.stalls.describe_problem()) or msgspec.UNSET,
         )
+
+    def _list_stripe_refusals(self) -> tuple[str, ...] | None:
+        """Return the status field ``stripe_refusals``.
+
+        Failing payments share that field with the refusals of the key, so that older
+        releases list and mail them too.
+        """
+        stripe = self.environment.stripe
+        refusals = () if stripe is None else stripe.list_key_refusals()
+        own = self.checkout_failures.cards.describe()
+        failure = own or self.checkout_reports.describe("stripe")
+        # A refused key explains the failures, and its text has the better advice.
+        if not failure or any(map(stops_sales, refusals or ())):
+            return refusals
+        return (failure, *(refusals or ()))
 
     def own_status(self) -> Status:
         """Return this process's health, as the status of a pseudo-replica ``console``.

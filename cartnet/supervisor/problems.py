@@ -56,6 +56,7 @@ KINDS: Final = {
         "Read the log, and see"
         f" {cite_manual('operator/monitoring', 'Failing checkouts')}.",
     ),
+    "stripe": Kind("card payments are failing", ""),
     "address": Kind(
         "customers cannot reach the shop",
         "Check that the web server, such as Caddy, is running. Then run cartnet "
@@ -101,7 +102,6 @@ KINDS: Final = {
     "encoding_warning": Kind(
         "the database cannot store every name", "", is_notice=True
     ),
-    "stripe": Kind("Stripe refuses the key", ""),
     "stripe_warning": Kind("Stripe's key lacks a permission", "", is_notice=True),
     "mail": Kind(
         "mail is not being delivered",
@@ -150,11 +150,15 @@ For the manual:
 
 :kind group: A Raft group has no leader or has stopped, or no balancer reaches
     PostgreSQL.
-:kind checkouts: For at least a minute, a shard's checkouts have failed with
-    ``unavailable``, ``overloaded``, ``timeout`` or ``internal``, and none has
-    succeeded. In a quiet shop, three failovers within hours can be enough. It misses
-    failures before the checkout, and those of one item while others sell. If the
-    process that mailed the alert restarts, nobody mails the end of the problem.
+:kind checkouts: For at least a minute, one step of a purchase has failed with
+    ``unavailable``, ``overloaded``, ``timeout`` or ``internal``, and has not succeeded.
+    In a quiet shop, three failovers within hours can be enough. If the process that
+    mailed the alert restarts, nobody mails the end of the problem.
+:kind stripe: For at least a minute, Stripe has started no payment for a process, and
+    three different customers have tried. Orders whose amount Stripe refuses do not
+    count. Or Stripe refuses the secret key, or the key may not use Checkout Sessions.
+    An idle shop notices a refused key within ten minutes, and each process remembers it
+    until the same request succeeds, or until it restarts.
 :kind address: Before each ping to the outside monitor, cartnet requests ``[shop] url``.
     That request has worked before, but now fails.
 :kind replica: A replica is dead, paused, unreachable or not ready. Replicas of shards
@@ -175,9 +179,6 @@ For the manual:
     stall.
 :kind encoding_warning: PostgreSQL's database has an encoding that cannot store every
     name.
-:kind stripe: Stripe refuses the secret key, or the key may not use Checkout Sessions.
-    An idle shop notices within ten minutes. Each process remembers a refusal until the
-    same request succeeds, or until it restarts.
 :kind stripe_warning: Stripe's key lacks a permission, such as reading disputes.
     Customers can still pay.
 :kind mail: The mail server accepts nothing, or has been deferring mail for an hour.

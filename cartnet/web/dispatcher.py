@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, cast
 
 import msgspec
+from msgspec.structs import replace
 from twisted.internet.defer import Deferred, DeferredLock
 from twisted.python.failure import Failure
 
@@ -33,6 +34,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.call import Call
     from cartnet.shop.api.request_context import Handler
     from cartnet.shop.assembly.router import Router
+    from cartnet.shop.payments.results import StripeStatus
     from cartnet.shop.shards.calls import AddShardArgs
     from cartnet.supervisor.cluster import Cluster
     from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary
@@ -61,6 +63,9 @@ class ClusterStateSource(Protocol):
 
     def report(self) -> Awaitable[ClusterReport]:
         """Return the current state of the cluster."""
+
+    def has_problem(self, kind: str) -> bool:
+        """Return whether the latest report lists a problem of this kind."""
 
     def subscribe(self, sink: Sink) -> Subscription:
         """Start sending cluster reports to ``sink``."""
@@ -152,6 +157,8 @@ class ConsoleDispatcher:
             result = self._router.call(request, caller)
         if request.call in ("create_guest", "logout"):
             result.addCallback(self._on_session_changed, request)
+        elif request.call == "get_stripe_status":
+            result.addCallback(self._add_stripe_problem)
         elif request.call in _ADMIN_CALLS:
             result = self._with_timeout(
                 result.addErrback(self._to_api_error, request.call)
@@ -191,6 +198,11 @@ class ConsoleDispatcher:
             for listener in self._logout_listeners:
                 listener(request.session)
         return result
+
+    def _add_stripe_problem(self, status: Any) -> StripeStatus:
+        """Add what other processes report, since the router knows only this one."""
+        is_failing = status.payments_failing or self._observer.has_problem("stripe")
+        return replace(cast("StripeStatus", status), payments_failing=is_failing)
 
     def _with_timeout(self, operation: Deferred[Any]) -> Deferred[Any]:
         """Apply the request timeout to the result without cancelling the operation."""

@@ -38,6 +38,7 @@ LOCK_TIMEOUT = RequestError(
 SERVER_ERROR = RequestError(
     "An unknown error occurred.", None, 500, "api_error", should_retry=False
 )
+PAUSED = RequestError("Your account cannot currently make live charges.")
 UNAVAILABLE = RequestError("Try again later.", None, 503, "api_error")
 
 

@@ -48,6 +48,8 @@ class FakeStripe:
     :ivar shop_url: The shop that receives every event until it accepts it. While this
         is None, events are lost, and a test may send them with :meth:`post_event`.
     :ivar is_down: Whether the API answers 503 without doing anything.
+    :ivar is_unreachable: Whether the API closes each connection without an answer.
+    :ivar is_paused: Whether every new session is refused with the status 400.
     :ivar lost_responses: The number of further POST requests that are carried out, but
         answered with 503.
     :ivar conflicts: The number of further POST requests that are answered with 409,
@@ -72,6 +74,8 @@ class FakeStripe:
         self.secret_key = LIVE_KEY
         self.shop_url: str | None = None
         self.is_down = False
+        self.is_unreachable = False
+        self.is_paused = False
         self.lost_responses = 0
         self.conflicts = 0
         self.server_errors = 0
@@ -191,6 +195,8 @@ class FakeStripe:
             return errors.expired_key(secret_key)
         if request.startswith(tuple(self.forbidden)):
             return errors.missing_permission(secret_key)
+        if self.is_paused and request == "POST /v1/checkout/sessions":
+            return errors.PAUSED
         return self.rejections.pop(0) if self.rejections else None
 
     def _execute_once(
@@ -314,6 +320,8 @@ class _Handler(BaseHTTPRequestHandler):
                 self._serve_page(path, form)
             except RequestError as error:
                 self._send(error.status, str(error), {"Content-Type": "text/plain"})
+            return
+        if stripe.is_unreachable:
             return
         status, body, headers = stripe.respond(
             self.headers.get("Authorization", "").removeprefix("Bearer "),

@@ -486,7 +486,7 @@ CAUSES: Final = (
     ),
     Cause(
         "start_payment",
-        "shop.payments.stripe.service:start_payment",
+        "shop.payments.stripe.service:_open_session",
         "Stripe has refused to open a payment page",
         "stripe_refused",
     ),

@@ -20,14 +20,17 @@ from tests.shop.memory import counting_bytes, memory_seams
 
 
 class Host:
-    """A process whose checkouts fail while ``text`` is set."""
+    """A process whose checkouts fail while ``text`` is set, as do its cards."""
 
     def __init__(self, shop, name):
         self.text, self.is_mail_down, self.log = "", False, []
-        self._shop, self._name = shop, name
+        self._shop, self._name, self.cards = shop, name, ""
         self.health = SimpleNamespace(
             environment=replace(shop.environment, outside=OutsideAccess()),
-            checkout_failures=SimpleNamespace(describe=lambda: self.text),
+            checkout_failures=SimpleNamespace(
+                describe=lambda: self.text,
+                cards=SimpleNamespace(describe=lambda: self.cards),
+            ),
             checkout_problem="",
             database=None,
             cluster=shop,
@@ -85,16 +88,34 @@ def test_one_mail_each_way_and_the_end_waits_for_every_host(shop):
     assert shop.run(2.5, *shop.hosts) == []
     assert shop.run(0.5, *shop.hosts) == [("a", "begun")]
     assert shop.run(30, shop.c) == []
-    assert shop.balancer.describe() == "They fail."
+    assert shop.balancer.describe("checkouts") == "They fail."
 
     assert shop.run(4) == []
-    assert shop.balancer.describe() == ""
+    assert shop.balancer.describe("checkouts") == ""
     assert shop.run(30) == [("a", "ended")]
     assert shop.c.log == [
         "a problem has begun: They fail.",
         "a problem has ended: They fail.",
     ]
     assert shop.run(3, shop.b) == [("b", "begun")]
+
+
+def test_failing_cards_are_reported_and_left_to_the_leader_to_mail(shop):
+    shop.a.cards = "Cards fail."
+    assert shop.run(10) == []
+    assert shop.balancer.describe("stripe") == "Cards fail."
+    assert shop.balancer.describe("checkouts") == ""
+
+    shop.a.cards = ""
+    shop.run(0.2)
+    assert shop.balancer.describe("stripe") == ""
+
+
+def test_failing_cards_do_not_disturb_the_mails_about_checkouts(shop):
+    shop.a.cards = shop.b.cards = "Cards fail."
+
+    assert shop.run(10, shop.b, shop.c) == [("b", "begun")]
+    assert shop.run(10) == [("b", "ended")]
 
 
 def test_flapping_gives_one_mail(shop):

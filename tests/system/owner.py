@@ -93,6 +93,19 @@ def start(cluster, name="all", *options, wrapper=()):
     )
 
 
+def start_impatient(cluster, name, *options, script="", **limits):
+    """Start a hurried process, in which seconds of failing purchases are a problem.
+
+    :param script: further code that the process runs first.
+    """
+    limits = {"SAMPLE_SECONDS": 1, "SECONDS_TO_BEGIN": 4} | limits
+    script += (
+        "from cartnet.shop.checkout import failures\n"
+        f"vars(failures).update({limits})\n{HURRY}"
+    )
+    cluster.start(name, *options, wrapper=[sys.executable, "-c", script])
+
+
 def listed(cluster):
     return {key[1:] for key in metrics(cluster) if key[0] == "cartnet_problem"}
 

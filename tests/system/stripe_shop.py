@@ -11,8 +11,10 @@ import pytest
 from tests.fake_stripe.server import WEBHOOK_SECRET, FakeStripe
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import RetryingClient
+from tests.system.probes import request
 
 OPERATOR = "the operator's password"
+EMAIL = "private@example.org"
 
 
 @pytest.fixture
@@ -77,6 +79,29 @@ class StripeShop:
     def unmatched(self):
         payments = self.operator.call("list_unmatched_payments")["payments"]
         return [(each["reference"], each["reason"]) for each in payments]
+
+
+def open_card_shop(cluster):
+    """Turn on card payments, and return the unpaid orders of three guests."""
+    for name in cluster.processes:
+        cluster.wait_for_output(name, "serving after")
+    with cluster.operator() as operator:
+        settings = {"currency": "EUR", "payment_methods": [{"id": "stripe"}]}
+        operator.call("change_settings", {"expected_version": 0, **settings})
+    return [_place_order(cluster) for _ in range(3)]
+
+
+def _place_order(cluster):
+    with RetryingClient("guest", cluster.balancers) as guest:
+        guest.session = guest.call("create_guest")["session"]
+        guest.call("add_to_cart", {"item": "B", "quantity": 1})
+        choices = {"contact": {"email": EMAIL}, "payment_method": "stripe"}
+        return guest.session, guest.call("checkout", choices)["id"]
+
+
+def pay_by_http(cluster, session, order):
+    """Return whether the customer gets Stripe's page."""
+    return request(cluster, f"/api/v1/orders/{order}/pay", {}, session)[0] == 200
 
 
 def press_pay(page):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import sys
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from threading import Event
@@ -18,7 +17,8 @@ from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 from tests.system.line_clients import ErrorResponse, LineClient
 from tests.system.mail import SMALL
-from tests.system.owner import HURRY, Owner, listed, wait_seconds
+from tests.system.owner import Owner, listed, wait_seconds
+from tests.system.owner import start_impatient as start
 from tests.system.probes import request
 
 TITLE, PROBLEM = "checkouts are failing", ("checkouts", "")
@@ -34,16 +34,6 @@ def owner():
     owner.smtp.stop()
     owner.monitor.shutdown()
     owner.monitor.server_close()
-
-
-def start(cluster, name, *options, **limits):
-    """Start a process whose checks are hurried, and which needs seconds of failures."""
-    limits = {"SAMPLE_SECONDS": 1, "SECONDS_TO_BEGIN": 4} | limits
-    script = (
-        "from cartnet.shop.checkout import failures\n"
-        f"vars(failures).update({limits})\n{HURRY}"
-    )
-    cluster.start(name, *options, wrapper=[sys.executable, "-c", script])
 
 
 def fill_cart(cluster, shard):
@@ -133,6 +123,40 @@ def test_lock_that_exhausts_the_pool(tmp_path, server, owner):
         eventually(lambda: len(owner.alerts()) > 1, "it ends in the idle shop")
         owner.wait_for_ping()
         assert owner.titles() == [BEGUN, ENDED]
+        assert not listed(cluster)
+        cluster.stop()
+
+
+def test_lock_that_lets_nobody_fill_a_cart(tmp_path, server, owner):
+    """No visitor reaches the checkout, and their other steps succeed."""
+    engine = server.database(tmp_path.name)
+    with temporary_cluster(
+        tmp_path / "shop",
+        {"lb": 1},
+        console=True,
+        engine=engine,
+        extra=f"{owner.ini}{TIMING}[shard:s1]\n",
+    ) as cluster:
+        start(cluster, "all")
+        owner.wait_for_ping()
+
+        def visit():
+            _, body = request(cluster, "/api/v1/session/guest", {})
+            session, line = json.loads(body)["session"], {"item": "A", "quantity": 1}
+            assert request(cluster, "/api/v1/cart", None, session)[0] == 200
+            status, body = request(cluster, "/api/v1/cart/items", line, session)
+            return "added" if status == 200 else json.loads(body)["error"]["code"]
+
+        with psycopg.connect(engine) as database:
+            database.execute("LOCK s1.cart_lines IN SHARE MODE")
+            with retrying(visit, visit):
+                mail = owner.expect_start(TITLE, "on shard s1 at the step add_to_cart,")
+                assert "a lock on s1.cart_lines" in mail.body()
+                assert listed(cluster) == {PROBLEM}
+
+        assert visit() == "added"
+        eventually(lambda: ENDED in mails(owner), "the second mail")
+        assert mails(owner) == [BEGUN, ENDED]
         assert not listed(cluster)
         cluster.stop()
 

@@ -409,9 +409,9 @@ def test_refused_stripe_key(shop, owner, website):
     ):
         stripe.expired_keys.add(stripe.secret_key)
         start(cluster)
-        owner.expect_start("Stripe refuses the key", "secret key has expired")
+        owner.expect_start("card payments are failing", "secret key has expired")
         assert listed(cluster) == {("stripe", "")}
 
         stripe.expired_keys.clear()
 
-        owner.expect_end("Stripe refuses the key")
+        owner.expect_end("card payments are failing")

@@ -208,6 +208,9 @@ class FakeObserver:
     def subscribe(self, sink: Any) -> Any:
         raise NotImplementedError
 
+    def has_problem(self, kind: str) -> bool:
+        return False
+
     def record_action(
         self, kind: str, group: str, replica: Any, text: str, by: str
     ) -> None:

@@ -158,7 +158,8 @@ class Status(msgspec.Struct, frozen=True):
     :ivar refused: the older processes that it or its database refuses; absent if none.
     :ivar deliveries: the failing deliveries, if this replica's process sends them.
     :ivar stripe_refusals: messages that describe how Stripe has refused this process's
-        API key; None until Stripe has accepted or refused the key.
+        API key, and the failures of card payments in this process or in one that
+        reports to it. None if there are none, and Stripe has not accepted the key yet.
     :ivar url_failure: why ``[shop] url`` does not answer this replica's process.
     :ivar mail_waiting_since: the Unix time since which the oldest mail has waited, or 0
         if none waits; None unless this replica's process sends the mail.

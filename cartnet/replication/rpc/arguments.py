@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Literal
+
 import msgspec
 
 from cartnet.base.limits import LOG_LINES_DEFAULT
@@ -72,18 +74,20 @@ class RequireVersion(Arguments, frozen=True):
 
 
 class CheckoutReport(Arguments, frozen=True):
-    """One process's report on whether its checkouts keep failing.
+    """One process's report on whether its checkouts, or its card payments, fail.
 
     :ivar sender: A random id of the process.
     :ivar text: The problem, or the empty string if the process sees none.
     :ivar can_mail: Whether the process could mail an alert now.
     :ivar has_mailed: Whether it has mailed the problem's beginning, but not its end.
+    :ivar kind: The kind of problem. Release 0.12.0 refuses a report about ``stripe``.
     """
 
     sender: str
     text: str
     can_mail: bool
     has_mailed: bool
+    kind: Literal["checkouts", "stripe"] = "checkouts"
 
 
 class Supervise(Arguments, frozen=True):

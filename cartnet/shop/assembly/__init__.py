@@ -11,6 +11,7 @@ Read in this order::
     directory_handlers.py  the handlers of a balancer
     router.py              routes every public call at a balancer
     rate_limits.py         the configured limits on calls per minute
+    purchase_steps.py      the calls whose failures are reported as a problem
     shop_info.py           the call get_shop
     shop_info_routes.py    serves get_shop
     witnesses.py           asks the other groups whether a group once had data

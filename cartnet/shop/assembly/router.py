@@ -20,9 +20,11 @@ from cartnet.shop.api.session_cache import SessionUserCache
 from cartnet.shop.assembly.definitions import ROUTED
 from cartnet.shop.assembly.feature import InRouter
 from cartnet.shop.assembly.features import FEATURES
+from cartnet.shop.assembly.purchase_steps import SHARD_STEPS, SHOP_STEPS
 from cartnet.shop.assembly.rate_limits import CallRateLimits
 from cartnet.shop.catalogue.cache_tracker import ItemTracker
-from cartnet.shop.checkout.calls import CHECKOUT, checkout_arguments
+from cartnet.shop.checkout.calls import checkout_arguments
+from cartnet.shop.checkout.failures import CheckoutFailures
 from cartnet.shop.discounts.guess_limit import GuessLimit
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
@@ -45,7 +47,6 @@ if TYPE_CHECKING:
     from cartnet.replication.rpc.requests import Request
     from cartnet.shop.accounts.shard_locator import LocalLookup
     from cartnet.shop.catalogue.cache import CatalogueCache
-    from cartnet.shop.checkout.failures import CheckoutFailures
     from cartnet.shop.notifications.mails.mail_logo import LogoCache
     from cartnet.shop.shards.follower import ShardMap
 
@@ -68,7 +69,7 @@ class Router:
     :param settings: This process's copy of the shop's settings.
     :param mail: Whether the shop mails password reset links.
     :param shard_map: This process's copy of the shard map; None on PostgreSQL.
-    :param checkout_failures: Records the outcome of each checkout.
+    :param checkout_failures: Records the outcome of each step of a purchase.
     :param logos: Provides the logo for previews of mails.
     """
 
@@ -89,6 +90,7 @@ class Router:
         logos: LogoCache | None = None,
     ) -> None:
         settings = settings or SettingsCache(ShopConfig())
+        failures = checkout_failures or CheckoutFailures(environment.real_clock)
         self._clock = clock = environment.clock
         self._request_timeout = request_timeout
         self._forwarder = forwarder = Forwarder(
@@ -109,6 +111,7 @@ class Router:
             settings.config.url,
             logger,
             lambda: settings.current.language,
+            failures.cards,
         )
         shared = InRouter(
             routes=routes,
@@ -141,8 +144,10 @@ class Router:
         self._routed: dict[str, tuple[AnyCall, Handler]] = {}
         for name, call in ROUTED.items():
             route = gate.wrap(call, routes.find(call), routes.is_staff)
-            if call is CHECKOUT and checkout_failures is not None:
-                route = checkout_failures.wrap(route, forwarder.shards)
+            if call in SHARD_STEPS:
+                route = failures.wrap(name, route, forwarder.shards)
+            elif call in SHOP_STEPS:
+                route = failures.wrap(name, route, None)
             self._routed[name] = call, limits.wrap(name, audit.wrap(call, route))
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:

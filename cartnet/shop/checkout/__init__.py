@@ -22,5 +22,5 @@ Read in this order::
     allocation_handlers.py  handles the saga's calls in the inventory
     older_formats.py  the steps that only a group at an older format needs
     routes.py         forwards a checkout from a balancer
-    failures.py       notices when the forwarded checkouts keep failing
+    failures.py       notices when a step of a purchase keeps failing
 """

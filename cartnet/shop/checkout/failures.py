@@ -1,13 +1,15 @@
-"""Notices when the checkouts that one process routes keep failing."""
+"""Notices when a step of a purchase, or paying by card, keeps failing in a process."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final
+from collections import defaultdict
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, Final, Generic, NamedTuple, TypeVar
 
 from twisted.internet.defer import CancelledError
 
 from cartnet.base.errors import ApiError
+from cartnet.base.stripe_api import StripeRefusedError, StripeUnavailableError
 
 if TYPE_CHECKING:
     from collections.abc import Container
@@ -17,7 +19,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.request_context import Handler, RequestContext
 
 SAMPLE_SECONDS: Final = 15.0
-"""Only one failure counts in this time, so that a burst of retries counts once."""
+"""Only one failure of a step counts in this time, so a burst of retries counts once."""
 
 SAMPLES_TO_BEGIN: Final = 3
 """A problem needs this many counted failures."""
@@ -27,43 +29,140 @@ SECONDS_TO_BEGIN: Final = 60.0
 
 IDLE_SECONDS: Final = 600.0
 """A problem ends after this time without a failure. The time doubles whenever the
-problem returns without a sale, so that each rare customer does not cause two mails.
+problem returns without a success, so that each rare customer does not cause two mails.
 """
 
 FORGET_SECONDS: Final = 4 * 3600.0
-"""A shard's failures are forgotten after this time without another one."""
+"""Failures are forgotten after this time without another one."""
 
-FLOOD_CHECKOUTS: Final = 100
-"""A client address with more checkouts than this in flight is flooding the shop, and
-has caused its own timeouts. Its checkouts that overlap with the flood do not count.
+FLOOD_CALLS: Final = 100
+"""A client address with more calls of one step than this in flight is flooding the
+shop, and has caused its own timeouts. Its calls that overlap with the flood do not
+count.
 """
 
 _FAULTS: Final = frozenset({"unavailable", "overloaded", "timeout", "internal"})
 
+_ORDER_REFUSALS: Final = frozenset({"amount_too_small", "amount_too_large"})
+"""The codes with which Stripe refuses one order, while it would accept others."""
+
+_STRIPE_REFUSES: Final = (
+    "Stripe refuses to start them, as it does for a paused account. Look for a notice"
+    " in Stripe's dashboard. The log quotes Stripe's reason."
+)
+_STRIPE_FAILS: Final = (
+    "Stripe does not respond, or responds with errors. Check Stripe's status page, and"
+    " run cartnet doctor. The log quotes the errors."
+)
+
+K = TypeVar("K")
+
 
 @dataclass
 class _Streak:
-    """The failed checkouts of one shard since its last successful one.
+    """The failures of one thing since its last success.
 
     :ivar sampled_at: The time of the latest failure that was counted in ``samples``.
-    :ivar failed_at: The time of the latest failure, whose error is ``message``.
+    :ivar failed_at: The time of the latest failure, which ``message`` describes.
     :ivar idle_seconds: The time without a failure after which the problem ends.
+    :ivar customers: The customers who were counted, if each counts only once.
     """
 
     began_at: float
-    sampled_at: float
-    failed_at: float
     idle_seconds: float
-    samples: int = 1
-    is_problem: bool = False
+    sampled_at: float = float("-inf")
+    failed_at: float = 0.0
+    samples: int = 0
+    customers: set[str] = field(default_factory=set)
     message: str = ""
+
+    @property
+    def is_problem(self) -> bool:
+        is_long = self.failed_at - self.began_at >= SECONDS_TO_BEGIN
+        return is_long and self.samples >= SAMPLES_TO_BEGIN
+
+    def count(self, now: float, customer: str | None) -> None:
+        """Count a failure once for each customer, or else once in a sample's time."""
+        if customer is None:
+            if now - self.sampled_at < SAMPLE_SECONDS:
+                return
+        elif customer in self.customers or self.samples >= SAMPLES_TO_BEGIN:
+            return
+        else:
+            self.customers.add(customer)
+        self.sampled_at = now
+        self.samples += 1
+
+
+class _Streaks(Generic[K]):
+    """Decides, for each key, when its failures become a problem and when that ends."""
+
+    def __init__(self, clock: IReactorTime) -> None:
+        self._clock = clock
+        self._streaks: dict[K, _Streak] = {}
+
+    def record_success(self, key: K) -> None:
+        self._streaks.pop(key, None)
+
+    def record_failure(self, key: K, message: str, customer: str | None = None) -> None:
+        now, streak = self._clock.seconds(), self._streaks.get(key)
+        if streak is None or now - streak.failed_at >= FORGET_SECONDS:
+            streak = self._streaks[key] = _Streak(now, IDLE_SECONDS)
+        elif streak.is_problem and now - streak.failed_at >= streak.idle_seconds:
+            idle_seconds = min(2 * streak.idle_seconds, FORGET_SECONDS)
+            streak = self._streaks[key] = _Streak(now, idle_seconds)
+        streak.failed_at, streak.message = now, message
+        streak.count(now, customer)
+
+    def find_problems(self) -> dict[K, _Streak]:
+        now = self._clock.seconds()
+        return {
+            key: streak
+            for key, streak in self._streaks.items()
+            if streak.is_problem and now - streak.failed_at < streak.idle_seconds
+        }
+
+
+class CardFailures:
+    """Counts the customers for whom Stripe has not started a payment.
+
+    Each customer counts once, because Stripe may object to one customer's orders.
+    """
+
+    def __init__(self, clock: IReactorTime) -> None:
+        self._streaks: _Streaks[None] = _Streaks(clock)
+
+    def record_success(self) -> None:
+        """Note that Stripe has created a payment session."""
+        self._streaks.record_success(None)
+
+    def record_failure(
+        self, customer: str, error: StripeRefusedError | StripeUnavailableError
+    ) -> None:
+        # Stripe's own message is not kept, because it can quote the customer's data.
+        if isinstance(error, StripeUnavailableError):
+            self._streaks.record_failure(None, _STRIPE_FAILS, customer)
+        elif error.code not in _ORDER_REFUSALS:
+            self._streaks.record_failure(None, _STRIPE_REFUSES, customer)
+
+    def describe(self) -> str:
+        """Return sentences about the payments if they keep failing, or else nothing."""
+        streak = self._streaks.find_problems().get(None)
+        return "" if streak is None else f"Card payments are failing. {streak.message}"
+
+
+class _Step(NamedTuple):
+    """A call's name, and its shard. The shard is empty if no session chooses it."""
+
+    shard: str
+    call: str
 
 
 @dataclass
 class _Client:
-    """The checkouts that one client address has in flight.
+    """The calls of one step that one client address has in flight.
 
-    :ivar excess: The number of checkouts that have arrived during a flood.
+    :ivar excess: The number of calls that have arrived during a flood.
     """
 
     in_flight: int = 0
@@ -71,74 +170,85 @@ class _Client:
 
 
 class CheckoutFailures:
-    """Counts failures for each shard, because the other shards may go on selling.
+    """Counts failures for each step and shard, because the others may go on working.
 
-    Only a successful checkout ends a streak. A rejection does not, because a shard that
-    cannot store an order may still notice an empty cart.
+    Only a success of the same step ends a streak. A rejection does not, because a shard
+    that cannot store an order may still notice an empty cart.
+
+    :ivar cards: The failures at Stripe, which are a problem of their own.
     """
 
     def __init__(self, clock: IReactorTime) -> None:
-        self._clock = clock
-        self._streaks: dict[str, _Streak] = {}
-        self._clients: dict[str, _Client] = {}
+        self.cards = CardFailures(clock)
+        self._streaks: _Streaks[_Step] = _Streaks(clock)
 
-    def wrap(self, route: Handler, shards: Container[str]) -> Handler:
-        """Return the route of ``checkout``, with its outcomes recorded."""
+    def wrap(self, call: str, route: Handler, shards: Container[str] | None) -> Handler:
+        """Return the route of a step, with its outcomes recorded.
 
-        async def check_out(context: RequestContext[Any]) -> object:
-            shard = (context.request.session or "").partition(".")[0]
-            address = context.caller.address
-            client = self._clients.setdefault(address, _Client())
+        :param shards: The shards' names, if the caller's session chooses the shard.
+        """
+        clients: defaultdict[str, _Client] = defaultdict(_Client)
+
+        async def take_step(context: RequestContext[Any]) -> object:
+            request, address = context.request, context.caller.address
+            # A shard's stale read needs no leader, and fails for a made-up session.
+            if request.stale and shards is not None:
+                return await route(context)
+            session = "" if shards is None else request.session or ""
+            step = _Step(session.partition(".")[0], call)
+            client = clients[address]
             client.in_flight += 1
             earlier_excess = client.excess
-            if client.in_flight > FLOOD_CHECKOUTS:
+            if client.in_flight > FLOOD_CALLS:
                 client.excess += 1
             try:
-                order = await route(context)
+                response = await route(context)
             except Exception as error:
                 overlaps_flood = client.excess != earlier_excess
                 # Anyone can make up a session token that names another shard.
-                if shard in shards and not overlaps_flood:
-                    self._record_error(shard, error)
+                is_known = shards is None or step.shard in shards
+                if is_known and not overlaps_flood and _is_fault(error):
+                    is_expected = isinstance(error, ApiError)
+                    message = str(error) if is_expected else "internal error"
+                    self._streaks.record_failure(step, message)
                 raise
             finally:
                 client.in_flight -= 1
                 if not client.in_flight:
-                    del self._clients[address]
-            self._streaks.pop(shard, None)
-            return order
+                    del clients[address]
+            self._streaks.record_success(step)
+            return response
 
-        return check_out
+        return take_step
 
     def describe(self) -> str:
-        """Return sentences about the shards whose checkouts keep failing, if any."""
-        now = self._clock.seconds()
-        return " ".join(
-            f"Checkouts keep failing on shard {shard}, most recently with the error"
-            f' "{streak.message}".'
-            for shard, streak in sorted(self._streaks.items())
-            if streak.is_problem and now - streak.failed_at < streak.idle_seconds
-        )
+        """Return a sentence for each shard on which steps keep failing, if any."""
+        by_shard: dict[str, dict[str, _Streak]] = defaultdict(dict)
+        problems = self._streaks.find_problems()
+        for step in sorted(problems):
+            by_shard[step.shard][step.call] = problems[step]
+        return " ".join(_describe_steps(*each) for each in by_shard.items())
 
-    def _record_error(self, shard: str, error: Exception) -> None:
-        if isinstance(error, CancelledError):
-            return
-        if not isinstance(error, ApiError):
-            self._record_failure(shard, "internal error")
+
+def _is_fault(error: Exception) -> bool:
+    """Return whether an error shows that the shop itself is not working."""
+    if not isinstance(error, ApiError):
+        return not isinstance(error, CancelledError)
+    return (
+        error.code in _FAULTS
         # During an upgrade, anyone can send an argument that is not yet accepted.
-        elif error.code in _FAULTS and not error.needs_upgrade:
-            self._record_failure(shard, error.message)
+        and not error.needs_upgrade
+        # The owner of a lost account is told to create it again.
+        and error.details.get("reason") != "account_lost"
+        and not isinstance(error, StripeUnavailableError)
+    )
 
-    def _record_failure(self, shard: str, message: str) -> None:
-        now, streak = self._clock.seconds(), self._streaks.get(shard)
-        if streak is None or now - streak.failed_at >= FORGET_SECONDS:
-            streak = self._streaks[shard] = _Streak(now, now, now, IDLE_SECONDS)
-        elif streak.is_problem and now - streak.failed_at >= streak.idle_seconds:
-            idle_seconds = min(2 * streak.idle_seconds, FORGET_SECONDS)
-            streak = self._streaks[shard] = _Streak(now, now, now, idle_seconds)
-        streak.failed_at, streak.message = now, message
-        if now - streak.sampled_at >= SAMPLE_SECONDS:
-            streak.sampled_at = now
-            streak.samples += 1
-        is_long = now - streak.began_at >= SECONDS_TO_BEGIN
-        streak.is_problem = is_long and streak.samples >= SAMPLES_TO_BEGIN
+
+def _describe_steps(shard: str, streaks: dict[str, _Streak]) -> str:
+    place = f" on shard {shard}" if shard else ""
+    steps = f"{'step' if len(streaks) == 1 else 'steps'} {', '.join(streaks)}"
+    latest = max(streaks.values(), key=lambda each: each.failed_at)
+    return (
+        f"Checkouts keep failing{place} at the {steps}, most recently with the error"
+        f' "{latest.message}".'
+    )

@@ -85,12 +85,16 @@ class StripeStatus(msgspec.Struct, frozen=True, omit_defaults=True):
         problems that the answering process has seen are listed.
     :ivar stuck_refunds: Some of the stuck refunds of the shards that respond.
     :ivar disputes: Some of those shards' disputed orders, the most urgent first.
+    :ivar payments_failing: Present, and true, while customers cannot pay by card. A web
+        server reports the problem ``stripe`` of any process, and a balancer only the
+        failures of the payments that it has tried to start.
     """
 
     mode: str | None
     problems: tuple[str, ...]
     stuck_refunds: tuple[StuckRefund, ...]
     disputes: tuple[DisputedOrder, ...] = ()
+    payments_failing: bool = False
 
 
 class PaymentState(msgspec.Struct, frozen=True, omit_defaults=True):

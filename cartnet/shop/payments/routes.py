@@ -203,6 +203,7 @@ class PaymentRoutes:
             api.list_problems(),
             tuple(stuck[:STUCK_REFUNDS_LISTED_MAX]),
             tuple(disputed[:DISPUTES_LISTED_MAX]),
+            bool(self._stripe.failures.describe()),
         )
 
     def _ask_shards(

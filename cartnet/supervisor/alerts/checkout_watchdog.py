@@ -29,6 +29,9 @@ class CheckoutWatchdog(Watchdog):
     The inventory's leader does not mail this problem, because whatever stops the
     checkouts may stop that leader's job too. A balancer chooses one of the processes
     that see the problem. If no balancer answers, each of them sends a mail.
+
+    Failing card payments are only reported to a balancer. They do not stop the leader,
+    which mails them together with the refusals of Stripe's key.
     """
 
     def __init__(
@@ -37,10 +40,19 @@ class CheckoutWatchdog(Watchdog):
         super().__init__(health, send_mail, logger)
         self._sender = health.environment.token_bytes(8).hex()
         self._turns = 0
-        self._has_report = False
+        self._reported_kinds: set[str] = set()
 
     @override
     async def _check(self) -> None:
+        await self._check_checkouts()
+        text = self._health.checkout_failures.cards.describe()
+        await self._report(
+            CheckoutReport(
+                self._sender, text, can_mail=False, has_mailed=False, kind="stripe"
+            )
+        )
+
+    async def _check_checkouts(self) -> None:
         text = await self._update_problem()
         has_mailed = any(each.mailed for each in self._tracker.alerts)
         reply = await self._report(
@@ -72,9 +84,11 @@ class CheckoutWatchdog(Watchdog):
 
     async def _report(self, report: CheckoutReport) -> ReportReply:
         """Send a report, unless the previous one has already said that all is well."""
-        had_report = self._has_report
-        self._has_report = bool(report.text or report.has_mailed)
-        if not (had_report or self._has_report):
+        if report.text or report.has_mailed:
+            self._reported_kinds.add(report.kind)
+        elif report.kind in self._reported_kinds:
+            self._reported_kinds.remove(report.kind)
+        else:
             return ReportReply("", may_mail=False)
         assert self._health.cluster is not None
         reply = await self._health.cluster.report_checkouts(report)

@@ -128,6 +128,11 @@ class ClusterObserver:
             await polled
         return self._report_since(0)
 
+    def has_problem(self, kind: str) -> bool:
+        """Return whether the latest report lists a problem of this kind."""
+        problems = () if self._report is None else self._report.problems
+        return any(each.kind == kind for each in problems)
+
     def record_action(
         self, kind: EventKind, group: str, replica: str | None, text: str, by: str
     ) -> None:

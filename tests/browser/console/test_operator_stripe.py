@@ -10,13 +10,21 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from tests.browser.accessibility import check_accessibility
-from tests.browser.browsers import UNREPLICATED, Browsers, ShopHelper, open_browsers
+from tests.browser.browsers import (
+    UNREPLICATED,
+    Browsers,
+    ShopHelper,
+    log_in,
+    open_browsers,
+)
 from tests.browser.german_shop import SETTINGS, card, confirm, place_order
 from tests.browser.order_pages import open_order
 from tests.browser.shop_notices import open_shop_notices
 from tests.fake_stripe.server import LIVE_KEY, TEST_KEY, FakeStripe
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
+from tests.system.owner import start_impatient
+from tests.system.stripe_shop import open_card_shop, pay_by_http
 
 
 @pytest.fixture
@@ -84,6 +92,39 @@ def test_test_mode_and_wrong_secrets(
     expect(notices).to_contain_text("secret key has expired")
     expect(notices).to_contain_text("webhook_secret")
     check_accessibility(page)
+
+
+def test_overview_says_that_card_payments_are_failing(
+    chromium: Browser, stripe: FakeStripe, tmp_path: Path
+) -> None:
+    """A page that is already open shows the beginning and the end of the problem."""
+    extra = f"[shop]\nurl = http://localhost\n{stripe.ini}"
+    folder = tmp_path / "cluster"
+    with (
+        temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster,
+        open_browsers(chromium, cluster) as browsers,
+    ):
+        start_impatient(cluster, "all", SECONDS_TO_BEGIN=0)
+        orders = open_card_shop(cluster)
+        page = browsers.page()
+        log_in(page, "operator", cluster.operator_password())
+        with page.expect_response("**/payments/stripe"):
+            page.goto("/operator")
+        notices = page.locator("#shop-notices")
+
+        def is_shown() -> bool:
+            # This has the same effect as the page's timer, which is slow.
+            page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
+            return "Card payments are failing" in (notices.text_content() or "")
+
+        stripe.is_paused = True
+        assert not any(pay_by_http(cluster, *each) for each in orders)
+        eventually(is_shown, "the notice appears", pause=0.5)
+        expect(open_shop_notices(page)).to_contain_text("Look in Stripe's dashboard")
+
+        stripe.is_paused = False
+        assert pay_by_http(cluster, *orders[0])
+        eventually(lambda: not is_shown(), "the notice disappears", pause=0.5)
 
 
 def open_as_customer(browsers: Browsers, order: Any) -> Page:

@@ -10,13 +10,15 @@ from twisted.internet.task import Clock
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import CODES, ApiError
+from cartnet.base.stripe_api import StripeUnavailableError
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.checkout.failures import CheckoutFailures
 
 LOCKED = ApiError("unavailable", "it is locked")
 EMPTY = ApiError("empty_cart", "the cart is empty")
 TEXT = (
-    'Checkouts keep failing on shard s1, most recently with the error "it is locked".'
+    "Checkouts keep failing on shard s1 at the step checkout, most recently with the"
+    ' error "it is locked".'
 )
 FAULTS = ["unavailable", "overloaded", "timeout", "internal"]
 
@@ -25,12 +27,21 @@ class Shop:
     def __init__(self):
         self.clock = Clock()
         self.failures = CheckoutFailures(self.clock)
+        shards = {"s1", "s2"}
+        steps = {"checkout": shards, "get_cart": shards, "login": None}
+        self.routes = {
+            call: self.failures.wrap(call, lambda context: context.result, among)
+            for call, among in steps.items()
+        }
 
-    def begin(self, result, session="s1.ann", address="10.0.0.1"):
-        """Begin a checkout, and return the list that receives its outcome."""
-        route, seen = self.failures.wrap(lambda _: result, {"s1", "s2"}), []
+    def begin(
+        self, result, session="s1.ann", address="10.0.0.1", call="checkout", stale=False
+    ):
+        """Begin a call, and return the list that receives its outcome."""
+        route, seen = self.routes[call], []
         context = SimpleNamespace(
-            request=SimpleNamespace(session=session),
+            result=result,
+            request=SimpleNamespace(session=session, stale=stale),
             caller=SimpleNamespace(address=address),
         )
         Deferred.fromCoroutine(route(context)).addBoth(seen.append)
@@ -45,15 +56,15 @@ class Shop:
         for result in results:
             result.errback(LOCKED)
 
-    def check_out(self, outcome, session="s1.ann"):
-        """Make one checkout, whose outcome must reach the caller unchanged."""
+    def check_out(self, outcome, session="s1.ann", **options):
+        """Make one call, whose outcome must reach the caller unchanged."""
         result = fail(outcome) if isinstance(outcome, Exception) else succeed(outcome)
-        seen = self.begin(result, session)
+        seen = self.begin(result, session, **options)
         assert (seen[0].value if isinstance(seen[0], Failure) else seen[0]) is outcome
 
-    def repeat(self, outcome, seconds, session="s1.ann"):
+    def repeat(self, outcome, seconds, session="s1.ann", **options):
         for _ in range(seconds):
-            self.check_out(outcome, session)
+            self.check_out(outcome, session, **options)
             self.clock.advance(1)
 
     def wait(self, minutes):
@@ -83,6 +94,8 @@ def test_a_minute_of_faults_is_a_problem_until_the_next_sale(shop, error):
         *(ApiError(code, "no") for code in sorted(CODES - {*FAULTS})),
         still_upgrading("this shard", "omit the address"),
         CancelledError(),
+        ApiError("unavailable", "create it again", {"reason": "account_lost"}),
+        StripeUnavailableError("That is the problem `stripe`."),
     ],
 )
 def test_rejections_are_no_problem(shop, error):
@@ -105,6 +118,46 @@ def test_other_shards_sales_and_rejections_hide_nothing(shop):
         shop.repeat(LOCKED, 1)
 
     assert shop.wait(0) == TEXT
+
+
+def test_success_of_another_step_hides_nothing(shop):
+    for _ in range(61):
+        shop.check_out("a cart", call="get_cart")
+        shop.repeat(LOCKED, 1)
+
+    assert shop.wait(0) == TEXT
+
+
+def test_failures_of_different_steps_do_not_add_up(shop):
+    for call in shop.routes:
+        shop.repeat(LOCKED, 30, call=call)
+
+    assert shop.wait(0) == ""
+
+
+def test_steps_of_one_shard_share_a_sentence(shop):
+    shop.repeat(ApiError("timeout", "earlier"), 61, call="get_cart")
+    shop.repeat(LOCKED, 61)
+
+    assert shop.wait(0) == TEXT.replace("step checkout", "steps checkout, get_cart")
+
+
+def test_step_without_a_shard_ignores_the_session(shop):
+    for session in (None, "s1.ann", "s9.made-up"):
+        shop.repeat(LOCKED, 21, session, call="login")
+    assert "Checkouts keep failing at the step login," in shop.wait(0)
+
+    shop.check_out("a session", "s2.bob", call="login")
+    assert shop.wait(0) == ""
+
+
+def test_stale_reads_of_a_shard_neither_begin_nor_end_a_problem(shop):
+    shop.repeat(LOCKED, 300, call="get_cart", stale=True)
+    assert shop.wait(0) == ""
+
+    shop.repeat(LOCKED, 61, call="get_cart")
+    shop.check_out("an old cart", call="get_cart", stale=True)
+    assert "at the step get_cart" in shop.wait(0)
 
 
 @pytest.mark.parametrize("minutes", [0.5, 5, 120])

@@ -112,10 +112,9 @@ def _(replace: Replace) -> None:
 
 @mutant("M140", "a session is closed without asking whether it was paid")
 def _(replace: Replace) -> None:
-    async def follow_session(self: Any, order_id: str, *, expire: bool) -> None:
-        state = await self._records.find_state(order_id)
-        if expire and state is not None and state.session is not None:
-            await self._close(order_id, state.session.session_id)
+    async def follow_session(self: Any, state: Any, *, expire: bool) -> None:
+        if expire and state.session is not None:
+            await self._close(state.order.id, state.session.session_id)
 
     replace(StripeService, "_follow_session", follow_session)
 

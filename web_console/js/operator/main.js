@@ -176,7 +176,8 @@ class OperatorPage {
     ];
     if (account.hasPermission("orders") || account.hasPermission("payments"))
       stops.push(watchRestoreReview());
-    if (account.hasPermission("orders")) stops.push(watchStripe());
+    const hasStripeProblem = () => (model.report?.problems ?? []).some((p) => p.kind === "stripe");
+    if (account.hasPermission("orders")) stops.push(watchStripe(hasStripeProblem));
     if (account.isOperator) stops.push(watchTokenExpiry(this.shop));
     if (account.hasPermission("cluster")) {
       stops.push(

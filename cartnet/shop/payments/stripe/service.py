@@ -1,7 +1,7 @@
 """Keeps the shop's orders in step with their sessions and payments at Stripe.
 
-The service has no state. Every method reads the current state from the shard and from
-Stripe, so any process may call it, at any time and any number of times.
+The service keeps no state of orders. Every method reads the current state from the
+shard and from Stripe, so any process may call it, at any time and any number of times.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ from cartnet.base.stripe_api import (
     StripeUnavailableError,
 )
 from cartnet.shop.api.sender import send
+from cartnet.shop.checkout.failures import CardFailures
 from cartnet.shop.payments.calls import (
     CLOSE_PAYMENT_SESSION,
     OPEN_PAYMENT_SESSION,
@@ -62,12 +63,14 @@ def make_stripe_service(
     url: str | None,
     logger: Logger,
     language: Callable[[], str] = lambda: "en",
+    failures: CardFailures | None = None,
 ) -> StripeService | None:
     """Return the service for the shop at ``url``, or None if it does not use Stripe."""
     if environment.stripe is None or url is None:
         return None
+    failures = failures or CardFailures(environment.real_clock)
     return StripeService(
-        environment.stripe, records, url, environment.wall, logger, language
+        environment.stripe, records, url, environment, logger, language, failures
     )
 
 
@@ -83,8 +86,8 @@ class StripeService:
 
     :ivar disputes: Records the disputes.
     :ivar refunds: Sends the refunds.
+    :ivar failures: Counts the customers whose payments could not be started.
     :param url: The shop's public address.
-    :param wall: Returns the Unix time.
     :param language: Returns the language tag for new sessions.
     """
 
@@ -93,16 +96,19 @@ class StripeService:
         api: StripeApi,
         records: PaymentRecords,
         url: str,
-        wall: Callable[[], float],
+        environment: Environment,
         logger: Logger,
         language: Callable[[], str],
+        failures: CardFailures,
     ) -> None:
         self.api = api
+        self.failures = failures
         self.disputes = StripeDisputes(api, records)
-        self.refunds = StripeRefunds(api, records, self.disputes, wall)
+        self.refunds = StripeRefunds(api, records, self.disputes, environment.wall)
         self._records = records
         self._url = url.rstrip("/")
-        self._wall = wall
+        self._wall = environment.wall
+        self._outside = environment.outside
         self._logger = logger
         self._language = language
 
@@ -116,7 +122,18 @@ class StripeService:
         not know. A failed or concurrent call can leave an unrecorded session at Stripe,
         which expires unused.
         """
-        await self.check_session(order_id)
+        state = await self._records.find_state(order_id)
+        if state is None:
+            raise not_payable()
+        try:
+            return await self._open_session(state)
+        except StripeUnavailableError as error:
+            self._record_failure(state.order, error)
+            raise
+
+    async def _open_session(self, earlier: PaymentState) -> str:
+        order_id = earlier.order.id
+        await self._follow_session(earlier, expire=False)
         state = await self._records.find_state(order_id)
         if state is None or not self._is_payable(state):
             raise not_payable()
@@ -133,11 +150,13 @@ class StripeService:
                 order=order_id,
                 why=str(refusal),
             )
+            self._record_failure(state.order, refusal)
             raise ApiError(
                 "conflict",
                 "This order cannot be paid by card: please contact the shop.",
                 {"reason": "stripe_refused"},
             ) from None
+        self.failures.record_success()
         recorded = await send(
             self._records.call_shard,
             OPEN_PAYMENT_SESSION(
@@ -149,6 +168,12 @@ class StripeService:
             ),
         )
         return recorded.url
+
+    def _record_failure(
+        self, order: Order, error: StripeRefusedError | StripeUnavailableError
+    ) -> None:
+        if not self._outside.is_rehearsal:  # A rehearsal never uses Stripe.
+            self.failures.record_failure(order.user or order.id, error)
 
     def _is_payable(self, state: PaymentState) -> bool:
         order = state.order
@@ -184,16 +209,18 @@ class StripeService:
 
     async def check_session(self, order_id: str) -> None:
         """Record the outcome of an order's Stripe session, if the outcome is known."""
-        await self._follow_session(order_id, expire=False)
+        if state := await self._records.find_state(order_id):
+            await self._follow_session(state, expire=False)
 
     async def end_session(self, order_id: str) -> None:
         """Stop an order's session from taking money, and record any that it took."""
-        await self._follow_session(order_id, expire=True)
+        if state := await self._records.find_state(order_id):
+            await self._follow_session(state, expire=True)
 
-    async def _follow_session(self, order_id: str, *, expire: bool) -> None:
-        state = await self._records.find_state(order_id)
-        if state is None or state.session is None or not state.session.is_open:
+    async def _follow_session(self, state: PaymentState, *, expire: bool) -> None:
+        if state.session is None or not state.session.is_open:
             return
+        order_id = state.order.id
         session_id, session = state.session.session_id, None
         if expire and not state.session.is_clearing:
             # Stripe refuses to expire a session that is already paid or expired.

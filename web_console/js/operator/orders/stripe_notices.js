@@ -1,4 +1,5 @@
-// The warnings above every view about Stripe's test mode, keys, webhooks, refunds and disputes.
+// The warnings above every view about Stripe: failing payments, test mode, keys, webhooks, refunds
+// and disputes.
 
 import { api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
@@ -9,11 +10,18 @@ import { orderName } from "./order_labels.js";
 // Each refresh makes a request to Stripe, which limits an account's reads per month.
 const REFRESH_MS = 5 * 60_000;
 
-/** Keep the warnings about Stripe up to date. Returns the function that stops watching. */
-export function watchStripe() {
+/**
+ * Keep the warnings about Stripe up to date. Returns the function that stops watching.
+ * @param hasProblem returns whether the cluster's live report lists the problem `stripe`. When
+ *   that changes, the warnings are refreshed early.
+ */
+export function watchStripe(hasProblem) {
   let loadedAt = -Infinity;
+  let hadProblem = false;
   const refresh = async () => {
-    if (document.hidden || performance.now() - loadedAt < REFRESH_MS) return;
+    const isCurrent = performance.now() - loadedAt < REFRESH_MS && hasProblem() === hadProblem;
+    if (document.hidden || isCurrent) return;
+    hadProblem = hasProblem();
     await attempt(async () => {
       const status = await api("GET", "/payments/stripe");
       if (status.mode !== null) loadedAt = performance.now();
@@ -37,11 +45,18 @@ function orderLinks(entries) {
   ]);
 }
 
-function notices({ mode, problems, stuck_refunds: stuck, disputes = [] }) {
+function notices({ mode, problems, stuck_refunds: stuck, disputes = [], payments_failing }) {
   const open = disputes.filter(({ status }) => status === "open");
   const lost = disputes.filter(({ status }) => status === "lost");
   const urgent = (title, text) => ({ title, text, isUrgent: true });
   return [
+    payments_failing &&
+      urgent(
+        "Card payments are failing",
+        "Customers can order, but cannot pay by card. Look in Stripe's dashboard for a notice about " +
+          "your account. If there is none, tell whoever runs your server. Meanwhile, you can offer " +
+          "another way to pay under Settings → Payment.",
+      ),
     ...problems.map((problem) =>
       urgent(
         "Stripe needs your attention",
