@@ -345,3 +345,6 @@ SETTLED_ORDERS: Final = Capability(V13)
 
 LOGIN_CHANGES: Final = Capability(V14)
 """A shard queues changes of logins, so that the owner hears of those of staff."""
+
+START_INDEXES: Final = Capability(V14)
+"""Every uploader compares the bucket with the log indexes that the inventory keeps."""

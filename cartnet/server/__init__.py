@@ -13,6 +13,7 @@ Read in this order::
     background_jobs.py     creates the jobs that the inventory's leader runs
     alerts.py              assembles the alert mails and the ping
     process.py             starts and stops one process
+    old_copy_guard.py      keeps a shop closed whose files are older than its bucket
     last_upload.py         has a stopping process wait for the off-site backup
     system_environment.py  the real clock, randomness, network, disk and threads
     shard_lookup.py        reads the shard map before a process starts

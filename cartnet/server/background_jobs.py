@@ -102,7 +102,7 @@ async def _encode_for_app(context: JobContext, order: Order) -> bytes:
     return await encode_order(context, order)
 
 
-def make_leader_jobs(
+def make_job_context(
     configuration: Configuration,
     settings: SettingsCache,
     pictures: PictureStore,
@@ -112,13 +112,11 @@ def make_leader_jobs(
     store: Store,
     logger: Logger,
     on_fatal_error: Callable[[Failure], None],
-    *,
-    health: ProcessHealth | None,
     shard_map: ShardMap | None = None,
-) -> LeaderTask:
-    """Return the jobs that the inventory's leader runs."""
+) -> JobContext:
+    """Return the objects that the jobs of one inventory replica share."""
     topology = configuration.topology
-    context = JobContext(
+    return JobContext(
         configuration,
         settings,
         pictures,
@@ -134,13 +132,18 @@ def make_leader_jobs(
         shard_map,
         _encode_for_app,
     )
+
+
+def make_leader_jobs(context: JobContext, health: ProcessHealth | None) -> LeaderTask:
+    """Return the jobs that the inventory's leader runs."""
+    configuration = context.configuration
     jobs: list[LeaderTask] = []
     outside: list[LeaderTask] = []
     for feature in FEATURES:
         jobs += [job for make in feature.jobs if (job := make(context))]
         outside += [job for make in feature.outside_jobs if (job := make(context))]
     if health is not None:
-        if backups := health.leader_tasks():
+        if backups := health.leader_tasks(context):
             outside += [*backups, DueBackupsJob(context, health)]
         if configuration.subscriber_names or configuration.alerts.ping:
             from cartnet.server.alerts import make_alert_job
@@ -148,4 +151,4 @@ def make_leader_jobs(
             outside.append(make_alert_job(context, health))
         else:
             outside.append(_AlertsOnDemand(context, health))
-    return TaskGroup(*jobs, _OutsideJobs(environment.outside, *outside))
+    return TaskGroup(*jobs, _OutsideJobs(context.environment.outside, *outside))

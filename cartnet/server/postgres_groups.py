@@ -28,7 +28,11 @@ from cartnet.postgres.schema import (
 from cartnet.postgres.search_index import DatabaseIndex
 from cartnet.postgres.store import DatabaseStore
 from cartnet.replication.storage.folders import make_folder
-from cartnet.server.background_jobs import make_leader_jobs, make_reset_mailer
+from cartnet.server.background_jobs import (
+    make_job_context,
+    make_leader_jobs,
+    make_reset_mailer,
+)
 from cartnet.server.handlers import make_handlers
 from cartnet.shop.accounts.passwords import Argon2Hasher, Passwords
 from cartnet.shop.catalogue.cache import CatalogueCache
@@ -166,7 +170,7 @@ class DatabaseGroups:
 
         # On PostgreSQL, every process acts as the inventory's leader. These jobs must
         # run in only one process, so they have an election of their own.
-        jobs = make_leader_jobs(
+        context = make_job_context(
             configuration,
             settings,
             self.pictures,
@@ -176,8 +180,8 @@ class DatabaseGroups:
             self._stores[topology.inventory.name],
             logger,
             on_fatal_error,
-            health=health,
         )
+        jobs = make_leader_jobs(context, health)
         self._election = LeaderElection(
             pool, environment.real_clock, jobs.on_elected, jobs.on_step_down, logger
         )

@@ -49,6 +49,7 @@ if TYPE_CHECKING:
     from cartnet.base.logs.loggers import Logs
     from cartnet.config.placement import ProcessPlan
     from cartnet.ops.admin.protocol import AdminFactory, AdminProtocol
+    from cartnet.server.old_copy_guard import OldCopyGuard
     from cartnet.supervisor.cluster import Cluster
     from cartnet.supervisor.group_waits import GroupWaits
     from cartnet.supervisor.shard_launcher import ShardLauncher
@@ -91,7 +92,9 @@ class Process(Service):
         pidfile: str | None = None,
         launcher: ShardLauncher | None = None,
         waits: GroupWaits | None = None,
+        old_copy_guard: OldCopyGuard | None = None,
     ) -> None:
+        self._old_copy_guard = old_copy_guard
         self._launcher = launcher
         self._waits = waits
         self._plan = plan
@@ -169,6 +172,10 @@ class Process(Service):
                 f"{', '.join(unknown)}: expected 'all' or the name of a call, "
                 "such as checkout"
             )
+        # Check before the files are locked, so that a service manager's repeated starts
+        # do not get in the way of the restore that the error advises.
+        if self._old_copy_guard is not None:
+            self._old_copy_guard.check()
         # A restored inventory already has an operator, so no password file is written.
         first = configuration.topology.inventory.preference[:1]
         is_new = not any(os.path.exists(self._plan.database(name)) for name in first)
@@ -206,6 +213,8 @@ class Process(Service):
             )
         if self._waits is not None and self.running:
             self._waits.start()
+        if self._old_copy_guard is not None:
+            self._old_copy_guard.start()
         await self._report_when_serving()
 
     def _on_start_failed(self, failure: Failure) -> None:
@@ -455,6 +464,8 @@ class Process(Service):
         super().stopService()
         if self._waits is not None:
             self._waits.stop()
+        if self._old_copy_guard is not None:
+            self._old_copy_guard.stop()
         return Deferred.fromCoroutine(self._stop())
 
     async def _stop(self) -> None:

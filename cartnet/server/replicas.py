@@ -21,7 +21,11 @@ from cartnet.replication.replica.config import ReplicaConfig
 from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.gated_environment import apply_gate
 from cartnet.replication.storage.owner import Owner, StartError
-from cartnet.server.background_jobs import make_leader_jobs, make_reset_mailer
+from cartnet.server.background_jobs import (
+    make_job_context,
+    make_leader_jobs,
+    make_reset_mailer,
+)
 from cartnet.server.clients import group_clients, with_tls
 from cartnet.server.handlers import make_handlers
 from cartnet.server.pictures import make_picture_replica
@@ -163,6 +167,7 @@ class ReplicaFactory:
             membership=self._membership,
             # A shard may be new in an old shop. The other groups know whether it is.
             expect_data=configuration.expect_data and group.kind != "shard",
+            committed_indexes=self._health.committed_indexes if self._health else {},
         )
         storage = Storage(
             self._plan.database(name),
@@ -250,7 +255,7 @@ class ReplicaFactory:
                     configuration, settings, logos, self._reactor, environment, logger
                 )
             elif group.kind == "inventory":
-                leader_jobs = make_leader_jobs(
+                context = make_job_context(
                     configuration,
                     settings,
                     logos,
@@ -260,9 +265,9 @@ class ReplicaFactory:
                     store,
                     logger,
                     on_fatal_error,
-                    health=self._health,
-                    shard_map=shard_map,
+                    shard_map,
                 )
+                leader_jobs = make_leader_jobs(context, self._health)
             health = self._health
             return make_handlers(
                 store,

@@ -65,6 +65,7 @@ if TYPE_CHECKING:
     from cartnet.config.placement import ProcessPlan
     from cartnet.postgres.gateway.local_client import LocalClient
     from cartnet.replication.cluster.topology import Group
+    from cartnet.server.old_copy_guard import OldCopyGuard
     from cartnet.server.postgres_groups import DatabaseGroups
     from cartnet.shop.pictures.store import PictureStore
     from cartnet.supervisor.interfaces import HostedReplica, Supervisor
@@ -248,6 +249,7 @@ def make_service(
         pidfile=pidfile,
         launcher=launcher,
         waits=waits,
+        old_copy_guard=_make_old_copy_guard(plan, health, logger),
     )
     service = LoggedService(logs.process, process)
     expiry_warnings(plan, environment, logger).setServiceParent(service)
@@ -352,6 +354,18 @@ def _make_process_health(
         DiskMonitor(folders, environment, configuration.logs),
         logs,
     )
+
+
+def _make_old_copy_guard(
+    plan: ProcessPlan, health: ProcessHealth, logger: Logger
+) -> OldCopyGuard | None:
+    """Return the guard of a process whose replicas have an off-site backup."""
+    configuration = plan.configuration
+    if not configuration.offsite or configuration.engine or configuration.rehearsal:
+        return None
+    from cartnet.server.old_copy_guard import OldCopyGuard
+
+    return OldCopyGuard(plan, health, logger)
 
 
 def _make_checkout_watchdog(

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
         OffsiteStatus,
     )
     from cartnet.shop.api.leader_tasks import LeaderTask
+    from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.settings.calls import FileDifferences
     from cartnet.shop.shards.follower import ShardMap
     from cartnet.supervisor.certificate_expiry import Expiry
@@ -63,7 +64,7 @@ class Schedule(Protocol):
 class OffsiteBackup(Protocol):
     """The uploads that a process runs while it leads the inventory group."""
 
-    def leader_task(self) -> LeaderTask: ...
+    def leader_task(self, context: JobContext) -> LeaderTask: ...
 
     def status(self, due_at: float | None = None) -> OffsiteStatus | None: ...
 
@@ -96,6 +97,7 @@ class ProcessHealth:
     :ivar cluster: this process's view of all replicas.
     :ivar deliveries: the webhook and mail deliveries that are failing. Only the process
         that sends webhooks and mails has any.
+    :ivar committed_indexes: the field of the same name in ``ReplicaConfig``.
     :ivar url_failure: why ``[shop] url`` fails, if this process sends the pings.
     :ivar mail_waiting_since: the field of the same name in ``Status``.
     :ivar checkout_failures: the failures of the purchases that this process routes.
@@ -115,6 +117,7 @@ class ProcessHealth:
     shop_section: ShopSectionCheck | None = None
     cluster: Cluster | None = None
     deliveries: tuple[DeliveryFailure, ...] = ()
+    committed_indexes: dict[str, int] = field(default_factory=dict)
     url_failure: str | None = None
     due_backups: DueBackups = field(default_factory=DueBackups)
     mail_waiting_since: int | None = None
@@ -138,9 +141,10 @@ class ProcessHealth:
         """Return the format version that all processes must support; 0 if unknown."""
         return 0 if self.cluster is None else self.cluster.upgrade.minimum_version
 
-    def leader_tasks(self) -> list[LeaderTask]:
+    def leader_tasks(self, context: JobContext) -> list[LeaderTask]:
         """Return the backup tasks to run while this process leads the inventory."""
-        return [each.leader_task() for each in (self.schedule, self.uploads) if each]
+        tasks = [self.schedule.leader_task()] if self.schedule else []
+        return [*tasks, self.uploads.leader_task(context)] if self.uploads else tasks
 
     def upload_now(self) -> float:
         """Start the next off-site upload at once, and return the wall clock's time."""

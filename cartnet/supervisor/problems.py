@@ -78,6 +78,10 @@ KINDS: Final = {
         " This problem ends when you move the file out of the data folder.",
         is_notice=True,
     ),
+    "backup_ahead": Kind(
+        "the shop has lost orders that its off-site backup has",
+        f"See {cite_manual('operator/restoring', 'After a snapshot was put back')}.",
+    ),
     "disk": Kind(
         "a disk is filling up",
         "Delete files or enlarge the disk. A replica stops when the disk of its data "
@@ -168,6 +172,9 @@ For the manual:
     older process with its own balancer is not reported, but its ``/readyz`` fails.
 :kind recovery_warning: The data folder has a file with committed writes that
     ``cartnet recover`` has discarded.
+:kind backup_ahead: The off-site backup has writes that the shop lacks, as after a
+    provider's snapshot was put back. That backup is never deleted. This problem ends
+    when you restore the shop, or delete that backup.
 :kind disk: The disk of a host's data, log or backup folder has less than 10% and less
     than 20 GiB free. Or less than 10% and fewer than 100,000 of its inodes are free.
     PostgreSQL's own disk is not measured.
@@ -390,7 +397,11 @@ def _check_offsite(findings: Findings, statuses: Sequence[Status], now: float) -
     if report is None:
         return
     if report.lag_seconds is None:  # A new leader has not completed its first upload.
-        findings.undecided |= {("offsite", ""), ("offsite_warning", "")}
+        kinds = "offsite", "offsite_warning", "backup_ahead"
+        findings.undecided |= {(kind, "") for kind in kinds}
+    for status in statuses:
+        if status.offsite and status.offsite.lost_writes:
+            findings.add("backup_ahead", "", status.offsite.lost_writes)
     if report.overdue or report.failure:
         text = f"The off-site backup in {report.bucket} is not up to date."
         due = [s.offsite.due_at for s in statuses if s.offsite and s.offsite.due_at]

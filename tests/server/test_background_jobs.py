@@ -9,7 +9,7 @@ from twisted.internet.testing import MemoryReactorClock
 from cartnet.config.configuration import Configuration
 from cartnet.config.notifications import Mail
 from cartnet.config.shop import ShopConfig
-from cartnet.server.background_jobs import make_leader_jobs
+from cartnet.server.background_jobs import make_job_context, make_leader_jobs
 from cartnet.shop.jobs.base import Job
 from cartnet.shop.notifications.subscribers import NotificationJob
 from tests.shop.books.bookshop import Bookshop
@@ -52,7 +52,7 @@ def test_only_a_real_shop_starts_the_outside_jobs(monkeypatch, is_rehearsal, exp
     shop = ShopConfig(url="https://shop.test")
     market = Market(shop)
     market.environment.outside.decide(is_rehearsal=is_rehearsal)
-    jobs = make_leader_jobs(
+    context = make_job_context(
         Configuration(market.topology, shop=shop, mail=MAIL),
         market.settings,
         None,
@@ -62,8 +62,8 @@ def test_only_a_real_shop_starts_the_outside_jobs(monkeypatch, is_rehearsal, exp
         market.groups["it"].members["it0"],
         quiet(),
         market.broken.append,
-        health=None,
     )
+    jobs = make_leader_jobs(context, None)
     jobs.on_elected()
     jobs.on_step_down()
     market.stop()
@@ -74,7 +74,7 @@ def test_a_stored_webhook_starts_the_alerts(monkeypatch):
     alerts, shop = Mock(), Bookshop()
     monkeypatch.setattr("cartnet.server.alerts.make_alert_job", lambda *_: alerts)
     shop.environment.outside.decide(is_rehearsal=False)
-    jobs = make_leader_jobs(
+    context = make_job_context(
         Configuration(shop.topology),
         shop.settings,
         None,
@@ -84,8 +84,8 @@ def test_a_stored_webhook_starts_the_alerts(monkeypatch):
         shop.groups["it"].members["it0"],
         quiet(),
         shop.broken.append,
-        health=Mock(leader_tasks=list),
     )
+    jobs = make_leader_jobs(context, Mock(leader_tasks=lambda context: []))
     jobs.on_elected()
     shop.run(3)
     assert not alerts.on_elected.called

@@ -19,7 +19,7 @@ from cartnet.replication.storage.recovery import force_single_voter
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.restores.rules import REVIEW_DAYS
 from cartnet.tools.backup.reconcile import after_restore
-from cartnet.tools.backup.recover import adjust_tables
+from cartnet.tools.backup.recovery.recover import adjust_tables
 from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.options import OPERATOR_PASSWORD

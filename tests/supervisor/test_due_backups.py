@@ -6,7 +6,6 @@ from types import SimpleNamespace
 
 import pytest
 from twisted.internet.task import Clock
-from twisted.logger import Logger
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import InitGroup
@@ -41,16 +40,9 @@ class Shop:
         self.health = ProcessHealth(
             self.parent.environment, None, None, self.parent.uploads, tuple, disks
         )
-        context = SimpleNamespace(
-            store=self.store,
-            shards=None,
-            settings=None,
-            clock=self.clock,
-            timeout=3,
-            logger=Logger(),
-        )
+        context = self.parent.job_context(self.store)
         job = DueBackupsJob(context, self.health)
-        self.tasks = TaskGroup(*self.health.leader_tasks(), job)
+        self.tasks = TaskGroup(*self.health.leader_tasks(context), job)
         self.tasks.on_elected()
 
     def run(self, seconds, *, is_uploading=False):

@@ -116,6 +116,10 @@ EXAMPLES = {
         {"offsite": replace(UPLOADING, uploaded_at=NOW - 600)},
         "The off-site backup in s3://shop is not up to date. It is 10 minutes behind.",
     ),
+    "backup_ahead": (
+        {"offsite": replace(UPLOADING, lost_writes="The backup has more.")},
+        "The backup has more.",
+    ),
     "offsite_warning": (
         {"offsite": replace(UPLOADING, warnings=("No pruning.",))},
         "Off-site backup in s3://shop: No pruning.",

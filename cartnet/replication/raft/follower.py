@@ -141,6 +141,7 @@ class Follower:
     def _on_leader_message(self, leader: str) -> None:
         """Record a message from the current leader, and reset the election timer."""
         assert self.leader in (None, leader), "a term has one leader"
+        self.raft.required_index = 0
         if self.leader is None or self.silence.ticks:
             self.leader = leader
             self._reset_election_timer()

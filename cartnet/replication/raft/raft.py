@@ -155,6 +155,9 @@ class Raft:
     :ivar admitted: whether this replica may vote, campaign and count towards a quorum.
         This is false for a replica with a new database, because it may have forgotten a
         vote that it cast.
+    :ivar required_index: an index that a source outside the group shows to be
+        committed. Until this replica hears from a leader, it helps to elect only one
+        whose log reaches that index. A group of old copies thus elects nobody.
     :ivar uncounted: the other voters that are not admitted. They receive entries, but
         do not count towards a quorum.
     :ivar connected: the peers with an open connection.
@@ -187,6 +190,7 @@ class Raft:
         lexical: bool = True,
         is_verified: bool = True,
         configurations: ConfigurationHistory | None = None,
+        required_index: int = 0,
     ) -> None:
         assert log.base_index <= applied_index <= commit_index <= log.last_index
         assert hard_state.term >= log.last_term
@@ -209,6 +213,7 @@ class Raft:
         self.applied_index = applied_index
         self.synced_index = log.last_index
         self.admitted = admitted
+        self.required_index = required_index
         self.uncounted: set[str] = set()
         self.connected: set[str] = set()
         self.output = Output()
@@ -511,7 +516,11 @@ class Raft:
         log may be the only one that can win (Raft dissertation, 4.2.2).
         """
         committed = self.configurations.at(self.commit_index)
-        return self.admitted and self.name in (*self.voters, *committed.voters)
+        return (
+            self.admitted
+            and self.name in (*self.voters, *committed.voters)
+            and self.log.last_index >= self.required_index
+        )
 
     @property
     def applied_configuration(self) -> ClusterConfiguration:

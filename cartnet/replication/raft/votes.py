@@ -29,7 +29,7 @@ def handle_pre_vote(raft: Raft, sender: str, request: PreVote) -> None:
         raft.admitted
         and raft.vote_is_synced
         and request.term > raft.term
-        and raft.log.is_up_to_date(request.last_index, request.last_term)
+        and _is_up_to_date(raft, request)
     )
     if grantable and raft.role.in_lease:
         raft.role.defer_pre_vote(sender, request)
@@ -57,10 +57,17 @@ def handle_vote(raft: Raft, sender: str, request: RequestVote) -> None:
         raft.admitted
         and request.term == raft.term
         and raft.vote in (None, sender)
-        and raft.log.is_up_to_date(request.last_index, request.last_term)
+        and _is_up_to_date(raft, request)
     )
     if granted:
         raft.vote = sender
         raft.role.on_vote_granted()
     reply = RequestVoteReply(term=raft.term, granted=granted)
     raft.send_when_synced(sender, reply)
+
+
+def _is_up_to_date(raft: Raft, request: PreVote | RequestVote) -> bool:
+    """Return whether a candidate's log may hold every committed entry."""
+    return request.last_index >= raft.required_index and raft.log.is_up_to_date(
+        request.last_index, request.last_term
+    )

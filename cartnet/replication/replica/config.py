@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from cartnet.replication.cluster.topology import VACANT, count_slots, slot_of
@@ -11,7 +11,7 @@ from cartnet.replication.rpc.handshake import Identity
 from cartnet.replication.storage.owner import StartError
 
 if TYPE_CHECKING:
-    from collections.abc import Collection
+    from collections.abc import Collection, Mapping
 
     from cartnet.replication.cluster.membership_view import MembershipView
     from cartnet.replication.cluster.topology import Group
@@ -31,6 +31,8 @@ class ReplicaConfig:
     :ivar request_timeout: seconds after which a request fails with a timeout.
     :ivar log_kept: how many applied entries the log keeps for lagging followers.
     :ivar expect_data: whether the configuration says that the group once had data.
+    :ivar committed_indexes: for some groups, by their original ids, a log index that
+        the off-site backup shows to be committed.
     """
 
     cluster: str
@@ -43,6 +45,7 @@ class ReplicaConfig:
     log_kept: int
     membership: MembershipView | None = None
     expect_data: bool = False
+    committed_indexes: Mapping[str, int] = field(default_factory=dict)
 
     @property
     def address(self) -> str:

@@ -206,4 +206,5 @@ def _restore_raft(
         admitted=recovered.founders.get(config.name) == recovered.file_id,
         lexical=config.lexical,
         is_verified=checked,
+        required_index=config.committed_indexes.get(recovered.group_id or "", 0),
     )

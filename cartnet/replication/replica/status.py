@@ -65,6 +65,7 @@ class OffsiteStatus(msgspec.Struct, frozen=True):
     :ivar rounds: the number of uploads of changes that ``chain`` has.
     :ivar due_at: when a missing upload became due, perhaps under an earlier leader.
     :ivar steps: a count that changes whenever an upload makes progress.
+    :ivar lost_writes: a message about a chain with writes that the shop has lost.
     """
 
     bucket: str
@@ -77,6 +78,7 @@ class OffsiteStatus(msgspec.Struct, frozen=True):
     rounds: int = 0
     due_at: float | None = None
     steps: int = 0
+    lost_writes: str | None = None
 
 
 class CertificateStatus(msgspec.Struct, frozen=True):

@@ -24,6 +24,8 @@ The commands and their own checks::
     picture_references.py  finds the pictures that a backup lacks
     verification.py    cartnet backup --verify
     restore.py         cartnet restore
+    replacement.py     puts a restored shop in place of the present files
+    data_folder.py     lets a restore read a stopped shop's data folder
     offsite.py         restores, lists and verifies the backups in a bucket
     own_shop.py        asks the running shop which of those backups are its own
     dropped.py         finds what a restore to an earlier time leaves out
@@ -31,7 +33,5 @@ The commands and their own checks::
     upload.py          the child process that uploads backups to a bucket
     live_shop.py       detects a running shop, which a restore must not replace
     copy.py            cartnet copy
-    recover.py         cartnet recover
-    recover_guard.py   refuses a recovery while a majority may be running
-    recover_files.py   inspects the surviving files of a group
+    recovery/          cartnet recover
 """

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import time  # noqa: TID251 (commands use the real system)
+import zipfile
 from collections import deque
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
@@ -13,10 +14,12 @@ from typing import TYPE_CHECKING, Final, TypeVar
 
 from cartnet.config.backups import BUCKET_URL
 from cartnet.ops.backups.archive import BackupWriter, archive_in
+from cartnet.ops.backups.format import read_group_ids
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import open_bucket, require_settings
 from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.listing import BucketReader, SeveralShops, format_time
+from cartnet.ops.backups.offsite.lost_chains import find_newest_end, list_lost
 from cartnet.ops.backups.offsite.replay import Replay
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
@@ -145,6 +148,40 @@ def download(
         if until is not None and outcome.gap_end is None:
             outcome.gap_end = reader.find_gap_end(chain, until)
         yield Download(file, address, until, outcome, notes, highest)
+
+
+def compare_with_bucket(
+    configuration: Configuration, kept: Path, progress: Progress
+) -> tuple[list[str], int]:
+    """Compare a backup of an old copy of the shop with the configured bucket.
+
+    :param kept: that backup, in a folder that may hold temporary files.
+    :return: lines about the changes that only the bucket has, and its highest order
+        number.
+    :raises ToolError: if the bucket cannot be read.
+    """
+    assert configuration.offsite is not None
+    reader, _ = _open(configuration, configuration.offsite.bucket)
+    with zipfile.ZipFile(kept) as archive:
+        shop = read_group_ids(archive)[configuration.topology.inventory.name]
+    assert shop is not None, "a backup has only groups that were initialised"
+    lost, newest = list_lost(reader.bucket, shop), find_newest_end(reader, shop)
+    file = kept.with_name("latest.backup")
+    chains = _ChainDownloader(reader, kept.parent, progress)
+    losses: set[Loss] = set()
+    highest = 0
+    for path in lost or ([newest.path] if newest else []):
+        chains.save(reader.choose(path), None, file, pictures=False)
+        losses |= find_losses(kept, file, is_copy=True)
+        highest = max(highest, find_highest_in_backup(file))
+    lines = describe_losses(losses) if losses else []
+    lines += [
+        "Warning: Some lost changes cannot be listed, because the shop has used their"
+        f" ids again. To see them all, restore {reader.bucket.url}/{path} with"
+        " --rehearsal."
+        for path in lost
+    ]
+    return lines, highest
 
 
 def _warn_of_newer_copies(

@@ -13,6 +13,7 @@ import msgspec
 
 from cartnet.ops.backups.format import column
 from cartnet.ops.backups.offsite.bucket import open_bucket, require_settings
+from cartnet.ops.backups.offsite.child import read_starts
 from cartnet.ops.backups.offsite.log_reader import LeaderChanged
 from cartnet.ops.backups.offsite.source import ReplicaSource
 from cartnet.ops.backups.offsite.uploader import Uploader
@@ -60,14 +61,15 @@ def _follow_parent(on_request: Callable[[], None]) -> None:
 
 async def _upload(configuration: Configuration, bucket: Bucket, reactor: Any) -> None:
     source: Source
+    starts = read_starts(os.environ)
     with ExitStack() as stack:
         if configuration.engine is None:
             shop = stack.enter_context(connect(configuration, reactor))
-            source, environment = ReplicaSource(shop), shop.environment
+            source, environment = ReplicaSource(shop, starts), shop.environment
         else:
             source = DatabaseSource(configuration.engine, configuration)
             environment = system_environment(reactor)
-        uploader = Uploader(source, bucket, configuration, environment, _print)
+        uploader = Uploader(source, bucket, configuration, environment, _print, starts)
         on_request = partial(reactor.callFromThread, uploader.upload_now)
         threading.Thread(target=_follow_parent, args=[on_request], daemon=True).start()
         await uploader.run()

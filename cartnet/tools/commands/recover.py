@@ -57,9 +57,9 @@ def add_parser(commands: Subparsers) -> None:
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.ops.rehearsal import with_rehearsal
     from cartnet.tools.audit import audited
-    from cartnet.tools.backup import recover
     from cartnet.tools.backup.ownership import keeping_owners
-    from cartnet.tools.backup.recover_guard import require_lost_majority
+    from cartnet.tools.backup.recovery import recover
+    from cartnet.tools.backup.recovery.guard import require_lost_majority
 
     def confirm() -> bool:
         if parsed.yes:

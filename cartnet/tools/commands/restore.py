@@ -6,7 +6,7 @@ import argparse
 import os
 import time  # noqa: TID251 (commands use the real system)
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Final
 
@@ -26,7 +26,8 @@ of the former cluster, including removed ones, or use another [cluster] name or 
 With --rehearsal, the real shop can keep running.
 
 FILE may be the address of the off-site backup, such as s3://NAME/PREFIX. The keys to
-access and decrypt that backup come from [backup] in the configuration.
+access and decrypt that backup come from [backup] in the configuration. FILE may also be
+a stopped shop's data folder, such as a snapshot, with a majority of each group's files.
 """
 
 
@@ -46,7 +47,14 @@ def add_parser(commands: Subparsers) -> None:
         help="when restoring from a bucket, restore the shop as it was at TIME."
         " Include a time zone, as in 2026-12-31T17:59+01:00",
     )
-    parser.add_argument(
+    target = parser.add_mutually_exclusive_group()
+    target.add_argument(
+        "--replace",
+        action="store_true",
+        help="replace the stopped shop in the data folder, and move its files into a"
+        " new folder there, such as replaced-1",
+    )
+    target.add_argument(
         "--rehearsal",
         action="store_true",
         help="make a copy for practice, which uses no mail, Stripe, webhooks, pings,"
@@ -60,11 +68,17 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.tools.audit import audited
     from cartnet.tools.backup import live_shop, restore
     from cartnet.tools.backup.ownership import keeping_owners
+    from cartnet.tools.backup.replacement import replacing_files
 
     if parsed.until is not None and not is_bucket(parsed.file):
         parsed.misused(
             "--until needs a bucket, because a backup file holds the shop"
             " at only one point in time"
+        )
+    if parsed.replace and configuration.engine is not None:
+        parsed.misused(
+            "--replace works only on replica files. On PostgreSQL, restore into an"
+            " empty database"
         )
     with (
         progress.cleared(),
@@ -72,14 +86,18 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
         audited(
             configuration.logs, "restore", file=parsed.file, rehearsal=parsed.rehearsal
         ),
-        _backup_file(parsed, configuration) as (path, notes, highest_number),
+        ExitStack() as stack,
     ):
+        target, aside = configuration, None
+        if parsed.replace:
+            target, aside = stack.enter_context(replacing_files(configuration))
+        path, notes, highest_number = stack.enter_context(_backup_file(parsed, target))
         # If the folder has replica files, the restore fails with a clearer error.
-        databases = configuration.data.glob("*.db")
-        if not (parsed.rehearsal or parsed.data) and all(map(is_index, databases)):
+        is_empty = all(map(is_index, configuration.data.glob("*.db")))
+        if parsed.replace or (is_empty and not (parsed.rehearsal or parsed.data)):
             live_shop.refuse_if_running(configuration, path)
         restored = restore.restore(
-            configuration,
+            target,
             path,
             progress.show,
             os.urandom,  # noqa: TID251 (commands use the real system)
@@ -90,6 +108,10 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
         is_real = NOTICE not in restored.splitlines()
         if is_real and live_shop.is_running(configuration, path):
             notes.append(live_shop.WARNING)
+    if aside is not None:
+        notes.append(f"The replaced files are in {aside}. You can now start cartnet.")
+        if configuration.operator_password_file.exists():
+            restored = restored.replace(restore.PASSWORD_FILE_NOTE, "")
     print(f"restored: {restored}", *notes, sep="\n")
     return 0
 
@@ -101,6 +123,15 @@ def _backup_file(
     """Yield the file to restore, notes on it, and the highest later order number."""
     from cartnet.tools.backup.order_numbers import find_highest_in_later_backups
 
+    if os.path.isdir(parsed.file):
+        from cartnet.tools.backup.data_folder import back_up_folder
+
+        folder = Path(parsed.file)
+        with back_up_folder(
+            configuration, folder, progress.show, progress.warn
+        ) as made:
+            yield made
+        return
     if not is_bucket(parsed.file):
         path = Path(parsed.file)
         yield path, [], find_highest_in_later_backups(path)

@@ -300,6 +300,11 @@ class ScriptRunner:
             self.stopped.discard(name)
             self._start(name)
 
+    def do_require(self, *names: str, index: str) -> None:
+        """``require a b index=3``: tell them that this index is known as committed."""
+        for name in names:
+            self.replicas[name].raft.required_index = int(index)
+
     # --- helpers --------------------------------------------------------------------
 
     def _start(self, name: str) -> None:

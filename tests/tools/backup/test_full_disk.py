@@ -15,7 +15,7 @@ from cartnet.config.configuration import Configuration
 from cartnet.replication.raft.messages import Upgrade
 from cartnet.shop.pictures.names import stem_of
 from cartnet.tools.backup import backup as backing_up
-from cartnet.tools.backup import recover
+from cartnet.tools.backup.recovery import recover
 from cartnet.tools.backup.restore import restore
 from tests.tools.backup.shops import NOW, elsewhere
 from tests.tools.backup.small_disk import errors_until_space, quiet

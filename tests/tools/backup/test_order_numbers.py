@@ -15,8 +15,9 @@ from cartnet.base import versions
 from cartnet.config.configuration import Configuration
 from cartnet.ops.backups import raise_order_number
 from cartnet.shop.order_numbers.machine import SetNextOrderNumber
-from cartnet.tools.backup import backup, recover
+from cartnet.tools.backup import backup
 from cartnet.tools.backup.order_numbers import find_highest_in_later_backups
+from cartnet.tools.backup.recovery import recover
 from cartnet.tools.backup.restore import restore
 from tests.replication.storage.doubles import sqlite
 from tests.shop.staff_orders.entries import begin_cash_sale

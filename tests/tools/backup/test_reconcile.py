@@ -18,7 +18,8 @@ from cartnet.shop.accounts.commands import AssignShard
 from cartnet.shop.catalogue import import_jobs, rules, view
 from cartnet.shop.catalogue.commands import PutItem, SetStock
 from cartnet.shop.orders.commands import AssignOffsets, CancelOrder
-from cartnet.tools.backup import backup, recover
+from cartnet.tools.backup import backup
+from cartnet.tools.backup.recovery import recover
 from cartnet.tools.backup.restore import restore
 from cartnet.verification.offline import check
 from tests.replication.storage.doubles import sqlite

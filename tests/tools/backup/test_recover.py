@@ -23,7 +23,7 @@ from cartnet.replication.storage.lock import FileLock
 from cartnet.replication.storage.recovery import latest_configuration
 from cartnet.replication.storage.storage import Storage
 from cartnet.shop.assembly.machines import machine_for
-from cartnet.tools.backup import recover
+from cartnet.tools.backup.recovery import recover
 from cartnet.verification.offline import check
 from tests.replication.storage.doubles import InlineDisk, sqlite
 from tests.repository import TOP

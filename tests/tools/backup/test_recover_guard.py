@@ -15,7 +15,11 @@ from cartnet.replication.client.link import RejectedError
 from cartnet.replication.client.survey import NoAnswer
 from cartnet.replication.cluster.membership_view import MembershipReport, MembershipView
 from cartnet.replication.replica.status import Status, not_alive
-from cartnet.tools.backup.recover_guard import ask_members, find_objection, find_warning
+from cartnet.tools.backup.recovery.guard import (
+    ask_members,
+    find_objection,
+    find_warning,
+)
 from tests.verification.offline.cluster_files import topology
 
 

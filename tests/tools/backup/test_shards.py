@@ -14,7 +14,7 @@ from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
 from cartnet.shop.shards.commands import AddShard
 from cartnet.tools import databases
-from cartnet.tools.backup import recover
+from cartnet.tools.backup.recovery import recover
 from cartnet.tools.backup.verification import verify
 from tests.tools.backup.shops import NOW, TwoShardShop, checked, elsewhere
 from tests.tools.backup.small_disk import quiet

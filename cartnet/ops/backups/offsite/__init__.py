@@ -19,6 +19,9 @@ Read in this order::
     uploader.py    starts chains, and keeps the newest one going
     pruning.py     deletes old chains
     other_shops.py warns of other shops in the bucket that may be the real one
+    lost_chains.py finds a chain with writes that the shop has lost
+    end_lookup.py  asks the bucket for its newest chain while the shop starts
+    start_indexes.py  keeps the groups' log indexes until the bucket answers
     progress.py    what the uploader reports
     child.py       runs the uploader in a child process
     listing.py     lists a bucket's chains, and chooses the one to restore

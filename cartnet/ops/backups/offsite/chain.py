@@ -172,21 +172,26 @@ class Chain:
         self._stored_pictures = {each.name for each in stored}
         await self._add_pictures(await self._source.picture_names(self._bucket.on_step))
 
-    async def complete(self) -> None:
+    async def complete(self, start_ids: tuple[str, ...]) -> None:
         """Upload the entries since the base, and then the base's table of contents.
 
         The chain can then be restored. Nothing may be uploaded to another chain during
         this call.
 
+        :param start_ids: the field of the same name in ``BaseContents``.
         :raises ApiError: after a temporary failure. The call may be repeated.
         """
         # Upload no-op entries too. If the previous chain had any entry that this one
         # lacks, a restore could not tell which of the two chains is the right one.
         await self.add_round(even_no_ops=True)
-        cluster = self._configuration.topology.cluster
-        pictures = tuple(sorted(self._pictures))
         contents = BaseContents(
-            cluster, self._parts, self.rounds, pictures, self._time, self._group_ids
+            self._configuration.topology.cluster,
+            self._parts,
+            self.rounds,
+            tuple(sorted(self._pictures)),
+            self._time,
+            self._group_ids,
+            start_ids,
         )
         name = layout.contents_name(self.path)
         await self._bucket.put(name, msgspec.json.encode(contents))

@@ -21,13 +21,15 @@ from typing_extensions import override
 
 from cartnet.base.timeouts import Backoff
 from cartnet.ops.backups.offsite.bucket import missing_library, require_settings
+from cartnet.ops.backups.offsite.lost_chains import StartIndexes
 from cartnet.ops.backups.offsite.progress import UploadProgress
+from cartnet.ops.backups.offsite.start_indexes import StartIndexJob
 from cartnet.ops.errors import ToolError
 from cartnet.replication.replica.status import OffsiteStatus
 from cartnet.replication.storage.owner import StartError
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Mapping
 
     from twisted.internet.interfaces import IDelayedCall
     from twisted.logger import Logger
@@ -35,6 +37,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
+    from cartnet.shop.jobs.context import JobContext
 
 UPLOADER_RESTART_SECONDS_MAX: Final = 60.0
 """The longest pause before an uploader that has crashed is started again."""
@@ -51,6 +54,9 @@ _START_SECONDS: Final = 0.5
 to transfer its leadership.
 """
 
+_STARTS: Final = "CARTNET_START_INDEXES"
+"""The environment variable that passes the start indexes to the child."""
+
 _ERRORS_KEPT_BYTES: Final = 8192
 
 _NOT_UPLOADED: Final = (
@@ -59,6 +65,11 @@ _NOT_UPLOADED: Final = (
 )
 
 _decode = msgspec.json.Decoder(UploadProgress).decode
+
+
+def read_starts(variables: Mapping[str, str]) -> list[StartIndexes]:
+    """Return the start indexes in the child's environment variables."""
+    return msgspec.json.decode(variables.get(_STARTS, "[]"), type=list[StartIndexes])
 
 
 class UploaderProcess:
@@ -102,9 +113,12 @@ class UploaderProcess:
         self._crash: str | None = None
         self._silent_seconds = self._hangs = 0
 
-    def leader_task(self) -> _LeaderTask:
+    def leader_task(self, context: JobContext) -> _LeaderTask:
         """Return the task that one inventory replica runs while it leads."""
-        return _LeaderTask(self)
+        if context.configuration.engine is not None:  # PostgreSQL has no Raft logs.
+            return _LeaderTask(self, None)
+        job = StartIndexJob(context, lambda: self._status.chain is not None)
+        return _LeaderTask(self, job)
 
     def status(self, due_at: float | None = None) -> OffsiteStatus | None:
         """Return the state of the uploads.
@@ -145,12 +159,19 @@ class UploaderProcess:
         return Backoff(random, seconds_min=1.0, seconds_max=longest)
 
     def _spawn(self) -> None:
+        assert self._leader is not None
+        job = self._leader.start_index_job
+        if job is not None and not job.starts:
+            self._timer = self._environment.clock.callLater(_START_SECONDS, self._spawn)
+            return
+        starts = msgspec.json.encode(job.starts if job else ()).decode()
+        variables = {**os.environ, _STARTS: starts}
         self._child = _Child(self._on_progress, self._on_ended)
         self._silent_seconds = 0
         self._timer = self._environment.clock.callLater(_WATCH_SECONDS, self._watch)
         try:
             self._reactor.spawnProcess(
-                self._child, sys.executable, self._command, env=os.environ
+                self._child, sys.executable, self._command, env=variables
             )
         except OSError as error:
             self._on_ended(error.strerror or str(error))
@@ -177,6 +198,7 @@ class UploaderProcess:
             warnings=progress.warnings,
             rounds=progress.rounds if progress.chain else old.rounds,
             steps=progress.steps,
+            lost_writes=progress.lost_writes,
         )
         log = self._logger
         if new.chain != old.chain:
@@ -188,8 +210,9 @@ class UploaderProcess:
             )
         elif old.failure and not new.failure:
             log.info("off-site backup: the uploads continue")
-        for problem in (new.failure, *new.warnings):
-            if problem is not None and problem not in (old.failure, *old.warnings):
+        known = (old.failure, old.lost_writes, *old.warnings)
+        for problem in (new.failure, new.lost_writes, *new.warnings):
+            if problem is not None and problem not in known:
                 log.warn("off-site backup: {problem}", problem=problem)
 
     def _on_ended(self, errors: str) -> None:
@@ -207,13 +230,18 @@ class UploaderProcess:
 
 
 class _LeaderTask:
-    def __init__(self, process: UploaderProcess) -> None:
+    def __init__(self, process: UploaderProcess, job: StartIndexJob | None) -> None:
         self._process = process
+        self.start_index_job = job
 
     def on_elected(self) -> None:
         self._process.start_for(self)
+        if self.start_index_job is not None:
+            self.start_index_job.on_elected()
 
     def on_step_down(self) -> None:
+        if self.start_index_job is not None:
+            self.start_index_job.on_step_down()
         self._process.stop_for(self)
 
 

@@ -7,6 +7,7 @@ A backup *chain* is a full backup (the *base*), followed by batches of new log e
     SHOP/CHAIN/base/contents   its table of contents, written after the first round
     SHOP/CHAIN/00000001        the rounds
     SHOP/origin/record         the shop that this one was restored from, if any
+    SHOP/lost/CHAIN            an empty record: the shop has lost writes of this chain
     pictures/HMAC-OF-NAME      the pictures of all shops and chains
 
 SHOP is the inventory's group id, which changes with a restore. CHAIN is a sequence
@@ -55,6 +56,8 @@ class BaseContents(msgspec.Struct, frozen=True):
     :ivar time: the earliest time that the chain can restore, in Unix seconds.
     :ivar group_ids: the id of each group, by name. A group that restarts without its
         data gets a new id.
+    :ivar start_ids: the ids of the ``StartIndexes`` that were read before this chain
+        began, and that it may therefore pass.
     """
 
     cluster: str
@@ -63,6 +66,7 @@ class BaseContents(msgspec.Struct, frozen=True):
     pictures: tuple[str, ...]
     time: int
     group_ids: dict[str, str] = {}
+    start_ids: tuple[str, ...] = ()
 
 
 class Segment(msgspec.Struct, frozen=True):
@@ -115,6 +119,16 @@ def original_id(shop: str) -> str:
 
 def origin_name(shop: str) -> str:
     return f"{shop}/origin/record"
+
+
+def lost_folder(shop: str) -> str:
+    return f"{shop}/lost"
+
+
+def lost_name(chain: str) -> str:
+    """Return the name of the record that a chain has writes that its shop has lost."""
+    shop, _, name = chain.partition("/")
+    return f"{lost_folder(shop)}/{name}"
 
 
 def contents_name(chain: str) -> str:

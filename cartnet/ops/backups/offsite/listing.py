@@ -162,7 +162,7 @@ class BucketReader:
         objects = self.bucket.objects(path)
         times = {each.name: each.stored_at for each in objects}
         rounds = layout.last_round_number(path, times)
-        last_round = self._last_whole_round(path, rounds)
+        last_round = self.read_last_whole_round(path, rounds)
         contents = problem = None
         name = layout.contents_name(path)
         if name in times or (last_round is not None and last_round.follows_contents):
@@ -175,7 +175,8 @@ class BucketReader:
         span = times.get(name, 0.0), max(times.values(), default=0.0)
         return StoredChain(path, size, rounds, contents, last_round, problem, *span)
 
-    def _last_whole_round(self, path: str, last: int) -> Round | None:
+    def read_last_whole_round(self, path: str, last: int) -> Round | None:
+        """Return a chain's last round that has a time, up to the number ``last``."""
         for number in range(last, 0, -1):
             try:
                 found = self.read_round(path, number)

@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     from cartnet.ops.backups.format import GroupPart
     from cartnet.ops.backups.running_shop import RunningShop
     from cartnet.replication.client.group import GroupClient
+    from cartnet.replication.client.interfaces import Client
     from cartnet.shop.shards.tables import ShardRow
 
 ROUND_BYTES: Final = 8 * 1024 * 1024
@@ -57,7 +58,7 @@ class LeaderChanged(Exception):
 
 
 async def read_log(
-    client: GroupClient, clock: IReactorTime, after: int | None = None
+    client: Client, clock: IReactorTime, after: int | None = None
 ) -> LogPart:
     """Return a group's log entries that follow the index ``after``.
 

@@ -14,3 +14,4 @@ class UploadProgress(msgspec.Struct, frozen=True):
     warnings: tuple[str, ...]
     rounds: int = 0
     steps: int = 0
+    lost_writes: str | None = None

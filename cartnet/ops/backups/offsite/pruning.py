@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import BucketError
 from cartnet.ops.backups.offsite.encryption import UnreadableObject
+from cartnet.ops.backups.offsite.lost_chains import list_lost
 
 if TYPE_CHECKING:
     from cartnet.ops.backups.offsite.listing import BucketReader
@@ -22,7 +23,8 @@ def prune(reader: BucketReader, current: str, days: int) -> None:
     Ages are measured by the bucket's clock, back from the time at which the current
     chain was completed. So neither a wrong clock nor a missing current chain can cause
     a needed backup to be deleted. If a group has been lost or emptied, the last chain
-    that has its data is kept, because it is the only copy.
+    that has its data is kept, because it is the only copy. So is a chain with writes
+    that the shop has lost.
 
     :param current: the path of the current chain, as ``SHOP/CHAIN``. That chain must be
         complete.
@@ -34,9 +36,10 @@ def prune(reader: BucketReader, current: str, days: int) -> None:
         return
     shop, _, newest = current.partition("/")
     saved = _group_ids(reader, current)
-    failure = None
+    lost, failure = list_lost(bucket, shop), None
     for name in reversed(bucket.folders(shop)):
-        if not layout.CHAIN.fullmatch(name) or name >= newest:
+        is_earlier = layout.CHAIN.fullmatch(name) and name < newest
+        if not is_earlier or f"{shop}/{name}" in lost:
             continue
         if unsaved := _group_ids(reader, f"{shop}/{name}") - saved:
             saved |= unsaved

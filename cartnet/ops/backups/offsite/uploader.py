@@ -24,17 +24,24 @@ from cartnet.ops.backups.offsite.chain import Chain, RetryingBucket
 from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.listing import BucketReader
 from cartnet.ops.backups.offsite.log_reader import ChainBroken
+from cartnet.ops.backups.offsite.lost_chains import (
+    describe_lost_chain,
+    find_newest_end,
+    list_lost,
+    read_end,
+)
 from cartnet.ops.backups.offsite.other_shops import find_warning
 from cartnet.ops.backups.offsite.progress import UploadProgress
 from cartnet.ops.backups.offsite.pruning import prune
 from cartnet.ops.errors import ToolError
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Sequence
 
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
     from cartnet.ops.backups.offsite.bucket import Bucket
+    from cartnet.ops.backups.offsite.lost_chains import StartIndexes
     from cartnet.ops.backups.offsite.source import Source
 
 CHAIN_RETRY_SECONDS_MAX: Final = 300.0
@@ -54,6 +61,7 @@ class Uploader:
     """Keeps a bucket up to date with a shop.
 
     :param report: called whenever the progress may have changed.
+    :param starts: the indexes to compare with the bucket before anything is uploaded.
     """
 
     def __init__(
@@ -63,6 +71,7 @@ class Uploader:
         configuration: Configuration,
         environment: Environment,
         report: Callable[[UploadProgress], None],
+        starts: Sequence[StartIndexes] = (),
     ) -> None:
         settings = configuration.offsite
         assert settings is not None and settings.encryption_key is not None  # noqa: PT018
@@ -82,6 +91,8 @@ class Uploader:
         self._environment = environment
         self._clock = environment.clock
         self._report = report
+        self._starts = starts
+        self._lost_writes: str | None = None
         self._chain: Chain | None = None
         self._is_broken = False
         self._one_round = DeferredLock()
@@ -156,6 +167,8 @@ class Uploader:
 
     async def _add_chain(self) -> Chain:
         shop = await self._source.shop_id()
+        if (previous := self._chain) is None and self._starts:
+            await self._compare_with_starts(shop)
         existing = await self._bucket.request(self._bucket.bucket.folders, shop)
         name = layout.next_chain(existing, self._environment.token_bytes(4))
         chain = Chain(
@@ -172,6 +185,8 @@ class Uploader:
         except BaseException:
             chain.close()
             raise
+        if previous is not None and previous.rounds:
+            await self._compare_chains(previous, chain)
         return chain
 
     async def _switch_to(self, chain: Chain) -> bool:
@@ -181,7 +196,7 @@ class Uploader:
             # chain keeps getting its rounds meanwhile.
             await chain.add_round()
             async with self._one_round:
-                await chain.complete()
+                await chain.complete(tuple(each.id for each in self._starts))
                 if self._chain is not None:
                     self._chain.close()
                 self._chain, self._is_broken = chain, False
@@ -243,6 +258,8 @@ class Uploader:
                 self._break(chain, f"The object {name} has vanished from the bucket.")
                 return
         shop, _, own = chain.path.partition("/")
+        if self._lost_writes is not None:
+            await self._check_lost_chains(shop)
         if completed_at := stored.get(layout.contents_name(chain.path)):
             await self._check_other_shops(shop, completed_at + age)
         names = filter(layout.CHAIN.fullmatch, await request(bucket.folders, shop))
@@ -265,6 +282,31 @@ class Uploader:
             self._warnings["shops"] = await self._environment.in_thread(
                 find_warning, self._reader, shop, self._configuration, now
             )
+
+    # --- Lost chains -----------------------------------------------------------------
+
+    async def _compare_with_starts(self, shop: str) -> None:
+        """Look for writes that were lost before this uploader began."""
+        end = await self._bucket.request(find_newest_end, self._reader, shop)
+        if end is not None and end.is_lost(self._starts):
+            # Check that there has been no election, whose leader may have written it.
+            await self._source.shop_id()
+            await self._bucket.put(layout.lost_name(end.path), b"")
+        await self._check_lost_chains(shop)
+
+    async def _compare_chains(self, previous: Chain, chain: Chain) -> None:
+        """Look for writes that a shard has lost while the inventory kept running."""
+        old = await self._bucket.request(read_end, self._reader, previous.path)
+        new = await self._bucket.request(read_end, self._reader, chain.path)
+        if old is not None and new is not None and old.is_ahead_of(new.indexes):
+            await self._bucket.put(layout.lost_name(old.path), b"")
+            await self._check_lost_chains(chain.path.partition("/")[0])
+
+    async def _check_lost_chains(self, shop: str) -> None:
+        lost = await self._bucket.request(list_lost, self._bucket.bucket, shop)
+        self._lost_writes = (
+            describe_lost_chain(self._configuration, lost[-1]) if lost else None
+        )
 
     # --- Rounds ----------------------------------------------------------------------
 
@@ -318,6 +360,7 @@ class Uploader:
                 tuple(filter(None, warnings)),
                 chain.rounds if chain else 0,
                 self._steps,
+                self._lost_writes,
             )
         )
 

@@ -23,9 +23,10 @@ if TYPE_CHECKING:
 
     from twisted.python.monkey import MonkeyPatcher
 
-    from cartnet.config.configuration import Configuration
     from cartnet.ops.backups.offsite.layout import Round
     from cartnet.replication.replica.status import OffsiteStatus
+    from cartnet.shop.jobs.context import JobContext
+    from cartnet.supervisor.health import ProcessHealth
     from cartnet.verification.simulator.checks.committed_log import CommittedLog
     from cartnet.verification.simulator.cluster import SimulatedCluster
     from cartnet.verification.simulator.offsite.options import OffsiteOptions
@@ -100,9 +101,10 @@ class SimulatedBackup:
         patches.addPatch(LogReader, "read_round", read_checked_round)
 
     def _make_leader_jobs(
-        self, configuration: Configuration, *args: Any, **kw: Any
+        self, context: JobContext, health: ProcessHealth | None
     ) -> TaskGroup:
-        (name,) = (each.name for each in args if isinstance(each, Replica))
+        assert isinstance(context.store, Replica)
+        name, configuration = context.store.name, context.configuration
         parent = self.parents[name] = Parent(
             name,
             replace(configuration, offsite=self._options.settings),
@@ -112,8 +114,8 @@ class SimulatedBackup:
             self.checker,
             self._spawned.append,
         )
-        jobs = background_jobs.make_leader_jobs(configuration, *args, **kw)
-        return TaskGroup(jobs, parent.uploads.leader_task())
+        jobs = background_jobs.make_leader_jobs(context, health)
+        return TaskGroup(jobs, parent.uploads.leader_task(context))
 
     def _on_change(self, name: str, data: bytes | None) -> None:
         try:

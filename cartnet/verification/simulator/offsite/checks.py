@@ -100,6 +100,9 @@ class BucketChecker:
             not has_rival or term < self._logs["it"].led_term,
             progress.warnings,
         )
+        self.tally.require(
+            "U5 no chain is taken for lost", not progress.lost_writes, progress
+        )
 
     def missing(self, indexes: Indexes) -> str | None:
         """Describe a write up to these indexes that a restore would lack, if any."""

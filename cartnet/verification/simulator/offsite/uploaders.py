@@ -14,7 +14,7 @@ from twisted.internet.error import ProcessDone, ProcessExitedAlready, ProcessTer
 from twisted.python.failure import Failure
 
 from cartnet.base.timeouts import pause
-from cartnet.ops.backups.offsite.child import UploaderProcess
+from cartnet.ops.backups.offsite.child import UploaderProcess, read_starts
 from cartnet.ops.backups.offsite.log_reader import LeaderChanged
 from cartnet.ops.backups.offsite.source import ReplicaSource
 from cartnet.ops.backups.offsite.uploader import Uploader
@@ -24,11 +24,12 @@ from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.server.clients import group_clients
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Mapping, Sequence
 
     from twisted.internet.protocol import ProcessProtocol
 
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.backups.offsite.lost_chains import StartIndexes
     from cartnet.ops.backups.offsite.progress import UploadProgress
     from cartnet.verification.simulator.cluster import SimulatedCluster
     from cartnet.verification.simulator.offsite.bucket import SimulatedBucket
@@ -81,9 +82,9 @@ class Parent:
         protocol: ProcessProtocol,
         _program: str,
         _args: Sequence[str],
-        env: object,
+        env: Mapping[str, str],
     ) -> None:
-        self.child = Child(self, protocol)
+        self.child = Child(self, protocol, read_starts(env))
         protocol.transport = cast("Any", self.child)
         self._on_spawn(self.child)
 
@@ -98,7 +99,10 @@ class Child:
         parent's wall clock.
     """
 
-    def __init__(self, parent: Parent, protocol: ProcessProtocol) -> None:
+    def __init__(
+        self, parent: Parent, protocol: ProcessProtocol, starts: Sequence[StartIndexes]
+    ) -> None:
+        self._starts = starts
         cluster = self._cluster = parent.cluster
         self.host = cluster.world.host(f"uploader{len(cluster.world.hosts)}")
         self._process = self.host.process
@@ -137,9 +141,14 @@ class Child:
         Discovery(view, clients, environment.clock).start()
         pictures = cast("Any", parent.pictures)
         shop = RunningShop(configuration, environment, view, clients, pictures)
-        source = ReplicaSource(shop)
+        source = ReplicaSource(shop, self._starts)
         await Uploader(
-            source, parent.bucket, configuration, environment, self._report
+            source,
+            parent.bucket,
+            configuration,
+            environment,
+            self._report,
+            self._starts,
         ).run()
 
     def _wall(self) -> float:

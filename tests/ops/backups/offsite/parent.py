@@ -6,11 +6,14 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import msgspec
+from twisted.internet.defer import succeed
 from twisted.logger import Logger
 
 from cartnet.config.backups import Offsite
 from cartnet.ops.backups.offsite.child import UploaderProcess
 from cartnet.ops.backups.offsite.progress import UploadProgress
+from cartnet.replication.rpc.responses import LogPart
+from cartnet.shop.shards.clients import ShardClients
 from tests.shop.memory import counting_bytes, memory_seams
 
 
@@ -21,12 +24,29 @@ class Parent:
         environment = replace(memory_seams(clock, counting_bytes()), wall=clock.seconds)
         self.environment = environment
         offsite = Offsite("file:///bucket", encryption_key=bytes(32))
-        configuration = SimpleNamespace(
+        self.configuration = configuration = SimpleNamespace(
             offsite=offsite, engine=engine, source="cartnet.ini", data="db"
         )
         self.children, self.signals = [], []
         logger = Logger(observer=lambda event: None)
         self.uploads = UploaderProcess(configuration, self, environment, logger)
+
+    def job_context(self, store, index=1, epoch=0):
+        """Return the context of a shop without shards, whose inventory is ``store``."""
+        log = msgspec.json.encode(LogPart([], 1, 1, index, 1, "ab", epoch, None, 0))
+        return SimpleNamespace(
+            configuration=self.configuration,
+            environment=self.environment,
+            clock=self.environment.clock,
+            store=store,
+            inventory=SimpleNamespace(
+                group=SimpleNamespace(name="it"), call=lambda *_, **__: succeed(log)
+            ),
+            shards=ShardClients(SimpleNamespace(shards=()), {}),
+            settings=None,
+            timeout=3,
+            logger=Logger(),
+        )
 
     def spawnProcess(self, protocol, *arguments, env):  # noqa: N802
         protocol.transport = SimpleNamespace(signalProcess=self.signals.append)

@@ -6,15 +6,18 @@ import pytest
 from twisted.internet.task import Clock
 
 from tests.ops.backups.offsite.parent import Parent
+from tests.shop.memory import MemoryGroup
 
 
 def lead(engine=None):
     clock = Clock()
     clock.advance(10**9)
     parent = Parent(clock, engine)
-    task = parent.uploads.leader_task()
+    group = MemoryGroup("it", "inventory", clock, 1)
+    group.elect("it0")
+    task = parent.uploads.leader_task(parent.job_context(group.members["it0"]))
     task.on_elected()
-    clock.advance(1)
+    clock.pump([0.5, 0.5])
     return clock, parent, task
 
 

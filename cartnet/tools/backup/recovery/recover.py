@@ -28,7 +28,10 @@ from cartnet.tools.backup.order_numbers import (
     find_highest_in_shards,
 )
 from cartnet.tools.backup.reconcile import after_recovery, after_shard_recovery
-from cartnet.tools.backup.recover_files import SurvivingFile, lock_surviving_files
+from cartnet.tools.backup.recovery.surviving_files import (
+    SurvivingFile,
+    lock_surviving_files,
+)
 from cartnet.tools.backup.working_copy import GroupCopy
 from cartnet.tools.backup.workspace import workspace
 from cartnet.verification.offline.files import PARTS, copy_database

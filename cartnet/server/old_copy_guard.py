@@ -1,0 +1,200 @@
+"""Keeps a shop closed if its files are older than its off-site backup.
+
+The log of a single replica may lag behind the bucket. Only if the logs of a whole group
+do are its files an old copy, such as a provider's snapshot. A process that runs all
+voters of a group can tell that before it starts them.
+
+Any other process tells its replicas up to which index the bucket has committed entries.
+They then elect only a leader that has those entries. Raft guarantees that for every
+leader anyway, so this stops no group but one of old copies.
+
+If the bucket does not answer, the shop opens, and the uploader compares later.
+"""
+
+from __future__ import annotations
+
+import importlib
+import json
+import os
+from collections import defaultdict
+from contextlib import closing
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from typing_extensions import override
+
+from cartnet.base.logs.terminal import warn
+from cartnet.base.manual import cite_manual
+from cartnet.ops.backups.offsite.end_lookup import look_up_end
+from cartnet.ops.backups.offsite.layout import original_id
+from cartnet.ops.backups.offsite.listing import format_time
+from cartnet.ops.backups.offsite.lost_chains import describe_old_copy
+from cartnet.ops.replica_files import connect_read_only
+from cartnet.replication.cluster.topology import describe_group
+from cartnet.replication.raft.quorum import majority
+from cartnet.replication.storage import journal
+from cartnet.replication.storage.database import choose_library
+from cartnet.replication.storage.journal import Damaged
+from cartnet.replication.storage.owner import StartError
+from cartnet.replication.storage.recovery import latest_configuration
+from cartnet.supervisor.lifeline import SUPERVISED
+from cartnet.supervisor.periodic_check import PeriodicCheck
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from twisted.logger import Logger
+
+    from cartnet.config.placement import ProcessPlan
+    from cartnet.ops.backups.offsite.lost_chains import ChainEnd
+    from cartnet.supervisor.health import ProcessHealth
+
+_COMMITTED: Final = "CARTNET_COMMITTED_INDEXES"
+"""The environment variable that passes the bucket's indexes to supervised children."""
+
+_CHECK_SECONDS: Final = 1.0
+
+
+class _Log(NamedTuple):
+    """The end of the log in a replica's file.
+
+    :ivar last_index: the last entry's index. The stored commit index cannot be used,
+        because it lags behind the bucket after a crash.
+    """
+
+    group_id: str
+    last_index: int
+    voters: tuple[str, ...]
+
+
+class OldCopyGuard(PeriodicCheck):
+    """Compares a starting process's files with the bucket, and explains a closed shop.
+
+    Call :meth:`check` before the replicas start, and :meth:`start` afterwards.
+    """
+
+    failure_message = "the comparison with the off-site backup failed"
+
+    def __init__(
+        self, plan: ProcessPlan, health: ProcessHealth, logger: Logger
+    ) -> None:
+        super().__init__(health.environment.clock, logger)
+        self._plan = plan
+        self._health = health
+        self._end: ChainEnd | None = None
+        # The ids of the groups whose local files are all behind the bucket, by name.
+        self._behind: dict[str, str] = {}
+
+    def check(self) -> None:
+        """Ask the bucket, and set the process's ``committed_indexes``. This blocks.
+
+        :raises StartError: if all files of a group are older than the bucket.
+        """
+        if SUPERVISED in os.environ:
+            self._health.committed_indexes = json.loads(os.getenv(_COMMITTED, "{}"))
+            return
+        configuration = self._plan.configuration
+        assert configuration.offsite is not None
+        name = configuration.topology.inventory.name
+        if not (inventory := self._read_logs().get(name)):
+            return
+        shop = next(iter(inventory.values())).group_id
+        if (end := look_up_end(configuration.offsite, shop)) is None:
+            return
+        # Read the files again, in case another process is running and uploading them.
+        logs = self._read_logs()
+        # An inventory with entries that the chain lacks is no mere copy of an earlier
+        # state. It may be the real shop, and the chain that of a stray clone.
+        if any(
+            log.last_index > end.indexes.get(log.group_id, 0)
+            for log in logs.get(name, {}).values()
+        ):
+            return
+        for group, files in logs.items():
+            self._compare(group, files, end)
+        self._end = end
+        self._publish()
+
+    def _read_logs(self) -> dict[str, dict[str, _Log]]:
+        """Return the logs of this process's replicas, by group and replica."""
+        logs: dict[str, dict[str, _Log]] = defaultdict(dict)
+        for name in self._plan.replicas:
+            if log := _read_log(self._plan.database(name)):
+                logs[self._plan.group_of(name).name][name] = log
+        return logs
+
+    def _compare(self, group: str, files: dict[str, _Log], end: ChainEnd) -> None:
+        logs = files.values()
+        if not all(end.is_ahead_of({log.group_id: log.last_index}) for log in logs):
+            return
+        if all(voter in files for log in logs for voter in log.voters):
+            raise StartError(describe_old_copy(self._plan.configuration, end))
+        self._behind[group] = next(iter(logs)).group_id
+
+    def _publish(self) -> None:
+        assert self._end is not None
+        ends = self._end.indexes
+        indexes = {original_id(id_): ends[id_] for id_ in self._behind.values()}
+        self._health.committed_indexes = indexes
+        os.environ[_COMMITTED] = json.dumps(indexes)
+
+    @override
+    async def _run(self) -> None:
+        """Report the groups that cannot elect a leader, until each has one."""
+        problems = self._health.environment.setup_problems
+        while self._behind:
+            await self._pause(_CHECK_SECONDS)
+            stuck = [name for name in list(self._behind) if await self._is_stuck(name)]
+            self._publish()
+            if stuck and "backup_ahead" not in problems:
+                problems["backup_ahead"] = self._describe_stuck(stuck[0])
+                warn(self._logger, problems["backup_ahead"])
+        problems.pop("backup_ahead", None)
+
+    async def _is_stuck(self, name: str) -> bool:
+        """Return whether a majority of a group runs, and none has the bucket's entries.
+
+        A group that has a leader is not watched any longer.
+        """
+        cluster = self._health.cluster
+        assert cluster is not None
+        assert self._end is not None
+        group = cluster.topology.group(name)
+        statuses = await cluster.statuses(group.names)
+        if any(each.leader for each in statuses):
+            del self._behind[name]
+            return False
+        ends = [each.last for each in statuses if each.last]
+        committed = self._end.indexes[self._behind[name]]
+        return len(ends) >= majority(len(group.voters)) and max(ends) < committed
+
+    def _describe_stuck(self, name: str) -> str:
+        assert self._end is not None
+        offsite = self._plan.configuration.offsite
+        assert offsite is not None
+        return (
+            f"All running replicas of {describe_group(name)} are older than the"
+            f" off-site backup, which has writes up to {format_time(self._end.time)}."
+            " They elect no leader, because the shop would use order and invoice"
+            " numbers again. If a host that is still down has the newer data, start"
+            " it. Otherwise stop all hosts. To get the lost orders back, run `cartnet"
+            f" restore --data NEW {offsite.bucket}/{self._end.path}`. To keep the"
+            " present data instead, collect the hosts' files in the folder OLD, and run"
+            " `cartnet restore --data NEW OLD`. Then distribute the files in NEW: see"
+            f" {cite_manual('operator/restoring', 'Restoring three hosts')}."
+        )
+
+
+def _read_log(path: Path) -> _Log | None:
+    """Return the end of a file's log, or None if it is missing, new or damaged."""
+    dbapi = importlib.import_module(choose_library()[0])
+    try:
+        with closing(connect_read_only(dbapi, path)) as connection:
+            cursor = connection.cursor()
+            cursor.execute("BEGIN")
+            row = cursor.execute("SELECT group_id FROM machine").fetchone()
+            last_index, _ = journal.last(cursor)
+            voters = latest_configuration(cursor).voters
+    except (dbapi.Error, Damaged, OSError, UnicodeDecodeError):
+        return None  # The replica reports the damage.
+    is_formed = row and isinstance(row[0], str) and voters
+    return _Log(row[0], last_index, voters) if is_formed else None

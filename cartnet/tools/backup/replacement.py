@@ -1,0 +1,92 @@
+"""``cartnet restore --replace``: puts a restored shop in place of the present one."""
+
+from __future__ import annotations
+
+import shutil
+from contextlib import ExitStack, contextmanager
+from dataclasses import replace
+from itertools import count
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from cartnet.base.escapes import one_line
+from cartnet.ops.errors import ToolError
+from cartnet.replication.storage.folders import make_folder, sync_folder
+from cartnet.replication.storage.lock import FileLock, LockHeldError
+from cartnet.tools.backup.file_writer import writing_to
+from cartnet.tools.backup.workspace import workspace
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from pathlib import Path
+
+    from cartnet.config.configuration import Configuration
+
+_SHOP_FILES: Final = ("*.db", "*.db-wal", "*.db-shm", "*.joined", "*.pictures")
+"""The patterns of a shop's files. A database moves before its write-ahead log, because
+it would pass for complete without it.
+"""
+
+
+class Replacement(NamedTuple):
+    """The two ends of a replacement.
+
+    :ivar draft: the configuration with an empty data folder, to restore into.
+    :ivar aside: the folder that the present files are moved to.
+    """
+
+    draft: Configuration
+    aside: Path
+
+
+@contextmanager
+def replacing_files(configuration: Configuration) -> Iterator[Replacement]:
+    """Yield a draft folder, whose files replace the shop's when the block ends.
+
+    No replica can start meanwhile, even if a service manager keeps trying. If the block
+    fails, nothing is changed.
+
+    :raises ToolError: if a replica is running, or a write fails.
+    """
+    data = configuration.data
+    with ExitStack() as stack:
+        with writing_to(data):
+            make_folder(data)
+            _lock_replicas(configuration, stack)
+            draft = stack.enter_context(workspace("replacing-", data))
+            # The new epoch must be higher than those in the join markers.
+            for marker in data.glob("*.joined"):
+                shutil.copy(marker, draft)
+        names = (data / f"replaced-{number}" for number in count(1))
+        aside = next(name for name in names if not name.exists())
+        yield Replacement(replace(configuration, data=draft), aside)
+        with writing_to(data):
+            _swap(data, draft, aside)
+
+
+def _lock_replicas(configuration: Configuration, stack: ExitStack) -> None:
+    data = configuration.data
+    paths = {data / f"{name}.db.lock" for name in configuration.topology.names}
+    for path in sorted(paths.union(data.glob("*.db.lock"))):
+        lock = FileLock(path)
+        try:
+            lock.acquire("cartnet restore")
+        except LockHeldError as holder:
+            raise ToolError(
+                f"{path.with_suffix('')} is in use ({one_line(str(holder))}). Stop"
+                " cartnet, and run this command again."
+            ) from None
+        stack.callback(lock.release)
+
+
+def _swap(data: Path, draft: Path, aside: Path) -> None:
+    """Move all old files out before any new one moves in, so that they never mix."""
+    with ExitStack() as undo:
+        aside.mkdir(mode=0o700)
+        undo.callback(aside.rmdir)
+        for source, target in (data, aside), (draft, data):
+            for file in [path for each in _SHOP_FILES for path in source.glob(each)]:
+                moved = file.rename(target / file.name)
+                undo.callback(moved.rename, file)
+            sync_folder(target)
+            sync_folder(source)
+        undo.pop_all()

@@ -1,0 +1,356 @@
+"""A copy of the data folder that is put back never makes a shop use a number twice."""
+
+from __future__ import annotations
+
+import re
+import shlex
+import shutil
+import signal
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from itertools import chain
+from random import Random
+from threading import Event
+
+import pytest
+
+from tests.system.backups.offsite_shop import (
+    ONE_SERVER,
+    folder_settings,
+    wait_until_uploaded,
+)
+from tests.system.bookkeeping import bookkeeper, run_tool
+from tests.system.clusters import BOOKS_WARNINGS, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.owner import Owner, listed, start, wait_seconds
+
+THREE_REPLICAS = {"lb": 3, "s1": 3, "it": 3}
+REFUSAL = "The shop's data is older than its off-site backup"
+STUCK = "are older than the off-site backup"
+LAYOUTS = pytest.mark.parametrize(
+    "groups", [ONE_SERVER, THREE_REPLICAS], ids=["one server", "three replicas"]
+)
+
+
+@pytest.fixture
+def shop(tmp_path):
+    """Return a function that configures a cluster with a bucket."""
+
+    @contextmanager
+    def configure(groups=ONE_SERVER, extra=""):
+        extra = folder_settings(tmp_path)[1] + extra
+        folder = tmp_path / "shop"
+        with temporary_cluster(folder, groups, console=True, extra=extra) as cluster:
+            cluster.warnings += [*BOOKS_WARNINGS, r"warning  The last .+\n"]
+            yield cluster
+
+    return configure
+
+
+@contextmanager
+def unreachable_bucket(cluster):
+    bucket = cluster.folder.with_name("bucket")
+    away = bucket.rename(bucket.with_name("away"))
+    yield
+    away.rename(bucket)
+
+
+@contextmanager
+def selling(cluster):
+    """Keep selling in a thread."""
+    is_over = Event()
+
+    def sell():
+        with bookkeeper(cluster) as staff:
+            while not is_over.is_set():
+                staff.pay(staff.buy())
+
+    with ThreadPoolExecutor() as pool:
+        sales = pool.submit(sell)
+        try:
+            yield
+        finally:
+            is_over.set()
+        sales.result()
+
+
+def sell(cluster, count):
+    """Return the id, number and invoice number of some new orders."""
+    with bookkeeper(cluster) as staff:
+        orders = [staff.pay(staff.buy()) for _ in range(count)]
+        return [
+            (each["id"], each["number"], staff.documents(each["id"])[0]["number"])
+            for each in orders
+        ]
+
+
+def take_snapshot(cluster):
+    """Copy the data folder at one instant, while the shop sells."""
+    with selling(cluster):
+        sell(cluster, 1)
+        for process in cluster.processes.values():
+            process.send_signal(signal.SIGSTOP)
+        shutil.copytree(cluster.folder / "db", cluster.folder / "snapshot")
+        for process in cluster.processes.values():
+            process.send_signal(signal.SIGCONT)
+
+
+def lose_sales(cluster, count=3, replicas=""):
+    """Sell after a snapshot, put it back, and return the sales that are lost.
+
+    :param replicas: the prefix of the files to put back.
+    """
+    with bookkeeper(cluster) as staff:
+        staff.open_shop()
+    wait_until_uploaded(cluster)
+    take_snapshot(cluster)
+    lost = sell(cluster, count)
+    wait_until_uploaded(cluster)
+    cluster.kill(*(name for name in cluster.processes if name.startswith(replicas)))
+    data, snapshot = cluster.folder / "db", cluster.folder / "snapshot"
+    for file in data.glob(f"{replicas}*.db*"):
+        file.unlink()
+    for file in snapshot.glob(f"{replicas}*.db*"):
+        shutil.copy(file, data)
+    return lost
+
+
+def commands(message):
+    """Return the arguments of the commands that a message names."""
+    return [shlex.split(each) for each in re.findall(r"`cartnet (.+?)`", message)]
+
+
+def stored_orders(cluster, sales):
+    with bookkeeper(cluster) as staff:
+        found = {each["id"] for each in staff.staff("find_orders", limit=100)["orders"]}
+    return [sale for sale in sales if sale[0] in found]
+
+
+def assert_nothing_is_reused(cluster, lost):
+    new = sell(cluster, 5)
+    assert not {*chain(*lost)} & {*chain(*new)}
+    wait_until_uploaded(cluster)
+    assert not listed(cluster)
+
+
+def start_host(cluster, number):
+    names = [name for name in cluster.addresses if name.endswith(str(number))]
+    options = [word for name in names for word in ("--replica", name)]
+    cluster.start(f"host{number}", *options, "--admin", "none")
+    if "web" not in cluster.processes:
+        cluster.start("web", "--role", "console", "--admin", "none")
+
+
+@LAYOUTS
+def test_restoring_from_the_bucket_brings_the_lost_orders_back(shop, groups):
+    with shop(groups) as cluster:
+        cluster.start_all()
+        lost = lose_sales(cluster)
+        message = cluster.failed_start()
+        assert message.startswith(REFUSAL)
+        assert cluster.failed_start() == message
+
+        run_tool(cluster, *commands(message)[0])
+        cluster.start_all()
+
+        assert stored_orders(cluster, lost) == lost
+        assert_nothing_is_reused(cluster, lost)
+        cluster.stop()
+
+
+@LAYOUTS
+def test_keeping_the_snapshot_reuses_no_id_or_number(shop, groups):
+    with shop(groups) as cluster:
+        cluster.start_all()
+        lost = lose_sales(cluster)
+
+        report = run_tool(cluster, *commands(cluster.failed_start())[1])
+        cluster.start_all()
+
+        assert all(f"order {number} ({id_})" in report for id_, number, _ in lost)
+        assert stored_orders(cluster, lost) == []
+        assert_nothing_is_reused(cluster, lost)
+        cluster.stop()
+        run_tool(cluster, "check")
+        run_tool(cluster, "check", "--data", "db/replaced-1")
+
+
+def test_keeping_the_snapshot_skips_a_number_that_staff_raised_since(shop):
+    with shop() as cluster:
+        cluster.start_all()
+        with bookkeeper(cluster) as staff:
+            staff.open_shop()
+            cluster.stop()
+            shutil.copytree(cluster.folder / "db", cluster.folder / "snapshot")
+            cluster.start_all()
+            staff.staff("set_next_order_number", number=5_000_000)
+        wait_until_uploaded(cluster)
+        cluster.stop()
+
+        run_tool(cluster, "restore", "--replace", "snapshot")
+        cluster.start_all()
+
+        assert sell(cluster, 1)[0][1] > 5_000_000
+        cluster.stop()
+
+
+def test_supervisor_of_child_processes_refuses_a_snapshot(shop):
+    with shop() as cluster:
+        cluster.start_all()
+        lose_sales(cluster)
+
+        assert cluster.failed_start("--processes").startswith(REFUSAL)
+
+
+def test_running_shop_is_never_replaced(shop):
+    with shop() as cluster:
+        cluster.start_all()
+
+        done = cluster.tool("restore", "--replace", "db")
+
+        assert done.returncode == 1
+        assert "Stop cartnet, and run this command again." in done.stderr
+        cluster.stop()
+
+
+def test_failed_replacement_changes_nothing(shop):
+    with shop() as cluster:
+        cluster.start_all()
+        cluster.stop()
+        before = {path: path.stat().st_ino for path in cluster.folder.glob("db/*")}
+
+        assert cluster.tool("restore", "--replace", "cartnet.ini").returncode == 1
+
+        assert before == {
+            path: path.stat().st_ino for path in cluster.folder.glob("db/*")
+        }
+
+
+def test_three_hosts_with_snapshots_elect_nobody(shop):
+    with shop(THREE_REPLICAS) as cluster:
+        cluster.warnings.append(r"warning  All running replicas .+\n")
+        for number in range(3):
+            start_host(cluster, number)
+        lost = lose_sales(cluster)
+
+        for number in range(3):
+            start_host(cluster, number)
+        for number in range(3):
+            cluster.wait_for_output(f"host{number}", STUCK)
+
+        assert (cluster.leader("it"), cluster.leader("s1")) == (None, None)
+        assert ("backup_ahead", "") in listed(cluster)
+        cluster.kill(*cluster.processes)
+        run_tool(cluster, *commands(cluster.out("host0"))[0])
+        shutil.rmtree(cluster.folder / "db")
+        (cluster.folder / "NEW").rename(cluster.folder / "db")
+        for number in range(3):
+            start_host(cluster, number)
+        assert stored_orders(cluster, lost) == lost
+
+
+def test_lagging_host_and_one_other_keep_selling(shop):
+    with shop(THREE_REPLICAS) as cluster:
+        for number in range(3):
+            start_host(cluster, number)
+        with bookkeeper(cluster) as staff:
+            staff.open_shop()
+        cluster.wait_until_caught_up("it")
+        cluster.kill("host2")
+        sales = sell(cluster, 3)
+        wait_until_uploaded(cluster)
+        cluster.kill("host0", "host1")
+
+        start_host(cluster, 2)
+        start_host(cluster, 0)
+
+        assert stored_orders(cluster, sales) == sales
+        wait_until_uploaded(cluster)
+        assert {kind for kind, _ in listed(cluster)} == {"replica"}
+        assert "older than" not in cluster.logs()
+
+
+@LAYOUTS
+def test_bucket_that_answers_late_raises_a_problem(shop, groups):
+    owner = Owner()
+    with shop(groups, owner.ini) as cluster:
+        cluster.start_all()
+        lost = lose_sales(cluster, 1)
+        with unreachable_bucket(cluster):
+            cluster.start_all()
+            sell(cluster, 30)  # This passes the bucket's indexes.
+            cluster.kill("all")
+
+        start(cluster)
+        mail = owner.expect_start(
+            "the shop has lost orders that its off-site backup has", "stop cartnet now"
+        )
+        assert ("backup_ahead", "") in listed(cluster)
+        cluster.stop()
+
+        cluster.start_all()  # The problem outlasts a restart, and closes nothing.
+        wait_until_uploaded(cluster)
+        assert ("backup_ahead", "") in listed(cluster)
+        cluster.stop()
+
+        run_tool(cluster, *commands(mail.body())[0])
+        cluster.start_all()
+        assert stored_orders(cluster, lost) == lost
+        assert_nothing_is_reused(cluster, lost)
+        cluster.stop()
+    owner.smtp.stop()
+    owner.monitor.shutdown()
+    owner.monitor.server_close()
+
+
+def test_shard_that_is_put_back_alone_raises_a_problem(shop):
+    with shop() as cluster:
+        cluster.start(
+            "rest", *("--role", "balancer", "--role", "inventory", "--role", "console")
+        )
+        cluster.start_replica("s1r0")
+        lose_sales(cluster, replicas="s1")
+
+        cluster.start_replica("s1r0")
+
+        eventually(lambda: ("backup_ahead", "") in listed(cluster), "the problem", 0.2)
+
+
+def test_recovery_and_rehearsal_are_no_snapshots(shop):
+    with shop(THREE_REPLICAS) as cluster:
+        cluster.start_all()
+        lose_sales(cluster)
+        run_tool(cluster, "restore", "--rehearsal", "--data", "drill", "db")
+        cluster.warnings.append(r"warning  This shop is a rehearsal.+\n")
+        cluster.start_all("--rehearsal", "--data", "drill")
+        cluster.kill("all")
+
+        for group in THREE_REPLICAS:
+            run_tool(cluster, "recover", "--yes", group)
+        cluster.start_all()
+
+        wait_until_uploaded(cluster)
+        assert ("backup_ahead", "") not in listed(cluster)
+
+
+@pytest.mark.parametrize("seed", range(2))
+@LAYOUTS
+def test_kills_give_no_false_alarm(shop, groups, seed):
+    """A quarter of a hundred kills, while the shop sells, uploads and starts."""
+    random = Random(seed)
+    with shop(groups) as cluster:
+        cluster.start_all()
+        with bookkeeper(cluster) as staff:
+            staff.open_shop()
+        with selling(cluster):
+            for _ in range(25):
+                wait_seconds(cluster, random.uniform(0, 4))
+                cluster.kill("all")
+                cluster.start_all()
+        wait_until_uploaded(cluster)
+
+        assert not listed(cluster)
+        assert not list(cluster.folder.with_name("bucket").glob("*/lost"))
+        assert (
+            len(list(cluster.folder.with_name("bucket").glob("*/*/base/contents"))) > 5
+        )
