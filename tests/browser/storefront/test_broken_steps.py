@@ -12,6 +12,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.browsers import PASSWORD, UNREPLICATED, ShopHelper, open_browsers
+from tests.browser.keyboard import press
 from tests.browser.shops import BERLIN, EMAIL, GERMANY, fill_address, set_up
 from tests.browser.storefront.steps import item, line, quantity
 from tests.fake_stripe.server import FakeStripe
@@ -80,7 +81,7 @@ def fill_cart(page):
     page.locator("#cart-link").click()
     with page.expect_response("**/cart/items/LAMP"):
         quantity(line(page, "LAMP")).fill("2")
-        quantity(line(page, "LAMP")).press("Enter")
+        press(quantity(line(page, "LAMP")), "Enter")
     with page.expect_response("**/cart/items/BOOK"):
         line(page, "BOOK").get_by_role("button", name="Remove").click()
 
