@@ -107,7 +107,7 @@ def choice(*choices: str) -> Setting:
 
 @cache
 def _annotations(owner: type) -> list[tuple[str, Any, Any]]:
-    """Return each annotated field's name, type, and ``Setting`` or ``INLINE`` mark."""
+    """Return each annotated field's name, type, and ``Setting`` or ``INLINE``."""
     return [
         (name, get_args(hint)[0], marker)
         for name, hint in get_type_hints(owner, include_extras=True).items()

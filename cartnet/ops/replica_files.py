@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import importlib
+import os
 from contextlib import closing
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.address import normalise_address, split
+from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage.database import choose_library
 
 if TYPE_CHECKING:
@@ -43,6 +46,22 @@ def find_replica_files(configuration: Configuration) -> dict[str, Path]:
     if not files:
         raise no_files_error(configuration.data)
     return files
+
+
+def is_whole_shop_here(configuration: Configuration) -> bool:
+    """Return whether one data folder serves the shop, as opposed to one per host.
+
+    Hosts that share an address are recognised by their share of the inventory's files.
+    """
+    topology = configuration.topology
+    hosts = {
+        normalise_address(split(member.address)[0], 0)
+        for group in topology.groups
+        for member in group.members
+    }
+    names = topology.inventory.names
+    here = sum(os.path.exists(configuration.data / f"{name}.db") for name in names)
+    return len(hosts) == 1 and not 0 < here < majority(len(names))
 
 
 def connect_read_only(module: Any, path: Path) -> Any:

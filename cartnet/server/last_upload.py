@@ -45,7 +45,7 @@ async def upload_last_changes(
 
     :return: the reason why the bucket may lack some, or None.
     """
-    with suppress(OSError):  # Mark the folder first, in case the process is killed.
+    with suppress(OSError):  # Write the marker first, in case the process is killed.
         (data / MISSED_UPLOAD).touch()
     clock = environment.real_clock
     progress: tuple[str, int, int] | None = None
@@ -63,7 +63,7 @@ async def upload_last_changes(
             if (offsite := leader.offsite) is None:
                 return f"The inventory's leader, {leader.name}, has no [backup] bucket."
             if (offsite.uploaded_at or 0) > asked_at.get(leader.name, float("inf")):
-                _remove_mark(data)
+                _remove_marker(data)
                 return None
             earlier, progress = progress, (leader.name, offsite.steps, offsite.rounds)
             if earlier not in (None, progress):
@@ -87,17 +87,17 @@ async def watch_missed_upload(
     data: Path,
     is_running: Callable[[], bool],
 ) -> None:
-    """Remove the mark of a missed upload once a later upload is complete."""
+    """Remove the marker of a missed upload once a later upload is complete."""
     started_at = environment.wall()
     while is_running() and os.path.exists(data / MISSED_UPLOAD):
         statuses = await cluster.statuses(cluster.topology.inventory.names)
         times = [each.offsite.uploaded_at or 0 for each in statuses if each.offsite]
         if is_running() and max(times, default=0) > started_at:
-            _remove_mark(data)
+            _remove_marker(data)
         await pause(environment.clock, 1.0)
 
 
-def _remove_mark(data: Path) -> None:
+def _remove_marker(data: Path) -> None:
     with suppress(OSError):
         (data / MISSED_UPLOAD).unlink()
 

@@ -23,13 +23,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from typing_extensions import override
 
 from cartnet.base.logs.terminal import warn
-from cartnet.base.manual import cite_manual
-from cartnet.ops.backups.offsite.end_lookup import look_up_end
+from cartnet.ops.backups.offsite.end_lookup import look_up
 from cartnet.ops.backups.offsite.layout import original_id
-from cartnet.ops.backups.offsite.listing import format_time
-from cartnet.ops.backups.offsite.lost_chains import describe_old_copy
+from cartnet.ops.backups.offsite.remedies import describe_closed_shop
 from cartnet.ops.replica_files import connect_read_only
-from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import journal
 from cartnet.replication.storage.database import choose_library
@@ -45,6 +42,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.config.placement import ProcessPlan
+    from cartnet.ops.backups.offsite.end_lookup import BucketState
     from cartnet.ops.backups.offsite.lost_chains import ChainEnd
     from cartnet.supervisor.health import ProcessHealth
 
@@ -65,6 +63,9 @@ class _Log(NamedTuple):
     last_index: int
     voters: tuple[str, ...]
 
+    def is_behind(self, end: ChainEnd) -> bool:
+        return end.is_ahead_of({self.group_id: self.last_index})
+
 
 class OldCopyGuard(PeriodicCheck):
     """Compares a starting process's files with the bucket, and explains a closed shop.
@@ -80,9 +81,10 @@ class OldCopyGuard(PeriodicCheck):
         super().__init__(health.environment.clock, logger)
         self._plan = plan
         self._health = health
-        self._end: ChainEnd | None = None
-        # The ids of the groups whose local files are all behind the bucket, by name.
-        self._behind: dict[str, str] = {}
+        self._message = ""
+        # For each group whose local files are all behind the bucket, by name: its
+        # original id, and the bucket's last index.
+        self._behind: dict[str, tuple[str, int]] = {}
 
     def check(self) -> None:
         """Ask the bucket, and set the process's ``committed_indexes``. This blocks.
@@ -98,20 +100,16 @@ class OldCopyGuard(PeriodicCheck):
         if not (inventory := self._read_logs().get(name)):
             return
         shop = next(iter(inventory.values())).group_id
-        if (end := look_up_end(configuration.offsite, shop)) is None:
+        if (bucket := look_up(configuration.offsite, shop)) is None:
             return
         # Read the files again, in case another process is running and uploading them.
         logs = self._read_logs()
-        # An inventory with entries that the chain lacks is no mere copy of an earlier
-        # state. It may be the real shop, and the chain that of a stray clone.
-        if any(
-            log.last_index > end.indexes.get(log.group_id, 0)
-            for log in logs.get(name, {}).values()
-        ):
+        if any(_has_own_history(log, bucket) for log in logs[name].values()):
             return
+        end = bucket.newest
+        self._message = describe_closed_shop(configuration, end.time, bucket.address)
         for group, files in logs.items():
             self._compare(group, files, end)
-        self._end = end
         self._publish()
 
     def _read_logs(self) -> dict[str, dict[str, _Log]]:
@@ -124,18 +122,16 @@ class OldCopyGuard(PeriodicCheck):
 
     def _compare(self, group: str, files: dict[str, _Log], end: ChainEnd) -> None:
         logs = files.values()
-        if not all(end.is_ahead_of({log.group_id: log.last_index}) for log in logs):
+        if not logs or not all(log.is_behind(end) for log in logs):
             return
         if all(voter in files for log in logs for voter in log.voters):
-            raise StartError(describe_old_copy(self._plan.configuration, end))
-        self._behind[group] = next(iter(logs)).group_id
+            raise StartError(self._message)
+        group_id = next(iter(logs)).group_id
+        self._behind[group] = original_id(group_id), end.indexes[group_id]
 
     def _publish(self) -> None:
-        assert self._end is not None
-        ends = self._end.indexes
-        indexes = {original_id(id_): ends[id_] for id_ in self._behind.values()}
-        self._health.committed_indexes = indexes
-        os.environ[_COMMITTED] = json.dumps(indexes)
+        self._health.committed_indexes = dict(self._behind.values())
+        os.environ[_COMMITTED] = json.dumps(self._health.committed_indexes)
 
     @override
     async def _run(self) -> None:
@@ -146,7 +142,10 @@ class OldCopyGuard(PeriodicCheck):
             stuck = [name for name in list(self._behind) if await self._is_stuck(name)]
             self._publish()
             if stuck and "backup_ahead" not in problems:
-                problems["backup_ahead"] = self._describe_stuck(stuck[0])
+                problems["backup_ahead"] = (
+                    f"{self._message} But if a host that is still down has the newer"
+                    " data, simply start it."
+                )
                 warn(self._logger, problems["backup_ahead"])
         problems.pop("backup_ahead", None)
 
@@ -157,31 +156,24 @@ class OldCopyGuard(PeriodicCheck):
         """
         cluster = self._health.cluster
         assert cluster is not None
-        assert self._end is not None
         group = cluster.topology.group(name)
         statuses = await cluster.statuses(group.names)
         if any(each.leader for each in statuses):
             del self._behind[name]
             return False
         ends = [each.last for each in statuses if each.last]
-        committed = self._end.indexes[self._behind[name]]
+        _, committed = self._behind[name]
         return len(ends) >= majority(len(group.voters)) and max(ends) < committed
 
-    def _describe_stuck(self, name: str) -> str:
-        assert self._end is not None
-        offsite = self._plan.configuration.offsite
-        assert offsite is not None
-        return (
-            f"All running replicas of {describe_group(name)} are older than the"
-            f" off-site backup, which has writes up to {format_time(self._end.time)}."
-            " They elect no leader, because the shop would use order and invoice"
-            " numbers again. If a host that is still down has the newer data, start"
-            " it. Otherwise stop all hosts. To get the lost orders back, run `cartnet"
-            f" restore --data NEW {offsite.bucket}/{self._end.path}`. To keep the"
-            " present data instead, collect the hosts' files in the folder OLD, and run"
-            " `cartnet restore --data NEW OLD`. Then distribute the files in NEW: see"
-            f" {cite_manual('operator/restoring', 'Restoring three hosts')}."
-        )
+
+def _has_own_history(inventory: _Log, bucket: BucketState) -> bool:
+    """Return whether an inventory is more than an earlier state of the newest chain.
+
+    It then has entries that this chain lacks, or has reached the end of a lost chain.
+    It may be the real shop, and the newest chain a clone's, so it must not be closed.
+    """
+    is_ahead = inventory.last_index > bucket.newest.indexes.get(inventory.group_id, 0)
+    return is_ahead or not all(inventory.is_behind(each) for each in bucket.lost)
 
 
 def _read_log(path: Path) -> _Log | None:

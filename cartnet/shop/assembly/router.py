@@ -145,7 +145,9 @@ class Router:
         for name, call in ROUTED.items():
             route = gate.wrap(call, routes.find(call), routes.is_staff)
             if call in SHARD_STEPS:
-                route = failures.wrap(name, route, forwarder.shards)
+                needs_session = call.access != "anyone"
+                shards = forwarder.shards
+                route = failures.wrap(name, route, shards, needs_session=needs_session)
             elif call in SHOP_STEPS:
                 route = failures.wrap(name, route, None)
             self._routed[name] = call, limits.wrap(name, audit.wrap(call, route))

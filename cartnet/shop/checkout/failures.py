@@ -182,10 +182,19 @@ class CheckoutFailures:
         self.cards = CardFailures(clock)
         self._streaks: _Streaks[_Step] = _Streaks(clock)
 
-    def wrap(self, call: str, route: Handler, shards: Container[str] | None) -> Handler:
+    def wrap(
+        self,
+        call: str,
+        route: Handler,
+        shards: Container[str] | None,
+        *,
+        needs_session: bool = True,
+    ) -> Handler:
         """Return the route of a step, with its outcomes recorded.
 
         :param shards: The shards' names, if the caller's session chooses the shard.
+        :param needs_session: False if an order's private link is enough. Calls without
+            a session are then counted together, whichever shard has the order.
         """
         clients: defaultdict[str, _Client] = defaultdict(_Client)
 
@@ -207,6 +216,7 @@ class CheckoutFailures:
                 overlaps_flood = client.excess != earlier_excess
                 # Anyone can make up a session token that names another shard.
                 is_known = shards is None or step.shard in shards
+                is_known |= not (session or needs_session)
                 if is_known and not overlaps_flood and _is_fault(error):
                     is_expected = isinstance(error, ApiError)
                     message = str(error) if is_expected else "internal error"

@@ -13,13 +13,17 @@ from tempfile import gettempdir
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from cartnet.config.backups import BUCKET_URL
-from cartnet.ops.backups.archive import BackupWriter, archive_in
+from cartnet.ops.backups.archive import BackupWriter, archive_in, open_backup
 from cartnet.ops.backups.format import read_group_ids
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import open_bucket, require_settings
 from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.listing import BucketReader, SeveralShops, format_time
-from cartnet.ops.backups.offsite.lost_chains import find_newest_end, list_lost
+from cartnet.ops.backups.offsite.lost_chains import (
+    find_newest_end,
+    list_lost,
+    list_other_copies,
+)
 from cartnet.ops.backups.offsite.replay import Replay
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
@@ -165,12 +169,17 @@ def compare_with_bucket(
     with zipfile.ZipFile(kept) as archive:
         shop = read_group_ids(archive)[configuration.topology.inventory.name]
     assert shop is not None, "a backup has only groups that were initialised"
-    lost, newest = list_lost(reader.bucket, shop), find_newest_end(reader, shop)
+    with open_backup(kept) as backup:
+        made_at = backup.contents.made_at
+    lost = list_lost(reader.bucket, shop)
+    copies = [shop, *list_other_copies(reader, shop)]
+    ends = filter(None, (find_newest_end(reader, each) for each in copies))
+    later = [end.path for end in ends if end.time >= made_at]
     file = kept.with_name("latest.backup")
     chains = _ChainDownloader(reader, kept.parent, progress)
     losses: set[Loss] = set()
     highest = 0
-    for path in lost or ([newest.path] if newest else []):
+    for path in sorted({*lost, *later}):
         chains.save(reader.choose(path), None, file, pictures=False)
         losses |= find_losses(kept, file, is_copy=True)
         highest = max(highest, find_highest_in_backup(file))

@@ -64,10 +64,12 @@ def transfer_shop(
 def _spread_rehearsal_id(shop: ShopCopy) -> list[str]:
     """If any group is part of a rehearsal, mark all, including the added shards."""
     copies = (shop.inventory, *shop.groups.values())
-    mark = next(filter(None, (groups.rehearsal(each.objects) for each in copies)), None)
-    if mark is None:
+    rehearsal_id = next(
+        filter(None, (groups.rehearsal(each.objects) for each in copies)), None
+    )
+    if rehearsal_id is None:
         return []
     for copy in shop.groups.values():
-        groups.mark_as_rehearsal(copy.objects, mark)
+        groups.mark_as_rehearsal(copy.objects, rehearsal_id)
     shop.flush()
     return [NOTICE]

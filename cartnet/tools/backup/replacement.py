@@ -9,11 +9,15 @@ from itertools import count
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.base.escapes import one_line
+from cartnet.base.manual import cite_manual
 from cartnet.ops.errors import ToolError
+from cartnet.ops.replica_files import is_whole_shop_here
 from cartnet.replication.storage.folders import make_folder, sync_folder
 from cartnet.replication.storage.lock import FileLock, LockHeldError
 from cartnet.tools.backup.file_writer import writing_to
+from cartnet.tools.backup.ownership import keeping_owners
 from cartnet.tools.backup.workspace import workspace
+from cartnet.verification.offline.files import PARTS
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -21,7 +25,12 @@ if TYPE_CHECKING:
 
     from cartnet.config.configuration import Configuration
 
-_SHOP_FILES: Final = ("*.db", "*.db-wal", "*.db-shm", "*.joined", "*.pictures")
+_SHOP_FILES: Final = (
+    *(f"*.db{part}" for part in PARTS),
+    "*.db-shm",
+    "*.joined",
+    "*.pictures",
+)
 """The patterns of a shop's files. A database moves before its write-ahead log, because
 it would pass for complete without it.
 """
@@ -45,13 +54,20 @@ def replacing_files(configuration: Configuration) -> Iterator[Replacement]:
     No replica can start meanwhile, even if a service manager keeps trying. If the block
     fails, nothing is changed.
 
-    :raises ToolError: if a replica is running, or a write fails.
+    :raises ToolError: if the shop is running or has several hosts, or a write fails.
     """
     data = configuration.data
+    if not is_whole_shop_here(configuration):
+        raise ToolError(
+            "--replace works only for a shop on one server. Restore into an empty"
+            " folder with --data, and distribute its files: see"
+            f" {cite_manual('operator/restoring', 'Restoring three hosts')}."
+        )
     with ExitStack() as stack:
         with writing_to(data):
             make_folder(data)
             _lock_replicas(configuration, stack)
+            stack.enter_context(keeping_owners(data))  # Before the locks are released.
             draft = stack.enter_context(workspace("replacing-", data))
             # The new epoch must be higher than those in the join markers.
             for marker in data.glob("*.joined"):

@@ -121,8 +121,8 @@ def restore(
             progress("resolving pending orders")
             groups.record_restore(shop.inventory.objects, now)
             if as_rehearsal:
-                mark = token_bytes(rehearsal.ID_BYTES).hex()
-                groups.mark_as_rehearsal(shop.inventory.objects, mark)
+                rehearsal_id = token_bytes(rehearsal.ID_BYTES).hex()
+                groups.mark_as_rehearsal(shop.inventory.objects, rehearsal_id)
             notes += after_restore(
                 shop,
                 configuration.shop.terms,

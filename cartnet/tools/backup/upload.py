@@ -65,7 +65,8 @@ async def _upload(configuration: Configuration, bucket: Bucket, reactor: Any) ->
     with ExitStack() as stack:
         if configuration.engine is None:
             shop = stack.enter_context(connect(configuration, reactor))
-            source, environment = ReplicaSource(shop, starts), shop.environment
+            source = ReplicaSource(shop, starts[-1].term if starts else None)
+            environment = shop.environment
         else:
             source = DatabaseSource(configuration.engine, configuration)
             environment = system_environment(reactor)

@@ -33,6 +33,9 @@ class Shop:
             call: self.failures.wrap(call, lambda context: context.result, among)
             for call, among in steps.items()
         }
+        self.routes["view_order"] = self.failures.wrap(
+            "view_order", lambda context: context.result, shards, needs_session=False
+        )
 
     def begin(
         self, result, session="s1.ann", address="10.0.0.1", call="checkout", stale=False
@@ -149,6 +152,12 @@ def test_step_without_a_shard_ignores_the_session(shop):
 
     shop.check_out("a session", "s2.bob", call="login")
     assert shop.wait(0) == ""
+
+
+def test_private_links_are_watched_without_a_session(shop):
+    shop.repeat(LOCKED, 61, None, call="view_order")
+
+    assert "Checkouts keep failing at the step view_order," in shop.wait(0)
 
 
 def test_stale_reads_of_a_shard_neither_begin_nor_end_a_problem(shop):

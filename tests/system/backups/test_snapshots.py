@@ -26,7 +26,6 @@ from tests.system.owner import Owner, listed, start, wait_seconds
 
 THREE_REPLICAS = {"lb": 3, "s1": 3, "it": 3}
 REFUSAL = "The shop's data is older than its off-site backup"
-STUCK = "are older than the off-site backup"
 LAYOUTS = pytest.mark.parametrize(
     "groups", [ONE_SERVER, THREE_REPLICAS], ids=["one server", "three replicas"]
 )
@@ -117,7 +116,7 @@ def lose_sales(cluster, count=3, replicas=""):
 
 def commands(message):
     """Return the arguments of the commands that a message names."""
-    return [shlex.split(each) for each in re.findall(r"`cartnet (.+?)`", message)]
+    return [shlex.split(each) for each in re.findall(r"`/\S+/cartnet (.+?)`", message)]
 
 
 def stored_orders(cluster, sales):
@@ -194,6 +193,86 @@ def test_keeping_the_snapshot_skips_a_number_that_staff_raised_since(shop):
         cluster.stop()
 
 
+def put_back_again(cluster):
+    cluster.stop()
+    shutil.rmtree(cluster.folder / "db")
+    shutil.copytree(cluster.folder / "snapshot", cluster.folder / "db")
+
+
+def test_snapshot_from_before_a_restore_gets_the_later_orders_back(shop):
+    with shop() as cluster:
+        cluster.start_all()
+        lost = lose_sales(cluster)
+        run_tool(cluster, *commands(cluster.failed_start())[0])
+        cluster.start_all()
+        lost += sell(cluster, 2)
+        wait_until_uploaded(cluster)
+        put_back_again(cluster)
+
+        run_tool(cluster, *commands(cluster.failed_start())[0])
+        cluster.start_all()
+
+        assert stored_orders(cluster, lost) == lost
+        cluster.stop()
+
+
+def test_keeping_a_snapshot_from_before_a_restore_lists_the_later_orders(shop):
+    with shop() as cluster:
+        cluster.start_all()
+        lose_sales(cluster)
+        run_tool(cluster, *commands(cluster.failed_start())[1])
+        cluster.start_all()
+        later = sell(cluster, 2)
+        wait_until_uploaded(cluster)
+        put_back_again(cluster)
+
+        report = run_tool(cluster, *commands(cluster.failed_start())[1])
+
+        assert all(f"order {number} ({id_})" in report for id_, number, _ in later)
+
+
+def test_clone_that_has_outsold_the_shop_does_not_close_it(shop):
+    with shop() as cluster:
+        data, real = cluster.folder / "db", cluster.folder / "real"
+        cluster.start_all()
+        with bookkeeper(cluster) as staff:
+            staff.open_shop()
+        take_snapshot(cluster)
+        sales = sell(cluster, 3)
+        wait_until_uploaded(cluster)
+        cluster.stop()
+        data.rename(real)
+        (cluster.folder / "snapshot").rename(data)
+        with unreachable_bucket(cluster):
+            cluster.start_all()
+            sell(cluster, 20)
+        wait_until_uploaded(cluster)
+        cluster.stop()
+        shutil.rmtree(data)
+        real.rename(data)
+
+        cluster.start_all()
+
+        assert stored_orders(cluster, sales) == sales
+        eventually(lambda: ("backup_ahead", "") in listed(cluster), "the problem", 0.2)
+
+
+def test_one_host_of_three_is_never_replaced(shop):
+    with shop(THREE_REPLICAS) as cluster:
+        cluster.start_all()
+        wait_until_uploaded(cluster)
+        cluster.stop()
+        for file in cluster.folder.glob("db/*[12].db*"):
+            file.unlink()
+
+        done = cluster.tool(
+            "restore", "--replace", f"file://{cluster.folder.parent}/bucket"
+        )
+
+        assert done.returncode == 1
+        assert "works only for a shop on one server" in done.stderr
+
+
 def test_supervisor_of_child_processes_refuses_a_snapshot(shop):
     with shop() as cluster:
         cluster.start_all()
@@ -228,7 +307,7 @@ def test_failed_replacement_changes_nothing(shop):
 
 def test_three_hosts_with_snapshots_elect_nobody(shop):
     with shop(THREE_REPLICAS) as cluster:
-        cluster.warnings.append(r"warning  All running replicas .+\n")
+        cluster.warnings.append(r"warning  The shop's data is older .+\n")
         for number in range(3):
             start_host(cluster, number)
         lost = lose_sales(cluster)
@@ -236,14 +315,12 @@ def test_three_hosts_with_snapshots_elect_nobody(shop):
         for number in range(3):
             start_host(cluster, number)
         for number in range(3):
-            cluster.wait_for_output(f"host{number}", STUCK)
+            cluster.wait_for_output(f"host{number}", REFUSAL)
 
         assert (cluster.leader("it"), cluster.leader("s1")) == (None, None)
         assert ("backup_ahead", "") in listed(cluster)
         cluster.kill(*cluster.processes)
         run_tool(cluster, *commands(cluster.out("host0"))[0])
-        shutil.rmtree(cluster.folder / "db")
-        (cluster.folder / "NEW").rename(cluster.folder / "db")
         for number in range(3):
             start_host(cluster, number)
         assert stored_orders(cluster, lost) == lost

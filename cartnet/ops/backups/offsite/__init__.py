@@ -20,6 +20,7 @@ Read in this order::
     pruning.py     deletes old chains
     other_shops.py warns of other shops in the bucket that may be the real one
     lost_chains.py finds a chain with writes that the shop has lost
+    remedies.py    tells the operator what to do about such a chain
     end_lookup.py  asks the bucket for its newest chain while the shop starts
     start_indexes.py  keeps the groups' log indexes until the bucket answers
     progress.py    what the uploader reports

@@ -8,19 +8,43 @@ from __future__ import annotations
 
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from itertools import takewhile
 from typing import Final
 
 import msgspec
 
 from cartnet.config.backups import Offsite
-from cartnet.ops.backups.offsite.bucket import open_bucket
+from cartnet.ops.backups.offsite import layout
+from cartnet.ops.backups.offsite.bucket import Bucket, open_bucket
 from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.listing import BucketReader
-from cartnet.ops.backups.offsite.lost_chains import ChainEnd, find_newest_end
+from cartnet.ops.backups.offsite.lost_chains import (
+    ChainEnd,
+    choose_address,
+    find_newest_end,
+    list_lost,
+    read_end,
+)
 
 START_WAIT_SECONDS_MAX: Final = 4.0
 """The longest that a starting shop waits for the bucket of its off-site backup."""
+
+
+_PROBES: Final = 16
+
+
+class BucketState(msgspec.Struct, frozen=True):
+    """The chains that a starting shop compares its files with.
+
+    :ivar address: the backup to restore if the shop lacks writes of ``newest``.
+    :ivar lost: the chains that an uploader has already recorded as lost.
+    """
+
+    newest: ChainEnd
+    address: str
+    lost: list[ChainEnd]
 
 
 class _Request(msgspec.Struct):
@@ -28,8 +52,8 @@ class _Request(msgspec.Struct):
     shop: str
 
 
-def look_up_end(settings: Offsite, shop: str) -> ChainEnd | None:
-    """Return the end of a shop's newest chain, or None if it is unknown. This blocks.
+def look_up(settings: Offsite, shop: str) -> BucketState | None:
+    """Run :func:`read_state` in a child, and return None if that fails. This blocks.
 
     A failure is not reported here, because the uploader meets and reports it too.
     """
@@ -49,9 +73,41 @@ def look_up_end(settings: Offsite, shop: str) -> ChainEnd | None:
             with suppress(subprocess.TimeoutExpired):
                 child.communicate(timeout=1)
             return None
-        end: ChainEnd | None = msgspec.json.decode(answer, type=ChainEnd | None)
-        return end
+        state: BucketState | None = msgspec.json.decode(answer, type=BucketState | None)
+        return state
     return None
+
+
+def _count_by_search(bucket: Bucket, chain: str) -> int:
+    """Count a chain's rounds by probing several numbers at a time.
+
+    Four steps cover a busy day, whose listing would take 18 slow requests in a row.
+    """
+
+    def exists(number: int) -> bool:
+        return bucket.get(layout.round_name(chain, number)) is not None
+
+    known, step = 0, _PROBES**3
+    with ThreadPoolExecutor(_PROBES) as pool:
+        while step:
+            numbers = [known + step * n for n in range(1, _PROBES + 1)]
+            found = len([*takewhile(bool, pool.map(exists, numbers))])
+            known += step * found
+            if found < _PROBES:
+                step //= _PROBES
+    return known
+
+
+def read_state(reader: BucketReader, shop: str) -> BucketState | None:
+    """Return what the bucket has of a shop, or None if it has no chain with rounds."""
+    newest = find_newest_end(reader, shop, _count_by_search)
+    if newest is None:
+        return None
+    paths = list_lost(reader.bucket, shop)
+    lost = (read_end(reader, path, _count_by_search) for path in paths)
+    return BucketState(
+        newest, choose_address(reader, newest.path), [*filter(None, lost)]
+    )
 
 
 def main() -> None:
@@ -60,7 +116,7 @@ def main() -> None:
     key = request.settings.encryption_key
     assert key is not None
     reader = BucketReader(open_bucket(request.settings), Cipher(key))
-    sys.stdout.buffer.write(msgspec.json.encode(find_newest_end(reader, request.shop)))
+    sys.stdout.buffer.write(msgspec.json.encode(read_state(reader, request.shop)))
 
 
 if __name__ == "__main__":

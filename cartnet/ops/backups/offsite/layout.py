@@ -56,8 +56,8 @@ class BaseContents(msgspec.Struct, frozen=True):
     :ivar time: the earliest time that the chain can restore, in Unix seconds.
     :ivar group_ids: the id of each group, by name. A group that restarts without its
         data gets a new id.
-    :ivar start_ids: the ids of the ``StartIndexes`` that were read before this chain
-        began, and that it may therefore pass.
+    :ivar start_ids: the ids of the ``StartIndexes`` that its uploader was given. This
+        chain is newer than those indexes, so going past them is no loss.
     """
 
     cluster: str

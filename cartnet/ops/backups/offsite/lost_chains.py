@@ -10,25 +10,20 @@ so a shop that was restored, or a group that started empty, is not compared.
 
 from __future__ import annotations
 
-from bisect import bisect_left
-from shlex import quote
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 import msgspec
 
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.encryption import UnreadableObject
-from cartnet.ops.backups.offsite.listing import format_time
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
+    from collections.abc import Callable, Iterable, Mapping
 
-    from cartnet.config.configuration import Configuration
     from cartnet.ops.backups.offsite.bucket import Bucket
     from cartnet.ops.backups.offsite.listing import BucketReader
 
-_USUAL_ROUNDS_MAX: Final = 2**15
-"""The search for a chain's last round begins here. A day has up to 17,280 rounds."""
+    RoundCounter = Callable[[Bucket, str], int]
 
 
 class StartIndexes(msgspec.Struct, frozen=True):
@@ -74,15 +69,24 @@ class ChainEnd(msgspec.Struct, frozen=True):
         )
 
 
-def find_newest_end(reader: BucketReader, shop: str) -> ChainEnd | None:
+def count_by_listing(bucket: Bucket, chain: str) -> int:
+    """Return the number of a chain's rounds. For a busy day, this takes seconds."""
+    return layout.last_round_number(chain, (it.name for it in bucket.objects(chain)))
+
+
+def find_newest_end(
+    reader: BucketReader, shop: str, count_rounds: RoundCounter = count_by_listing
+) -> ChainEnd | None:
     """Apply :func:`read_end` to a shop's newest complete chain, if it has one."""
     for path in reversed(reader.chain_paths(shop)):
         if reader.bucket.get(layout.contents_name(path)) is not None:
-            return read_end(reader, path)
+            return read_end(reader, path, count_rounds)
     return None
 
 
-def read_end(reader: BucketReader, chain: str) -> ChainEnd | None:
+def read_end(
+    reader: BucketReader, chain: str, count_rounds: RoundCounter = count_by_listing
+) -> ChainEnd | None:
     """Return a chain's end, or None if it is unreadable or has no rounds. This blocks.
 
     :raises BucketError: if a request fails.
@@ -91,7 +95,7 @@ def read_end(reader: BucketReader, chain: str) -> ChainEnd | None:
         contents = reader.read_contents(chain)
     except UnreadableObject:
         return None
-    last = reader.read_last_whole_round(chain, _count_rounds(reader.bucket, chain))
+    last = reader.read_last_whole_round(chain, count_rounds(reader.bucket, chain))
     if last is None or last.time is None:
         return None
     indexes = {
@@ -102,18 +106,6 @@ def read_end(reader: BucketReader, chain: str) -> ChainEnd | None:
     return ChainEnd(chain, last.time, indexes, contents.start_ids)
 
 
-def _count_rounds(bucket: Bucket, chain: str) -> int:
-    """Count a chain's rounds by binary search, because listing them takes seconds."""
-
-    def is_missing(number: int) -> bool:
-        return bucket.get(layout.round_name(chain, number)) is None
-
-    limit = _USUAL_ROUNDS_MAX
-    while not is_missing(limit):
-        limit *= 2
-    return bisect_left(range(1, limit), True, key=is_missing)
-
-
 def list_lost(bucket: Bucket, shop: str) -> list[str]:
     """Return the paths of the lost chains that are still in the bucket. This blocks."""
     records = bucket.objects(layout.lost_folder(shop))
@@ -121,33 +113,20 @@ def list_lost(bucket: Bucket, shop: str) -> list[str]:
     return [path for path in paths if bucket.get(layout.contents_name(path))]
 
 
-def describe_old_copy(configuration: Configuration, end: ChainEnd) -> str:
-    """Say why a shop does not open, and name the two commands that let it."""
-    return (
-        "The shop's data is older than its off-site backup, which has writes up to"
-        f" {format_time(end.time)}. This happens when a snapshot or another old copy"
-        " of the data is put back. The shop stays closed, because it would use order"
-        f" and invoice numbers again. {_describe_remedies(configuration, end.path)}"
-    )
+def list_other_copies(reader: BucketReader, shop: str) -> list[str]:
+    """Return the ids that a shop has had before or after a restore. This blocks."""
+    original = layout.original_id(shop)
+    others = (each for each in reader.shops() if each != shop)
+    return [each for each in others if layout.original_id(each) == original]
 
 
-def describe_lost_chain(configuration: Configuration, chain: str) -> str:
-    """Say that a running shop has lost writes, and name the same two commands."""
-    return (
-        "The off-site backup has writes that the shop has lost. This happens when a"
-        " snapshot or another old copy of the data is put back. The shop is open, and"
-        " uses order and invoice numbers again, so stop cartnet now."
-        f" {_describe_remedies(configuration, chain)} The first command drops any"
-        " orders that were placed since the copy was put back."
-    )
+def choose_address(reader: BucketReader, chain: str) -> str:
+    """Return the address from which to restore a lost chain's orders. This blocks.
 
-
-def _describe_remedies(configuration: Configuration, chain: str) -> str:
-    assert configuration.offsite is not None
-    source, data = quote(configuration.source), quote(str(configuration.data))
-    command = f"cartnet restore --config {source} --data {data} --replace"
-    address = quote(f"{configuration.offsite.bucket}/{chain}")
-    return (
-        f"To get the lost orders back, run `{command} {address}`. To keep the present"
-        f" data instead, and continue with new numbers, run `{command} {data}`."
-    )
+    If the shop has been restored since, the restored shop has later orders. The address
+    is then the whole bucket, in which ``cartnet restore`` chooses the shop, or asks.
+    """
+    shop = chain.partition("/")[0]
+    origins = map(reader.read_origin, list_other_copies(reader, shop))
+    has_successor = any(each.predecessor == shop for each in origins)
+    return reader.bucket.url if has_successor else f"{reader.bucket.url}/{chain}"

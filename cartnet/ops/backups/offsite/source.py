@@ -10,10 +10,9 @@ from cartnet.ops.errors import ToolError
 from cartnet.shop.pictures.names import BUCKETS
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable
 
     from cartnet.ops.backups.archive import BackupWriter
-    from cartnet.ops.backups.offsite.lost_chains import StartIndexes
     from cartnet.ops.backups.running_shop import RunningShop
 
 
@@ -45,13 +44,13 @@ class ReplicaSource:
     running after an election therefore cannot upload entries that the new leader's
     backup chain lacks.
 
-    :param starts: the indexes that the leader has read in that term come last. Without
-        them, the term is the one in which the inventory first answers.
+    :param term: that term. By default, it is the one in which the inventory first
+        answers.
     """
 
-    def __init__(self, shop: RunningShop, starts: Sequence[StartIndexes] = ()) -> None:
+    def __init__(self, shop: RunningShop, term: int | None = None) -> None:
         self._shop = shop
-        self._term = starts[-1].term if starts else None
+        self._term = term
 
     async def shop_id(self) -> str:
         end = await read_log(self._shop.inventory, self._shop.environment.clock)

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from cartnet.shop.jobs.context import JobContext
 
 _ALARM: Final = "start_indexes"
+"""The indexes are stored as the state of the alarm about lost writes."""
 
 
 class StartIndexJob(QueueJob):

@@ -25,7 +25,7 @@ from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.listing import BucketReader
 from cartnet.ops.backups.offsite.log_reader import ChainBroken
 from cartnet.ops.backups.offsite.lost_chains import (
-    describe_lost_chain,
+    choose_address,
     find_newest_end,
     list_lost,
     read_end,
@@ -33,6 +33,7 @@ from cartnet.ops.backups.offsite.lost_chains import (
 from cartnet.ops.backups.offsite.other_shops import find_warning
 from cartnet.ops.backups.offsite.progress import UploadProgress
 from cartnet.ops.backups.offsite.pruning import prune
+from cartnet.ops.backups.offsite.remedies import describe_open_shop
 from cartnet.ops.errors import ToolError
 
 if TYPE_CHECKING:
@@ -304,9 +305,11 @@ class Uploader:
 
     async def _check_lost_chains(self, shop: str) -> None:
         lost = await self._bucket.request(list_lost, self._bucket.bucket, shop)
-        self._lost_writes = (
-            describe_lost_chain(self._configuration, lost[-1]) if lost else None
-        )
+        if not lost:
+            self._lost_writes = None
+            return
+        address = await self._bucket.request(choose_address, self._reader, lost[-1])
+        self._lost_writes = describe_open_shop(self._configuration, address)
 
     # --- Rounds ----------------------------------------------------------------------
 

@@ -141,7 +141,7 @@ class Child:
         Discovery(view, clients, environment.clock).start()
         pictures = cast("Any", parent.pictures)
         shop = RunningShop(configuration, environment, view, clients, pictures)
-        source = ReplicaSource(shop, self._starts)
+        source = ReplicaSource(shop, self._starts[-1].term)
         await Uploader(
             source,
             parent.bucket,

@@ -3,22 +3,22 @@
 from __future__ import annotations
 
 import socket
-from unittest.mock import Mock
 
 import pytest
 
 from cartnet.config.backups import Offsite
-from cartnet.ops.backups.offsite import end_lookup, layout, lost_chains
+from cartnet.ops.backups.offsite import end_lookup, layout
 from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.layout import Round, Segment
 from cartnet.ops.backups.offsite.lost_chains import (
     ChainEnd,
     StartIndexes,
+    choose_address,
     find_newest_end,
     list_lost,
 )
 from cartnet.ops.backups.offsite.pruning import prune
-from tests.ops.backups.offsite.chains import DAY, SHOP, Chains
+from tests.ops.backups.offsite.chains import DAY, OTHER_SHOP, SHOP, Chains
 
 
 @pytest.fixture
@@ -26,24 +26,23 @@ def chains(tmp_path):
     return Chains(tmp_path)
 
 
-@pytest.mark.parametrize("rounds", range(1, 10))
+@pytest.mark.parametrize("rounds", range(1, 20))
 def test_end_is_that_of_the_last_round(chains, rounds, monkeypatch):
-    monkeypatch.setattr(lost_chains, "_USUAL_ROUNDS_MAX", 4)
+    monkeypatch.setattr(end_lookup, "_PROBES", 2)
     path = chains.add(*((100 + n, 10 * n) for n in range(1, rounds + 1)))
 
-    end = find_newest_end(chains.reader, SHOP)
+    end = ChainEnd(path, 100 + rounds, {"a": 10 * rounds})
+    assert find_newest_end(chains.reader, SHOP) == end
+    assert end_lookup.read_state(chains.reader, SHOP).newest == end
 
-    assert end == ChainEnd(path, 100 + rounds, {"a": 10 * rounds})
 
+def test_address_is_the_bucket_once_the_shop_has_a_successor(chains):
+    lost = chains.begin(SHOP, 100)
+    assert choose_address(chains.reader, lost) == f"{chains.bucket.url}/{lost}"
 
-def test_end_is_found_without_listing_a_chain(chains):
-    chains.add((100, 1), (101, 2))
-    chains.reader.bucket = bucket = Mock(wraps=chains.bucket)
+    chains.begin(OTHER_SHOP, 200, predecessor=SHOP)
 
-    find_newest_end(chains.reader, SHOP)
-
-    assert not bucket.objects.called
-    assert bucket.get.call_count <= 20
+    assert choose_address(chains.reader, lost) == chains.bucket.url
 
 
 def test_unfinished_chain_and_round_are_ignored(chains):
@@ -106,4 +105,4 @@ def test_lookup_gives_up_on_a_bucket_that_hangs(monkeypatch):
         endpoint = f"http://127.0.0.1:{silent.getsockname()[1]}"
         settings = Offsite("s3://b", endpoint, "auto", "id", "secret", bytes(32))
 
-        assert end_lookup.look_up_end(settings, SHOP) is None
+        assert end_lookup.look_up(settings, SHOP) is None
