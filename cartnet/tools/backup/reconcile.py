@@ -22,6 +22,7 @@ from msgspec.structs import replace
 
 from cartnet.base.limits import (
     ENTRIES_LOST_MAX,
+    ENTRIES_PER_SECOND_MAX,
     ORDER_NUMBERS_SKIPPED_MIN,
     ORDERS_PER_DAY_MAX,
 )
@@ -119,12 +120,22 @@ def after_restore(
     minimum = max(groups.minimum_version(copy.objects) for copy in shop.groups.values())
     for copy in shop.groups.values():
         groups.require_version(copy.objects, minimum)
-        copy.index = index_after_gap(copy.index, now)
+        copy.index = _skip_log_indexes(copy.index, now, made_at)
     groups.rename(inventory.objects, feed_name)
     _skip_settings_versions(inventory)
     _request_reload(inventory)
     shop.flush()
     return notes
+
+
+def _skip_log_indexes(last: int, now: int, made_at: int) -> int:
+    """Return a restored group's log index, which differs for each restore."""
+    index = index_after_gap(last, now)
+    # For some hours after a restore, the gap reaches past the clock's index. Every
+    # restore of a backup from those hours would then continue with the same order ids.
+    if index > now * ENTRIES_PER_SECOND_MAX:
+        index += max(0, now - made_at) * ENTRIES_PER_SECOND_MAX
+    return index
 
 
 def after_recovery(

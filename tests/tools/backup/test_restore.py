@@ -30,6 +30,7 @@ from cartnet.replication.storage import join_marker
 from cartnet.shop.checkout.commands import Restock
 from cartnet.shop.orders.commands import AssignOffsets
 from cartnet.shop.pictures.names import stem_of
+from cartnet.tools.backup import backup
 from cartnet.tools.backup.archive_file import create_archive
 from cartnet.tools.backup.picture_sources import replica_folders
 from cartnet.tools.backup.restore import restore
@@ -166,6 +167,20 @@ class RestoreTests(SynchronousTestCase):
 
         self.assertGreater(names[1][0], names[0][0] + 60 * 10_000)
         self.assertGreater(names[1][1], names[0][1] + 60)
+
+    def test_twice_soon_after_an_earlier_restore(self) -> None:
+        """Restores differ even if the backup's log index is as high as the clock's."""
+        self.back_up()
+        self.restore(60)
+        self.backup.unlink()
+        backup.run(self.target, self.backup, print, print, credentials=True, files=True)
+        indexes = []
+        for later in (120, 180):
+            self.target = replace(self.target, data=self.folder / str(later))
+            self.restore(later)
+            indexes += self.rows("s1r0", "SELECT applied_index FROM hard_state")[0]
+
+        self.assertGreater(indexes[1], indexes[0] + 60 * 10_000)
 
     def epoch(self) -> int:
         """Return the epoch that all restored files have."""
