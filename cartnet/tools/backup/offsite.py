@@ -53,6 +53,12 @@ _ADDRESS: Final = re.compile(
     rf"(?P<bucket>\w+://.+?)(/(?P<path>{layout.SHOP.pattern}(/{layout.CHAIN.pattern})?))?"
 )
 
+_REUSED_IDS: Final = (
+    "Warning: The shop has run on an old copy of its data since this backup, and has"
+    " used its ids again. Some of the orders from that time cannot be listed as"
+    " dropped. To see them all, restore the replaced files with --rehearsal."
+)
+
 S = TypeVar("S")
 T = TypeVar("T")
 
@@ -148,6 +154,8 @@ def download(
         if not latest_shop:
             dropped, highest = chains.find_dropped(file, chain, until, outcome.time)
             notes += dropped
+            if chain.path in list_lost(reader.bucket, chain.shop):
+                notes.append(_REUSED_IDS)
         address = f"{reader.bucket.url}/{chain.path}"
         if until is not None and outcome.gap_end is None:
             outcome.gap_end = reader.find_gap_end(chain, until)

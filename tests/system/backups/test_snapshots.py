@@ -370,7 +370,8 @@ def test_bucket_that_answers_late_raises_a_problem(shop, groups):
         assert ("backup_ahead", "") in listed(cluster)
         cluster.stop()
 
-        run_tool(cluster, *commands(mail.body())[0])
+        report = run_tool(cluster, *commands(mail.body())[0])
+        assert "Some of the orders from that time cannot be listed" in report
         cluster.start_all()
         assert stored_orders(cluster, lost) == lost
         assert_nothing_is_reused(cluster, lost)
