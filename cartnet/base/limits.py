@@ -229,6 +229,18 @@ ORDER_CHANGES_MAX: Final = 100
 payments and a cancellation.
 """
 
+ORDER_SWAPS_MAX: Final = 5
+"""The most successful `swap_items` calls for one order."""
+
+SWAP_LINES_MAX: Final = 20
+"""The most entries in the `swaps` of one `swap_items` call."""
+
+ADDITIONS_MAX: Final = 5
+"""The most uncancelled additions to one order."""
+
+RESENDS_MAX: Final = 5
+"""The most times that staff can send one order's confirmation again."""
+
 ORDERS_PAGE_BYTES_MAX: Final = 960 * 1024
 """The largest encoded size of one page of orders. Orders that do not fit go on the next
 page.

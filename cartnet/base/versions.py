@@ -348,3 +348,6 @@ LOGIN_CHANGES: Final = Capability(V14)
 
 START_INDEXES: Final = Capability(V14)
 """Every uploader compares the bucket with the log indexes that the inventory keeps."""
+
+ORDER_CHANGES: Final = Capability(V14)
+"""Staff can swap an order's items, add to it, and send its confirmation again."""

@@ -42,6 +42,7 @@ Buying::
     orders/         orders, fulfilment and order events
     payments/       card payments, and payments that match no order
     refunds/        partial refunds
+    swaps/          replaces items of an unshipped order
     staff_orders/   orders that staff enter
     preorders/      lists and releases the orders that wait for goods
 

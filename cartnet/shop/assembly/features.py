@@ -153,6 +153,9 @@ from cartnet.shop.staff_orders import machine as staff_orders_machine
 from cartnet.shop.staff_orders.handlers import StaffOrderHandlers
 from cartnet.shop.staff_orders.job import PaymentMoveJob
 from cartnet.shop.staff_orders.routes import StaffOrderRoutes
+from cartnet.shop.swaps import calls as swaps_calls
+from cartnet.shop.swaps import machine as swaps_machine
+from cartnet.shop.swaps import stock as swaps_stock
 from cartnet.shop.tax_table import calls as tax_table_calls
 from cartnet.shop.tax_table import machine as tax_table_machine
 from cartnet.shop.tax_table.handlers import TaxTableHandlers
@@ -330,6 +333,12 @@ FEATURES: Final = (
         in_router=lambda r: OrderRoutes(
             r.routes, r.shard_ids, r.order_feed, r.environment, r.logger
         ),
+    ),
+    Feature(
+        "orders",
+        swaps_calls.CALLS,
+        shard=swaps_machine.SHARD,
+        inventory=swaps_stock.INVENTORY,
     ),
     Feature(
         "orders",

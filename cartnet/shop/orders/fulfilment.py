@@ -52,6 +52,9 @@ UNKNOWN: Final = CommandRejected("not_found", "There is no such order.")
 PENDING: Final = CommandRejected(
     "unavailable", "This order's checkout is still pending: try again in a moment."
 )
+SWAPPING: Final = CommandRejected(
+    "unavailable", "This order's items are being swapped: try again in a moment."
+)
 CANCELLED: Final = stored_rejection("conflict", "This order is cancelled.")
 UNPAID: Final = stored_rejection(
     "conflict", "This order is not paid yet: confirm its payment first."

@@ -29,6 +29,15 @@ RELEASED: Final = "released"
 DELAYED: Final = "delayed"
 """The kind of change that tells the customer the new date of a pre-ordered item."""
 
+SWAPPED: Final = "swapped"
+"""The kind of change that replaces some of an order's units with other items."""
+
+CONFIRMATION_RESENT: Final = "confirmation_resent"
+"""The kind of change that mails the confirmation, or the request to pay, again."""
+
+FIRST_NEW_SLOT: Final = 500
+"""The ``slot`` of the first line that a swap adds. No checkout has that many lines."""
+
 DELETED_META: Final = " null"
 """The stored value of a deleted key of ``Order.meta`` that keeps its place in
 ``Order.meta_keys``. It is JSON for null, but ``"null"`` would remove the key.
@@ -52,6 +61,9 @@ class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar texts: Its personal texts. They may cover only some of its units.
     :ivar preorder_date: The date that was promised, if the item was a pre-order.
     :ivar waiting: Whether the order is still on hold for this pre-ordered item.
+    :ivar slot: Identifies the line once the order has been swapped. A line from the
+        checkout has its index at that time, and new lines count up from 500. No slot is
+        used twice.
     """
 
     item: str
@@ -65,6 +77,34 @@ class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
     texts: Texts = ()
     preorder_date: str | None = None
     waiting: bool = False
+    slot: int | None = None
+
+
+class Swap(msgspec.Struct, frozen=True):
+    """Some units of an order that staff have replaced with another item.
+
+    :ivar item: The id of the old item.
+    :ivar name: The old item's name in the order.
+    :ivar to: The id of the new item.
+    :ivar to_name: The new item's name in the order.
+    """
+
+    item: str
+    name: str
+    quantity: int
+    to: str
+    to_name: str
+
+
+class AtCheckout(msgspec.Struct, frozen=True):
+    """The shape that a swapped order had at its checkout.
+
+    :ivar lines: The number of its lines.
+    :ivar preorder: Whether any of them was a pre-order.
+    """
+
+    lines: int
+    preorder: bool
 
 
 class Change(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -77,7 +117,8 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
     Format version 7 added ``extended`` and a refund's statuses, and version 8
     ``corrected`` and ``noted``. Version 9 added ``refunding``, ``refunding_ended``,
     ``refund_not_owed`` and ``tracked``. Version 10 added ``held``, ``released`` and
-    ``refund_moved``, and version 12 ``text_corrected`` and ``delayed``.
+    ``refund_moved``, version 12 ``text_corrected`` and ``delayed``, and version 14
+    ``swapped`` and ``confirmation_resent``.
 
     :ivar by: The user who made the change. It is null if the order expired, or if the
         shop itself held or released it. Customers see ``staff`` for all staff and API
@@ -86,9 +127,9 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
         order's new ``status`` or ``delivery``, ``paid``, ``settled`` (an order that was
         already placed has been paid), ``extended`` (a later payment deadline),
         ``corrected`` (new contact details), ``text_corrected`` (only new personal
-        texts), ``tracked`` (only a new tracking number) or ``delayed`` (a pre-order's
-        new date). Only staff see ``noted`` (an internal note), ``held`` and
-        ``released``.
+        texts), ``tracked`` (only a new tracking number), ``delayed`` (a pre-order's new
+        date), ``swapped`` (new ``lines``) or ``confirmation_resent``. Only staff see
+        ``noted`` (an internal note), ``held`` and ``released``.
     :ivar note: Text that the customer sees. For ``refund_moved``, it is the number of
         the order that got the payment. If the shop itself held or released the order,
         it is the kind of hold: ``exchange`` or ``withdrawal``. If such a hold begins
@@ -105,6 +146,7 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar unmailed: Whether ``delayed`` caused no mail, because the customer already
         knew ``ships_on``, or had yet to finish a card payment. A ``corrected`` that
         only removed marketing consent causes none either.
+    :ivar swaps: For ``swapped``, the units that were replaced.
     """
 
     at: int
@@ -119,6 +161,7 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
     ships_on: str | None = None
     agree_by: str | None = None
     unmailed: bool = False
+    swaps: tuple[Swap, ...] = ()
 
 
 class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -167,6 +210,8 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar reference: The payment's reference, only while the order is pending.
     :ivar replaces: Whether it succeeds the cancelled order in ``copied_from``.
     :ivar returned: The units of that order for which it is an exchange.
+    :ivar ships_with: Whether it is an addition, to be shipped with that order.
+    :ivar restock_returned: Whether placing it restocked the ``returned`` units.
     """
 
     by: str
@@ -179,6 +224,8 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
     reference: str | None = None
     replaces: Annotated[bool, Since(versions.V11)] = False
     returned: Annotated[tuple[RequestedLine, ...], Since(versions.V11)] = ()
+    ships_with: Annotated[bool, Since(versions.V14)] = False
+    restock_returned: Annotated[bool, Since(versions.V14)] = False
 
 
 class ExchangeProblem(msgspec.Struct, frozen=True):
@@ -202,13 +249,17 @@ class ShippingHold(msgspec.Struct, frozen=True, omit_defaults=True):
 
     :ivar kind: ``pending``, ``unpaid``, ``cancelled``, ``holder``, ``preorder``,
         ``refunding``, ``returned``, ``disputed``, ``test_payment``, ``refunded``,
-        ``exchange``, ``withdrawal`` or ``restored``.
+        ``exchange``, ``withdrawal``, ``restored``, ``ships_with`` or
+        ``original_disputed``.
     :ivar level: With ``blocked``, nobody may ship the order, except that its only
         holder may call ``ship_order``. With ``manual``, only ``mark_order`` ships it.
         A ``warning`` stops no call.
     :ivar by: The name of a ``holder``, or the id of the item of a ``preorder``.
     :ivar order: The id of the order that a ``withdrawal`` names. It may be an order
-        that this one replaces, or is an exchange for.
+        that this one replaces, or is an exchange for. For ``ships_with``, it is the
+        order to pack with this one. For ``original_disputed``, it is the order whose
+        payment is disputed.
+    :ivar number: The number of ``order``, for ``ships_with`` and ``original_disputed``.
     :ivar verified: Whether a ``withdrawal`` came with that order's email address or
         private link.
     """
@@ -218,6 +269,7 @@ class ShippingHold(msgspec.Struct, frozen=True, omit_defaults=True):
     by: str | None = None
     order: str | None = None
     verified: bool = False
+    number: int | None = None
 
 
 class ListedCopy(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -225,6 +277,8 @@ class ListedCopy(msgspec.Struct, frozen=True, omit_defaults=True):
 
     :ivar replaces: Whether it succeeds the original, which is cancelled.
     :ivar returned: The units of the original for which it is an exchange.
+    :ivar ships_with: Whether it is an addition, to be shipped with the original.
+    :ivar restock_returned: Whether placing it restocked the ``returned`` units.
     """
 
     id: str
@@ -233,6 +287,8 @@ class ListedCopy(msgspec.Struct, frozen=True, omit_defaults=True):
     replaces: bool
     returned: tuple[RequestedLine, ...] = ()
     exchange_problem: ExchangeProblem | None = None
+    ships_with: bool = False
+    restock_returned: bool = False
 
 
 class Order(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -247,7 +303,7 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
         cancelled it before paying, or it was not paid in time. Shipping changes
         ``delivery``, not the status.
     :ivar lines: The ordered items, with their names and prices at the checkout. Refunds
-        do not change them.
+        do not change them, but the change ``swapped`` does.
     :ivar total: The amount to pay, after the discount and with shipping and tax.
         Refunds do not reduce it. It is null while the order is ``pending``.
     :ivar placed_at: The time of the checkout, not of the payment. It is null while the
@@ -337,6 +393,7 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar marketing_consent: The wording with which the customer agreed to marketing
         emails at the checkout. Its absence does not withdraw an earlier order's
         consent.
+    :ivar at_checkout: Present once staff have swapped any of its items.
     """
 
     id: str
@@ -390,6 +447,7 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     marketing_consent: str | None = None
     exchange_for: int | None = None
     exchanged_in: tuple[int, ...] = ()
+    at_checkout: AtCheckout | None = None
 
     def paid_at(self) -> int | None:
         """Return the time at which its payment was recorded, if it has been."""

@@ -78,7 +78,7 @@ so neither engine walks the index of all order numbers.
 PREORDER_HOLDER: Final = "preorder:"
 """Followed by an item's id, the holder of an order that waits for that item.
 
-An order gets these holders only when it is placed, so they precede all others.
+An order gets these holders when it is placed, or by a swap. They precede all others.
 """
 
 
@@ -203,6 +203,10 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar is_follow_up: 1 if it replaces its original, or exchanges units of it.
     :ivar is_settled: 1 if it was placed without waiting for payment, and then paid.
         Older releases leave this to the indexer, so only ``payments`` is conclusive.
+    :ivar swaps: The number of its swaps that are done.
+    :ivar pending_swap: The id of the swap that awaits the inventory's decision.
+    :ivar additions: The log indexes of its additions as JSON, or null. They include
+        those that are pending, or were rejected and no longer exist.
     """
 
     log_index: int
@@ -241,6 +245,9 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     copied_from: Annotated[int | None, Since(versions.V11)] = None
     is_follow_up: Annotated[int, Since(versions.V11)] = 0
     is_settled: Annotated[int, Since(versions.V13)] = 0
+    swaps: Annotated[int, Since(versions.V14)] = 0
+    pending_swap: Annotated[int | None, Since(versions.V14)] = None
+    additions: Annotated[str | None, Since(versions.V14)] = None
     lines: tuple[OrderLineRow, ...] = ()
 
     @property
@@ -272,7 +279,7 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
 class ShardCountersRow(msgspec.Struct, frozen=True, gc=False):
     """A shard's order counters.
 
-    :ivar log_index: The log index of the latest checkout, even if that was rejected.
+    :ivar log_index: The log index of the latest checkout or swap, even a rejected one.
     :ivar events: The number of order events so far.
     """
 
