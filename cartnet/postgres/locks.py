@@ -30,6 +30,7 @@ from cartnet.shop.catalogue.tables import (
 )
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.checkout.tables import AllocationRow, PartialRestockRow, RestockRow
+from cartnet.shop.checkout.units import units_of
 from cartnet.shop.closing.machine import TrialLinkRow
 from cartnet.shop.discounts.tables import DiscountRow
 from cartnet.shop.documents import rules as documents
@@ -225,7 +226,11 @@ def lock_for_checkout(inventory: TransactionObjects, begun: CheckoutBegun) -> No
     if begun.choice is not None and begun.choice.trial is not None:
         fetches.append(inventory.queue_get(TrialLinkRow, 1, lock=True))
     code = None if begun.choice is None else begun.choice.discount_code
-    _lock_code_and_items(inventory, code, [line.item for line in begun.lines])
+    items = {line.item for line in begun.lines}
+    if begun.choice is not None and begun.choice.restock is not None:
+        # The caller's lock on the exchange's original protects that order's allocation.
+        items.update([item for item, _ in begun.choice.restock.lines])
+    _lock_code_and_items(inventory, code, items)
     for fetch in fetches:
         fetch()
     inventory.cache(InventoryCountersRow(numbers=fetch_number() - 1))
@@ -246,7 +251,7 @@ def lock_for_restock(inventory: TransactionObjects, command: Restock) -> None:
         inventory.queue_get(PartialRestockRow, (*order, command.refund))()
     fetch_restock()
     if (allocation := fetch_allocation()) is not None:
-        items = [line.item for line in command.lines or allocation.lines]
+        items = [line.item for line in command.lines or ()] or units_of(allocation)
         _lock_code_and_items(inventory, allocation.discount_code, items)
 
 
@@ -266,7 +271,10 @@ def _lock_code_and_items(
 
 
 def _lock_items(tables: TransactionObjects, items: Iterable[str]) -> None:
-    """Lock the items that are about to be sold or changed, and cache their rows."""
+    """Lock the items that are about to be sold or changed, and cache their rows.
+
+    Pass all of a transaction's items in one call, so that they are locked in order.
+    """
     ids = sorted(items)
     fetch_catalogue = tables.queue_get(CatalogueRow, 1)
     _lock_by_id(tables, ids)

@@ -36,14 +36,21 @@ LEDGER_STEPS_MAX: Final = 20
 LEDGER_REBUILD_SECONDS: Final = 60.0
 """The interval at which the stock check rereads all sales, not just the new ones."""
 
+_TAKEN: Final = "SELECT item, SUM(quantity) FROM"
+_RETURNED: Final = "SELECT item, -SUM(quantity) FROM"
 _SALES: Final = {
-    "taking_lines": "SELECT item, SUM(quantity) FROM taking_lines r",
-    "returns": "SELECT item, -SUM(quantity) FROM returns r"
-    " JOIN taking_lines USING (group_id, order_index)",
-    "partial_return_lines": "SELECT item, -SUM(quantity) FROM partial_return_lines r",
+    "taking_lines": [f"{_TAKEN} taking_lines r"],
+    "swap_lines": [f"{_TAKEN} swap_lines r"],
+    # No swap follows a restock, so a restock's joined rows never change.
+    "returns": [
+        f"{_RETURNED} returns r JOIN taking_lines USING (group_id, order_index)",
+        f"{_RETURNED} returns r JOIN swap_lines USING (group_id, order_index)",
+    ],
+    "partial_return_lines": [f"{_RETURNED} partial_return_lines r"],
+    "exchange_restock_lines": [f"{_RETURNED} exchange_restock_lines r"],
 }
-"""The tables that record sales and restocks, which only ever grow. Each has a query for
-the units that its rows ``r`` add to an item's sales.
+"""The tables that record sales, swaps and restocks, which only ever grow. Each has
+queries for the units that its rows ``r`` add to an item's sales.
 """
 
 
@@ -154,20 +161,21 @@ def advance(tables: Tables, ledger: StockLedger) -> StockLedger:
 def _read_sales(cursor: Cursor, ledger: StockLedger) -> StockLedger:
     sold, gone = ledger.sold, ledger.sweep.gone
     last_rows, is_behind = {}, False
-    for table, query in _SALES.items():
+    for table, queries in _SALES.items():
         cursor.execute(f"SELECT COALESCE(MAX(rowid), 0) FROM {table}")  # noqa: S608 (the table name is a constant)
         start, end = ledger.last_rows.get(table, 0), cursor.fetchone()[0]
         last_rows[table] = min(end, start + LEDGER_STEP_ROWS)
         is_behind |= last_rows[table] < end
-        cursor.execute(
-            f"{query} WHERE r.rowid > ? AND r.rowid <= ? GROUP BY item",
-            (start, last_rows[table]),
-        )
-        for item, units in cursor.fetchall():
-            weighted = _weight(item) * units
-            sold += weighted
-            if item <= ledger.sweep.after:
-                gone += weighted
+        for query in queries:
+            cursor.execute(
+                f"{query} WHERE r.rowid > ? AND r.rowid <= ? GROUP BY item",
+                (start, last_rows[table]),
+            )
+            for item, units in cursor.fetchall():
+                weighted = _weight(item) * units
+                sold += weighted
+                if item <= ledger.sweep.after:
+                    gone += weighted
     sweep = replace(ledger.sweep, gone=gone)
     return replace(
         ledger, last_rows=last_rows, sold=sold, is_behind=is_behind, sweep=sweep

@@ -6,8 +6,10 @@ Read in this order::
     tables.py         allocations, rejections, restocks and client hashes
     commands.py       the commands of both groups, and the inventory's decisions
     results.py        the results that start a saga, and those of a batch
+    units.py          counts the units of an allocation after its swaps
     allocation.py     allocates stock in the inventory's state machine
     restocks.py       puts allocated units back into stock
+    exchange_restocks.py  restocks an exchange's returned units only once
     machine.py        lists the tables, and passes each command to its rule
     clients.py        remembers which orders came from one client address
     unpaid_limit.py   limits the units that a customer may order without paying

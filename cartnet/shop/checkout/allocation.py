@@ -28,6 +28,7 @@ from cartnet.shop.checkout.commands import (
     Refusal,
     Shortage,
 )
+from cartnet.shop.checkout.exchange_restocks import record_exchange
 from cartnet.shop.checkout.results import BatchDecided
 from cartnet.shop.checkout.tables import (
     AllocationLineRow,
@@ -126,13 +127,19 @@ def decide(
         return CODE_CHANGED
     decision = _evaluate(tables, now, command)
     if isinstance(decision, Allocated):
+        choice = command.choice or NO_CHOICE
+        returning = choice.restock and record_exchange(
+            tables, command.group_id, command.index, choice.restock
+        )
         if command.numbered:
             decision = replace(decision, number=_next_order_number(tables))
         _store_allocation(tables, command, decision)
-        closing.use_link(tables, command.choice or NO_CHOICE)
+        closing.use_link(tables, choice)
         catalogue.sell(
             tables, index, [(line.item, line.quantity) for line in command.lines]
         )
+        if returning:
+            catalogue.restock(tables, index, returning.items())
     else:
         encoded = _ENCODER.encode(decision).decode()
         rejected = RejectedAllocationRow(command.group_id, command.index, encoded)

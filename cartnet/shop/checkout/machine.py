@@ -35,11 +35,13 @@ from cartnet.shop.checkout.rejections import (
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.checkout.tables import (
     AllocationRow,
+    ExchangeRestockRow,
     OrderClientRow,
     PartialRestockRow,
     RejectedAllocationRow,
     RestockRow,
     ShardProgressRow,
+    StockSwapRow,
 )
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.machine import Part
@@ -239,6 +241,8 @@ INVENTORY: Final = Part(
         ShardProgressRow,
         RestockRow,
         PartialRestockRow,
+        StockSwapRow,
+        ExchangeRestockRow,
     ),
     (_change_stock,),
 )

@@ -1,11 +1,12 @@
 """Puts allocated units back into stock, in the inventory's state machine.
 
 Each restock is recorded, so a repeated request changes nothing. When all of an order's
-units are back, the order no longer counts as a use of its discount code.
+units are restocked here, the order no longer counts as a use of its discount code.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
@@ -13,12 +14,9 @@ from msgspec.structs import replace
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.checkout.tables import (
-    AllocationRow,
-    PartialRestockRow,
-    RestockedLineRow,
-    RestockRow,
-)
+from cartnet.shop.checkout.exchange_restocks import WHOLE_ORDER, record_restock
+from cartnet.shop.checkout.tables import AllocationRow, PartialRestockRow, RestockRow
+from cartnet.shop.checkout.units import to_rows, units_of
 from cartnet.shop.discounts import once
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.machines.results import NoResult
@@ -47,33 +45,51 @@ def restock(
     allocation = tables.get(AllocationRow, order)
     if allocation is None:
         return NOT_ALLOCATED
-    allocated = {line.item: line.quantity for line in allocation.lines}
-    is_restocked = tables.get(RestockRow, order) is not None
     time = group.to_wall_time(tables, now)
     if command.refund is None:
-        if is_restocked:
-            return NoResult()
-        if allocation.restocked_units:
-            return ALREADY_RESTOCKED
-        tables.add(RestockRow(*order, time))
-        catalogue.restock(tables, index, allocated.items())
-        _return_code(tables, allocation)
-        return NoResult()
+        return _restock_order(tables, index, time, allocation)
+    units = Counter({line.item: line.quantity for line in command.lines or ()})
+    return _restock_refund(tables, index, time, allocation, command.refund, units)
 
-    if tables.get(PartialRestockRow, (*order, command.refund)) is not None:
+
+def _restock_order(
+    tables: Tables, index: int, time: int, allocation: AllocationRow
+) -> NoResult | CommandRejected:
+    order = allocation.group_id, allocation.order_index
+    if tables.get(RestockRow, order) is not None:
         return NoResult()
-    units = sorted([(line.item, line.quantity) for line in command.lines or ()])
-    if any(quantity > allocated.get(item, 0) for item, quantity in units):
-        return NOT_ALLOCATED
-    restocked_units = allocation.restocked_units + sum([count for _, count in units])
-    if is_restocked or restocked_units > sum(allocated.values()):
+    if allocation.restocked_units:
         return ALREADY_RESTOCKED
-    lines = tuple([RestockedLineRow(*line) for line in units])
-    tables.add(PartialRestockRow(*order, command.refund, time, lines))
+    returning = record_restock(tables, allocation, WHOLE_ORDER, units_of(allocation))
+    tables.add(RestockRow(*order, time))
+    catalogue.restock(tables, index, returning.items())
+    _return_code(tables, allocation)
+    return NoResult()
+
+
+def _restock_refund(
+    tables: Tables,
+    index: int,
+    time: int,
+    allocation: AllocationRow,
+    refund: int,
+    units: Counter[str],
+) -> NoResult | CommandRejected:
+    order = allocation.group_id, allocation.order_index
+    if tables.get(PartialRestockRow, (*order, refund)) is not None:
+        return NoResult()
+    allocated = units_of(allocation)
+    if not units <= allocated:
+        return NOT_ALLOCATED
+    restocked_units = allocation.restocked_units + units.total()
+    if tables.get(RestockRow, order) or restocked_units > allocated.total():
+        return ALREADY_RESTOCKED
+    returning = record_restock(tables, allocation, refund, units)
+    tables.add(PartialRestockRow(*order, refund, time, to_rows(units)))
     allocation = replace(allocation, restocked_units=restocked_units)
     tables.put(allocation)
-    catalogue.restock(tables, index, units)
-    if restocked_units == sum(allocated.values()):
+    catalogue.restock(tables, index, sorted(returning.items()))
+    if restocked_units == allocated.total():
         _return_code(tables, allocation)
     return NoResult()
 

@@ -1,4 +1,4 @@
-"""Tables of the inventory's allocations and restocks, and a shard's client hashes."""
+"""Tables of the stock that orders take and return, and a shard's client hashes."""
 
 from __future__ import annotations
 
@@ -33,6 +33,10 @@ class AllocationRow(msgspec.Struct, frozen=True, gc=False):
         units are back in stock, because that use then no longer counts.
     :ivar restocked_units: The total number of units that refunds have put back into
         stock, as recorded in the order's :class:`PartialRestockRow` rows.
+    :ivar swapped: The net units of each item that swaps have added to ``lines``, as a
+        JSON object. It is the sum of the order's :class:`StockSwapRow` rows.
+    :ivar exchanged: The units of each item that exchanges have asked to restock, as a
+        JSON object. The :class:`ExchangeRestockRow` rows say how many were restocked.
     """
 
     group_id: str
@@ -45,6 +49,8 @@ class AllocationRow(msgspec.Struct, frozen=True, gc=False):
     breakdown: Annotated[str | None, Since(7)] = None
     discount_code: Annotated[str | None, Since(7)] = None
     restocked_units: Annotated[int, Since(7)] = 0
+    swapped: Annotated[str | None, Since(14)] = None
+    exchanged: Annotated[str | None, Since(14)] = None
     lines: tuple[AllocationLineRow, ...] = ()
 
 
@@ -57,8 +63,8 @@ class RestockRow(msgspec.Struct, frozen=True, gc=False):
     returned_at: int
 
 
-class RestockedLineRow(msgspec.Struct, frozen=True, gc=False):
-    """The units of one item that a refund put back into stock."""
+class UnitsRow(msgspec.Struct, frozen=True, gc=False):
+    """The units of one item that a refund, a swap or an exchange has moved."""
 
     item: str
     quantity: int
@@ -82,7 +88,57 @@ class PartialRestockRow(msgspec.Struct, frozen=True, gc=False):
     order_index: int
     refund: int
     returned_at: int
-    lines: tuple[RestockedLineRow, ...] = ()
+    lines: tuple[UnitsRow, ...] = ()
+
+
+@stored(
+    "stock_swaps",
+    "group_id",
+    "order_index",
+    "swap",
+    lines="swap_lines",
+    ordered_by="item",
+)
+class StockSwapRow(msgspec.Struct, frozen=True, gc=False):
+    """The inventory's decision about a swap. It is kept, even if it is a refusal.
+
+    :ivar swap: The log index at which the shard began the swap.
+    :ivar request: The requested swaps, as JSON.
+    :ivar decision: The decision, as JSON.
+    :ivar lines: The units taken from stock. They are negative for the items that went
+        back into stock. A refused swap has no lines.
+    """
+
+    group_id: str
+    order_index: int
+    swap: int
+    request: str
+    decision: str
+    lines: tuple[UnitsRow, ...] = ()
+
+
+@stored(
+    "exchange_restocks",
+    "group_id",
+    "order_index",
+    "cause",
+    lines="exchange_restock_lines",
+    ordered_by="item",
+)
+class ExchangeRestockRow(msgspec.Struct, frozen=True, gc=False):
+    """A change in the units of an order that are back in stock only through exchanges.
+
+    :ivar order_index: The log index of the exchanges' original.
+    :ivar cause: The log index of an exchange, the id of a refund, or 0 for the restock
+        of the whole order.
+    :ivar lines: The units that an exchange put back into stock. For a refund or a
+        cancellation they are negative, and count its units that were back already.
+    """
+
+    group_id: str
+    order_index: int
+    cause: int
+    lines: tuple[UnitsRow, ...] = ()
 
 
 @stored("refused_takes", "group_id", "order_index")

@@ -37,6 +37,17 @@ class StaffDiscount(msgspec.Struct, frozen=True, omit_defaults=True):
     percent: str | None = None
 
 
+class ReturnedUnits(msgspec.Struct, frozen=True, array_like=True):
+    """The units of an exchange's original that are to go back into stock.
+
+    :ivar order_index: The log index of the original, which is on the exchange's shard.
+    :ivar lines: Each returned item with its quantity.
+    """
+
+    order_index: int
+    lines: tuple[tuple[str, int], ...]
+
+
 class Choice(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
 ):
@@ -49,6 +60,8 @@ class Choice(
     :ivar staff_discount: Takes the place of the code's terms. The order still records
         ``discount_code``, and counts as a use of it, unless it has been removed.
     :ivar trial: The SHA-256 of a trial link's secret.
+    :ivar restock: For an exchange, the returned units. They are restocked in the log
+        entry that allocates the exchange's own stock.
     """
 
     country: str | None = None
@@ -59,6 +72,7 @@ class Choice(
     staff: Annotated[StaffChoice | None, Since(versions.V10)] = None
     staff_discount: Annotated[StaffDiscount | None, Since(versions.V11)] = None
     trial: Annotated[str | None, Since(versions.V13)] = None
+    restock: Annotated[ReturnedUnits | None, Since(versions.V14)] = None
 
     @property
     def is_handed_over(self) -> bool:

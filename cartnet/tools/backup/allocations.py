@@ -30,14 +30,12 @@ from cartnet.shop.refunds import history
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from cartnet.shop.checkout.tables import RestockedLineRow
+    from cartnet.shop.checkout.tables import UnitsRow
     from cartnet.shop.orders.tables import OrderRow
     from cartnet.shop.refunds.results import RefundedLine
     from cartnet.tools.backup.working_copy import GroupCopy
 
-    Lines = Iterable[
-        AllocationLineRow | RequestedLine | RestockedLineRow | RefundedLine
-    ]
+    Lines = Iterable[AllocationLineRow | RequestedLine | UnitsRow | RefundedLine]
 
 _OF_ORDER: Final = "group_id = ? AND order_index = ?"
 
