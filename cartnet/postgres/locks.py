@@ -29,7 +29,12 @@ from cartnet.shop.catalogue.tables import (
     SalesRow,
 )
 from cartnet.shop.checkout.commands import BeginCheckout
-from cartnet.shop.checkout.tables import AllocationRow, PartialRestockRow, RestockRow
+from cartnet.shop.checkout.tables import (
+    AllocationRow,
+    PartialRestockRow,
+    RestockRow,
+    StockSwapRow,
+)
 from cartnet.shop.checkout.units import units_of
 from cartnet.shop.closing.machine import TrialLinkRow
 from cartnet.shop.discounts.tables import DiscountRow
@@ -65,6 +70,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.checkout.commands import Restock
     from cartnet.shop.checkout.results import CheckoutBegun
+    from cartnet.shop.swaps.commands import SwapStock
 
 _ON_CART: Final = CartCommand | BeginCheckout
 
@@ -77,8 +83,8 @@ So a checkout never commits with terms that have already been replaced. A row lo
 not do: the settings have no row until they are first saved, and a steady stream of
 checkouts could starve a change.
 
-Restocks also take the lock in shared mode. Commands that may change any item, such as
-the steps of an import job, take it exclusively instead of locking the items.
+Restocks and swaps also take it in shared mode. Commands that may change any item, such
+as the steps of an import job, take it exclusively instead of locking the items.
 """
 
 _LOCK_TERMS: Final = f"SELECT pg_advisory_xact_lock({_TERMS})"
@@ -253,6 +259,25 @@ def lock_for_restock(inventory: TransactionObjects, command: Restock) -> None:
     if (allocation := fetch_allocation()) is not None:
         items = [line.item for line in command.lines or ()] or units_of(allocation)
         _lock_code_and_items(inventory, allocation.discount_code, items)
+
+
+def lock_for_swap(inventory: TransactionObjects, command: SwapStock) -> None:
+    """Lock and cache the terms of sale, and the old and new items of a swap.
+
+    The caller's lock on the order protects the order's allocation.
+    """
+    inventory.cursor.execute(_SHARE_TERMS)
+    order = command.group_id, command.index
+    fetches = [
+        inventory.queue_get(SalesRow, 1),
+        inventory.queue_get(AllocationRow, order),
+        inventory.queue_get(RestockRow, order),
+        inventory.queue_get(StockSwapRow, (*order, command.swap)),
+    ]
+    items = {item for swap in command.swaps for item in (swap.item, swap.to)}
+    _lock_items(inventory, items)
+    for fetch in fetches:
+        fetch()
 
 
 def _lock_code_and_items(

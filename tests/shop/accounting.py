@@ -5,15 +5,27 @@ from __future__ import annotations
 from cartnet.base.environment import Cursor
 
 
+def _units(table: str, condition: str = "TRUE") -> str:
+    return (
+        f"(SELECT COALESCE(SUM(t.quantity), 0) FROM {table} t"
+        f" WHERE t.item = i.item AND {condition})"
+    )
+
+
+def _held(table: str) -> str:
+    return _units(
+        table,
+        "NOT EXISTS (SELECT 1 FROM returns r"
+        " WHERE r.group_id = t.group_id AND r.order_index = t.order_index)",
+    )
+
+
 def assert_conserved(cursor: Cursor) -> None:
     """Fail unless stock is conserved for every item ever known (S7)."""
     cursor.execute(
         "SELECT i.item, i.stock, i.removed, i.initial_stock + i.operator_changes"
-        " - i.stock, (SELECT COALESCE(SUM(t.quantity), 0) FROM taking_lines t"
-        " WHERE t.item = i.item AND NOT EXISTS (SELECT 1 FROM returns r"
-        " WHERE r.group_id = t.group_id AND r.order_index = t.order_index))"
-        " - (SELECT COALESCE(SUM(p.quantity), 0) FROM partial_return_lines p"
-        " WHERE p.item = i.item)"
+        f" - i.stock, {_held('taking_lines')} + {_held('swap_lines')}"
+        f" - {_units('partial_return_lines')} - {_units('exchange_restock_lines')}"
         " FROM items i ORDER BY i.item"
     )
     for item, stock, removed, gone, sold in cursor.fetchall():

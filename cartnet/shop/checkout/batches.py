@@ -46,6 +46,12 @@ class _Allocation(NamedTuple):
         return arguments
 
 
+def _count_lines(command: AllocateStock) -> int:
+    """Count an order's lines, and for an exchange also those that it restocks."""
+    restock = command.choice and command.choice.restock
+    return len(command.lines) + (len(restock.lines) if restock else 0)
+
+
 class _Response(msgspec.Struct):
     decisions: list[msgspec.Raw]
 
@@ -131,9 +137,9 @@ class AllocationBatcher:
     def _pop_batch(self) -> list[_Allocation]:
         """Remove the oldest allocations from the queue, as many as fit in a batch."""
         batch = [self._queue.popleft()]
-        lines = len(batch[0].command.lines)
+        lines = _count_lines(batch[0].command)
         while self._queue and len(batch) < BATCH_ORDERS_MAX:
-            lines += len(self._queue[0].command.lines)
+            lines += _count_lines(self._queue[0].command)
             if lines > BATCH_LINES_MAX:
                 break
             batch.append(self._queue.popleft())

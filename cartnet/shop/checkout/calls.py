@@ -182,6 +182,8 @@ class AllocateStockArgs(Arguments, frozen=True):
 
     def __post_init__(self) -> None:
         _check_lines(self.lines)
+        if self.choice is not None and (restock := self.choice.restock):
+            _check_lines(tuple([RequestedLine(*line) for line in restock.lines]))
 
 
 def _count_line_keys(args: AllocateStockArgs) -> int:
