@@ -13,10 +13,7 @@ Read in this order::
     operator.py      the operator, who changes stock and prices
     importer.py      staff who run import jobs, and make the catalogue large
     merchant.py      staff who handle payments, shipping and cancellations
-    clerk.py         staff who enter and correct orders, and add notes and parcels
-    copier.py        a second clerk, who copies, replaces and exchanges orders
-    maker.py         a third clerk, who offers and releases pre-orders
-    shipper.py       a fourth clerk, who ships amid withdrawals, refunds and exchanges
+    clerks/          staff who enter orders, and change them after the sale
     reviewer.py      guests who consent and review, and staff who moderate and erase
     owner.py         the owner, who changes settings and discount codes
     offers.py        random selections, categories, tax tables and shipping regions

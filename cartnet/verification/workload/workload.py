@@ -9,12 +9,13 @@ from twisted.python.failure import Failure
 
 from cartnet.verification.workload.accountant import Accountant
 from cartnet.verification.workload.caller import ClientContext
-from cartnet.verification.workload.clerk import Clerk
-from cartnet.verification.workload.copier import Copier
+from cartnet.verification.workload.clerks.clerk import Clerk
+from cartnet.verification.workload.clerks.copier import Copier
+from cartnet.verification.workload.clerks.maker import Maker
+from cartnet.verification.workload.clerks.shipper import Shipper
 from cartnet.verification.workload.device import Device
 from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.importer import Importer
-from cartnet.verification.workload.maker import Maker
 from cartnet.verification.workload.marketer import Marketer
 from cartnet.verification.workload.merchant import Merchant
 from cartnet.verification.workload.operator import InventoryOperator
@@ -22,7 +23,6 @@ from cartnet.verification.workload.order_reader import OrderFeedReader
 from cartnet.verification.workload.owner import Owner
 from cartnet.verification.workload.prober import Prober
 from cartnet.verification.workload.reviewer import Reviewer
-from cartnet.verification.workload.shipper import Shipper
 from cartnet.verification.workload.watcher import InventoryWatcher, ItemWatcher, Watcher
 
 if TYPE_CHECKING:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any
 
-from cartnet.verification.workload.maker import ITEM
+from cartnet.verification.workload.clerks.maker import ITEM
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

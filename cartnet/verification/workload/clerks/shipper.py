@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from typing_extensions import override
 
-from cartnet.verification.workload.copier import Copier
+from cartnet.verification.workload.clerks.copier import Copier
 from cartnet.verification.workload.operator import NAME
 
 if TYPE_CHECKING:

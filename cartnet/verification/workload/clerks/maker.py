@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 from typing_extensions import override
 
 from cartnet.base.timeouts import gather
-from cartnet.verification.workload.clerk import Clerk
+from cartnet.verification.workload.clerks.clerk import Clerk
 from cartnet.verification.workload.operator import NAME
 
 if TYPE_CHECKING:

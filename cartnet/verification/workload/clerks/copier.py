@@ -7,7 +7,7 @@ from typing import Any, Final
 from typing_extensions import override
 
 from cartnet.base.timeouts import gather
-from cartnet.verification.workload.clerk import Clerk
+from cartnet.verification.workload.clerks.clerk import Clerk
 from cartnet.verification.workload.operator import NAME
 from cartnet.verification.workload.orders import ERASED_USER
 

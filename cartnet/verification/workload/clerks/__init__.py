@@ -1,0 +1,9 @@
+"""Simulated staff who enter orders, and change them after the sale.
+
+Read in this order::
+
+    clerk.py    enters and corrects orders, and adds notes and parcels
+    copier.py   copies, replaces and exchanges orders
+    maker.py    offers and releases pre-orders
+    shipper.py  ships amid withdrawals, refunds and exchanges
+"""
