@@ -468,6 +468,14 @@ CAUSES: Final = (
     ),
     Cause(
         "create_order",
+        "shop.staff_orders.additions:CANCELLED shop.staff_orders.additions:SHIPPED"
+        " shop.staff_orders.additions:IS_ADDITION",
+        "The order in `ships_with` is cancelled, has been shipped, or is itself an"
+        " addition",
+        "cancelled shipped is_addition",
+    ),
+    Cause(
+        "create_order",
         "shop.accounts.assigner:_assign_guest",
         "The call is a retry, and the order's shard has been declared lost",
     ),

@@ -2,7 +2,8 @@
 
 A *successor* is a copy that replaces a cancelled order, and an *exchange* is a copy for
 which the buyer has returned some units. Both are *follow-ups*: they depend on their
-original's state, and so are always on its shard. Any other copy is *plain*.
+original's state, and so are always on its shard. An *addition* is a copy that is shipped
+with its original, and is on that shard too. Any other copy is *plain*.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from __future__ import annotations
 from collections import deque
 from typing import TYPE_CHECKING, Final
 
+import msgspec
 from msgspec.structs import replace
 
 from cartnet.base import versions
@@ -43,11 +45,34 @@ def find_copies(tables: Tables, original: OrderRow) -> list[OrderRow]:
     return sorted(rows, key=lambda row: row.log_index)
 
 
+def find_additions(tables: Tables, original: OrderRow) -> list[OrderRow]:
+    """Return an order's uncancelled additions, oldest first. Some may be pending."""
+    if original.additions is None:
+        return []
+    indexes = msgspec.json.decode(original.additions, type=list[int])
+    rows = [tables.get(OrderRow, index) for index in indexes]
+    return [row for row in rows if row is not None and row.status != "cancelled"]
+
+
+def is_addition(order: OrderRow) -> bool:
+    return order.copied_from is not None and _describe(order).ships_with
+
+
+def is_exchange(order: OrderRow) -> bool:
+    return bool(order.is_follow_up and _describe(order).returned)
+
+
 def _describe(copy: OrderRow) -> ListedCopy:
     assert copy.staff_entry is not None, "only staff make copies"
     entry = decode_entry(copy.staff_entry)
     return ListedCopy(
-        copy.order_id, copy.number, copy.shown_status, entry.replaces, entry.returned
+        copy.order_id,
+        copy.number,
+        copy.shown_status,
+        entry.replaces,
+        entry.returned,
+        ships_with=entry.ships_with,
+        restock_returned=entry.restock_returned,
     )
 
 
@@ -82,7 +107,7 @@ def with_exchanges(tables: Tables, order: OrderRow, response: Order) -> Order:
 
 def find_exchanged_number(tables: Tables, order: OrderRow) -> int | None:
     """Return the number of the order that ``order`` is an exchange for, if any."""
-    if not (order.is_follow_up and _describe(order).returned):
+    if not is_exchange(order):
         return None
     original = tables.get(OrderRow, order.copied_from)
     assert original is not None, "a shipped order is never deleted"

@@ -10,6 +10,7 @@ Read in this order::
     handlers.py    begins the order in that shard, and waits for its saga
     machine.py     the commands that begin the order, and their rule
     follow_ups.py  decides whether an order can be replaced, or its units exchanged
+    additions.py   decides whether an order can get an addition, and links the two
     drafts.py      drafts a copy or an exchange from its original
     results.py     those drafts as the API returns them
     job.py         moves a replaced order's payment if the handler was interrupted

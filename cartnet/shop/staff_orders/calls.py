@@ -94,8 +94,16 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
         ``expected_total``).
     :ivar returned: The units of ``copied_from`` that come back in an even exchange.
         Unless the buyer still has them, the call fails with the reason ``not_shipped``
-        or ``too_many_returned``. They are not restocked. If you restock them yourself,
-        set ``restock`` to false in any later refund or cancellation of them.
+        or ``too_many_returned``. They are not restocked without ``restock_returned``.
+        If you restock them yourself, set ``restock`` to false in any later refund or
+        cancellation of them.
+    :ivar restock_returned: Restocks the ``returned`` units once the exchange is placed.
+        Later refunds and cancellations of the original then restock an item only until
+        all its ordered units are back. Cancelling the exchange does not undo this.
+    :ivar ships_with: Makes this order an addition to the unshipped order
+        ``copied_from``, whose id it must repeat. Each of the two then has the hold
+        ``ships_with``. It excludes ``replaces``, ``returned`` and ``handed_over``. A
+        ``conflict`` has the reason ``shipped``, ``cancelled`` or ``is_addition``.
     """
 
     lines: Logged[
@@ -115,6 +123,8 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
     discount_percent: Logged[Percent] | None = None
     replaces: Flag = False
     returned: Annotated[_Units, list_of(CART_LINES_MAX, _UNITS, 0)] = ()
+    restock_returned: Annotated[Flag, Since(versions.V14)] = False
+    ships_with: Annotated[Logged[OrderId], Since(versions.V14)] | None = None
 
     def __post_init__(self) -> None:
         check_email("contact.email", self.contact.email if self.contact else None)

@@ -30,7 +30,7 @@ from cartnet.shop.staff_orders.calls import (
     StaffOrderArgs,
     to_requested,
 )
-from cartnet.shop.staff_orders.machine import BeginFollowUp, BeginStaffOrder
+from cartnet.shop.staff_orders.machine import BeginAddition, BeginFollowUp, BeginStaffOrder
 
 if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
@@ -69,6 +69,12 @@ def staff_choice_from(args: StaffOrderArgs, language: str, *, mail: bool) -> Cho
         )
     choice = choice_from(args, args.payment_method)
     return replace(choice, staff=staff, staff_discount=args.staff_discount)
+
+
+def _choose_command(args: StaffOrderArgs) -> type[BeginStaffOrder]:
+    if args.ships_with is not None:
+        return BeginAddition
+    return BeginFollowUp if args.is_follow_up else BeginStaffOrder
 
 
 class StaffOrderHandlers:
@@ -121,8 +127,7 @@ class StaffOrderHandlers:
         has_contact = contact != contacts.NO_CONTACT
         settings = await self._settings.get(context.deadline)
         currency = await self._currency.of_settings(settings, context.deadline)
-        kind = BeginFollowUp if args.is_follow_up else BeginStaffOrder
-        return kind(
+        return _choose_command(args)(
             session=None,
             key=key,
             expected_total=args.expected_total,
@@ -146,6 +151,8 @@ class StaffOrderHandlers:
                 args.paid.reference if args.paid else None,
                 args.replaces,
                 to_requested(args.returned),
+                ships_with=args.ships_with is not None,
+                restock_returned=args.restock_returned,
             ),
             arguments=sha256(msgspec.json.encode(args)).hexdigest(),
             texts=args.stored_texts,

@@ -23,12 +23,13 @@ from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.copies import check_not_replaced, successors_of, with_copies
+from cartnet.shop.orders.fulfilment import PENDING
 from cartnet.shop.orders.results import StaffEntry
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
-from cartnet.shop.pricing.results import StaffDiscount
+from cartnet.shop.pricing.results import ReturnedUnits, StaffDiscount
 from cartnet.shop.refunds import moves
-from cartnet.shop.staff_orders import follow_ups
+from cartnet.shop.staff_orders import additions, follow_ups
 
 
 class BeginStaffOrder(
@@ -70,8 +71,23 @@ class BeginFollowUp(BeginStaffOrder, frozen=True, kw_only=True, tag="begin_follo
         return self.entry.copied_from
 
 
+class BeginAddition(BeginStaffOrder, frozen=True, kw_only=True, tag="begin_addition"):
+    """Begin an order that is to be shipped with its original, if that is unshipped."""
+
+    since = versions.ORDER_CHANGES.since
+    locks = (Lock.ORDER,)  # type: ignore[assignment]
+
+    @property
+    def order(self) -> str | None:
+        """The id of the original, which is the order to lock."""
+        return self.entry.copied_from
+
+
 def _begin(
-    tables: Tables, index: int, now: int, command: BeginStaffOrder | BeginFollowUp
+    tables: Tables,
+    index: int,
+    now: int,
+    command: BeginStaffOrder | BeginFollowUp | BeginAddition,
 ) -> CommandResult:
     keyed = idempotency.keyed_call(command.username, command)
     assert keyed is not None, "the handler requires a key"
@@ -84,13 +100,13 @@ def _begin(
         return group.NOT_BOOTSTRAPPED
     original = _find_original(tables, command.entry)
     is_follow_up = isinstance(command, BeginFollowUp)
-    if is_follow_up and (rejection := _check_follow_up(tables, original, command)):
-        idempotency.store_outcome(tables, index, now, keyed, rejection)
+    if rejection := _check_original(tables, original, command):
+        if rejection.code != "unavailable":
+            idempotency.store_outcome(tables, index, now, keyed, rejection)
         return rejection
-    if original is not None and command.entry.replaces:
-        command = _with_code_of(original, command)
-        if (payment := tables.get(PaymentRow, original.log_index)) is not None:
-            tables.put(replace(payment, moves_to=index))
+    if original is not None:
+        _update_original(tables, index, original, command.entry)
+        command = _with_restock(original, _with_code_of(original, command))
     lines = [
         CartLineRow(ln.item, at, ln.quantity, command.texts.get(ln.item))
         for at, ln in enumerate(command.lines)
@@ -110,11 +126,22 @@ def _find_original(tables: Tables, entry: StaffEntry) -> OrderRow | None:
     return None
 
 
-def _check_follow_up(
+def _check_original(
     tables: Tables, original: OrderRow | None, command: BeginStaffOrder
 ) -> CommandRejected | None:
+    """Return the reason why the original's state forbids the new order, if it does."""
+    if not isinstance(command, BeginFollowUp | BeginAddition):
+        return None
     if original is None:
         return follow_ups.NO_ORIGINAL
+    if isinstance(command, BeginFollowUp):
+        return _check_follow_up(tables, original, command)
+    return PENDING if original.placed_at is None else additions.check(tables, original)
+
+
+def _check_follow_up(
+    tables: Tables, original: OrderRow, command: BeginFollowUp
+) -> CommandRejected | None:
     order, entry = with_copies(tables, original), command.entry
     if not entry.replaces:
         return follow_ups.check_exchange(order, entry.returned)
@@ -133,8 +160,20 @@ def _check_follow_up(
     return None
 
 
+def _update_original(
+    tables: Tables, index: int, original: OrderRow, entry: StaffEntry
+) -> None:
+    """Promise the original's payment to a successor, or list an addition in it."""
+    if entry.replaces and (payment := tables.get(PaymentRow, original.log_index)):
+        tables.put(replace(payment, moves_to=index))
+    if entry.ships_with:
+        additions.link(tables, original, index)
+
+
 def _with_code_of(original: OrderRow, command: BeginStaffOrder) -> BeginStaffOrder:
     """Make a successor record its original's discount code, unless it applies one."""
+    if not command.entry.replaces:
+        return command
     breakdown, choice = decode_breakdown(original.breakdown), command.choice
     if breakdown is None or choice is None or choice.discount_code is not None:
         return command
@@ -144,6 +183,16 @@ def _with_code_of(original: OrderRow, command: BeginStaffOrder) -> BeginStaffOrd
         staff_discount=choice.staff_discount or StaffDiscount(),
     )
     return replace(command, choice=choice)
+
+
+def _with_restock(original: OrderRow, command: BeginStaffOrder) -> BeginStaffOrder:
+    """Make an exchange's allocation restock the returned units, if staff want that."""
+    if not command.entry.restock_returned:
+        return command
+    assert command.choice is not None, "the handler sets the choice"
+    lines = tuple([(line.item, line.quantity) for line in command.entry.returned])
+    restock = ReturnedUnits(original.log_index, lines)
+    return replace(command, choice=replace(command.choice, restock=restock))
 
 
 SHARD: Final = Part(rules=(_begin,))

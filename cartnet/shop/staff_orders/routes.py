@@ -81,7 +81,7 @@ class StaffOrderRoutes:
         """
         if args.copied_from is None:
             return None
-        if args.is_follow_up:
+        if args.is_follow_up or args.ships_with:
             return (await self._ids.of_order(args.copied_from, deadline)).group.name
         now, probe = self._clock.seconds(), self._routes.forwarder.probe
         soon = now + min(PROBE_SECONDS_MAX, (deadline - now) / 3)
@@ -161,6 +161,7 @@ class StaffOrderRoutes:
             )
         _refuse_repeats(args)
         _refuse_contradictions(args)
+        _refuse_bad_link(args)
         if exceeds_limit(args.stored_texts.values()):
             TOO_MUCH_TEXT.raise_()
         return staff.user
@@ -183,10 +184,21 @@ def _refuse_contradictions(args: StaffOrderArgs) -> None:
             _refuse("discount_code", "cannot be added to another discount: omit one")
         if discount.amounts and discount.percent:
             _refuse("discount_percent", "cannot be added to another discount: omit one")
-    if args.is_follow_up and args.copied_from is None:
+
+
+def _refuse_bad_link(args: StaffOrderArgs) -> None:
+    """Check the arguments that tie the new order to its original."""
+    if (args.is_follow_up or args.ships_with) and args.copied_from is None:
         _refuse("copied_from", "is missing: send the id of the original order")
     if args.replaces and args.returned:
         _refuse("returned", "is for an exchange: omit it, or omit replaces")
+    if args.restock_returned and not args.returned:
+        _refuse("restock_returned", "is for an exchange: omit it, or send returned")
+    if args.ships_with not in (None, args.copied_from):
+        _refuse("ships_with", "differs from copied_from: send the same id in both")
+    for name in ("replaces", "returned", "handed_over") if args.ships_with else ():
+        if getattr(args, name):
+            _refuse(name, "is not for an addition: omit it, or omit ships_with")
 
 
 def _refuse(field: str, problem: str) -> NoReturn:
