@@ -10,6 +10,7 @@ Read in this order::
     tax_plan.py         checks the rows together, and splits them into calls
     tracking_numbers.py decides whether a text is one whole tracking number
     voided_labels.py    recognises voided labels and return labels
+    joint_orders.py     writes and reads a cell that names several orders
     shipment_rows.py    reads the tracking numbers in a label tool's export
     recipients.py       compares the recipient of a label with that of an order
     discount_terms.py   reads the terms of one discount code

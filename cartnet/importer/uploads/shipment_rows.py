@@ -12,7 +12,8 @@ two parcels, and the customer gets one email with both numbers::
 
 :column Order ID: The order's number. This is Pirate Ship's title. Sendcloud's
     ``order_number``, DHL's ``Sendungsreferenz`` and Click & Drop's
-    ``Channel reference`` work too.
+    ``Channel reference`` work too. A cell such as ``12+13`` ships an order and its
+    addition with one tracking number, whereas ``12`` ships only that order.
 :column Tracking Number: One parcel's tracking number. ``tracking_number``,
     ``Tracking number`` and ``Sendungsnummer`` work too.
 :column Recipient, Postcode: If the file has these columns, they are compared with the
@@ -22,8 +23,8 @@ A merged cell applies to all its rows, and a further row of titles begins anothe
 It is safe to upload a file again. A row is skipped in these cases:
 
 - Its order must not be shipped.
-- Its order has a verified withdrawal, or awaits the review of a restore, unless you
-  tick **Include orders with warnings**.
+- Its order has a verified withdrawal, awaits the review of a restore, or is an exchange
+  for a disputed order, unless you tick **Include orders with warnings**.
 - Its status, or a column such as ``Void Flag`` or ``is_return``, marks it as a voided,
   refunded or return label.
 - Neither its recipient nor its postcode matches the order. The label may be for a
@@ -45,12 +46,14 @@ from itertools import islice, product
 from typing import TYPE_CHECKING, Final, Literal
 
 import msgspec
+from msgspec.structs import replace
 
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.letters import column_letters
 from cartnet.importer.rows.sheets import Cell, Sheet, read_sheets
 from cartnet.importer.rows.shown_cells import ShownRow, explain_error, shown_rows
 from cartnet.importer.rows.text import clean_cell, shorten
+from cartnet.importer.uploads.joint_orders import split_names
 from cartnet.importer.uploads.tracking_numbers import (
     ROUNDED,
     SPREADSHEET_DIGITS,
@@ -96,6 +99,8 @@ _VOIDED: Final = "The file marks this label as voided, refunded or a return."
 
 class Parcel(msgspec.Struct):
     """A row of a file of tracking numbers, and its effect.
+
+    A row that names several orders, as in ``12+13``, is reported once for each of them.
 
     :ivar outcome: ``ship`` ships the order, and ``add`` adds the tracking number to an
         order that has been shipped. ``skip`` comes with a ``reason``.
@@ -190,7 +195,11 @@ def _read_sheet(sheet: Sheet, chosen: tuple[str, ...]) -> ShipmentReport | None:
     start = 0 if _has_digit(titles[tracking_at]) else head.index(titles) + 1
     rows = islice(shown_rows(sheet), start, None)
     found = _read_tables(sheet, rows, titles, (order_at, tracking_at), chosen)
-    report.rows = _check_together(islice(found, SHIPMENT_ROWS_MAX + 1))
+    report.rows = [
+        replace(parcel, order=name)
+        for parcel in _check_together(islice(found, SHIPMENT_ROWS_MAX + 1))
+        for name in split_names(parcel.order)
+    ]
     hidden = sheet.hidden_rows() or ()
     for parcel in report.rows:
         if parcel.row in hidden and not parcel.reason:

@@ -25,6 +25,7 @@ Read in this order::
     product_reviews.py   publishes the reviews of an uploaded file
     tax_table.py         replaces the tax table with an uploaded file
     shipment_orders.py   finds orders, and decides which of them may be shipped
+    joint_parcels.py     puts an order and its additions into one parcel
     house_numbers.py     splits an address line into street and house number
     shipment_export.py   lists addresses and weights for a label tool
     shipment_upload.py   ships the orders in that export

@@ -14,11 +14,12 @@ from cartnet.base.currencies import Currency, format_amount
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import ITEM_IDS_MAX
 from cartnet.importer.rows.text import escape_cell, one_line, quoted
+from cartnet.importer.uploads.joint_orders import join_names
 from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.api.sender import send
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import GET_ITEMS
-from cartnet.web.files import shipment_orders
+from cartnet.web.files import joint_parcels, shipment_orders
 from cartnet.web.files.csv_format import parse_flag
 from cartnet.web.files.house_numbers import split_street
 
@@ -28,6 +29,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.catalogue.results import Item
     from cartnet.shop.orders.results import Order
+    from cartnet.shop.pricing.results import ShippingOption
     from cartnet.web.files.csv_format import CsvFormat
     from cartnet.web.files.shop_client import ShopClient
 
@@ -47,9 +49,13 @@ The file lists the ticked orders, or else all orders to pack. It leaves out pick
 refunded units, and orders that must not be shipped or have no address. Unless you tick
 them, it also leaves out orders for which an app has already made a label. Unless you
 tick **Include orders with warnings**, it leaves out orders with a verified withdrawal,
-and those that await the review of a restore.
+those that await the review of a restore, and exchanges for a disputed order.
 
-:column Order: The order's number.
+An order and its additions share one row, even if you tick only one of them. They must
+have the same address and currency. If one of them is unpaid or on hold, the file leaves
+out the others too, unless you tick **Include orders with warnings**.
+
+:column Order: The order's number. A shared row has several, as in ``12+13``.
 :column Name, Company, Address 1, Address 2: The first lines of the shipping address.
 :column Street, House number: The two parts of ``Address 1``. The house number stays in
     ``Street`` if cartnet cannot tell the two apart.
@@ -80,20 +86,15 @@ _WITHDRAWN_CODES: Final = (
 async def generate_shipments(
     inventory: Client, shop: ShopClient, query: Mapping[str, str], csv_format: CsvFormat
 ) -> AsyncGenerator[bytes, None]:
-    """Yield a row for each order that needs a parcel, one page of orders at a time."""
+    """Yield a row for each parcel, reading one page of orders at a time."""
     await shop.require_right("orders")
     info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
     currency = Currency(info.currency, info.decimals)
     collects = parse_flag(query, "collect")
-    skip_warnings = parse_flag(query, "skip_warnings")
     is_shown = [collects or title != "Collect on delivery" for title in COLUMNS]
     header: Sequence[str] | None = [*compress(COLUMNS, is_shown)]
-    async for page in _select(shop, query):
-        orders = [
-            each
-            for each in page
-            if not shipment_orders.reason_not_to_ship(each, skip_warnings=skip_warnings)
-        ]
+    async for parcels in _find_parcels(shop, query):
+        orders = [order for parcel in parcels for order in parcel]
         ids = tuple({line.item for order in orders for line in order.lines})
         items: dict[str, Item] = {}
         for start in range(0, len(ids), ITEM_IDS_MAX):
@@ -101,9 +102,53 @@ async def generate_shipments(
             lookup = GET_ITEMS(ids=ids[start : start + ITEM_IDS_MAX], all=True)
             found = await send(inventory.call, lookup, resend=True)
             items |= {item.id: item for item in found.items}
-        rows = (format_row(o, items, currency, csv_format.decimal) for o in orders)
+        rows = (format_row(p, items, currency, csv_format.decimal) for p in parcels)
         yield csv_format.encode(([*compress(r, is_shown)] for r in rows if r), header)
         header = None
+
+
+async def _find_parcels(
+    shop: ShopClient, query: Mapping[str, str]
+) -> AsyncIterator[list[list[Order]]]:
+    """Yield pages of parcels, each of which is a list of the orders that it holds."""
+    skip_warnings = parse_flag(query, "skip_warnings")
+    seen: set[str] = set()  # An order and its addition can be on different pages.
+    async for page in _select(shop, query):
+        known, parcels = await joint_parcels.load_partners(shop, page), []
+        for order in page:
+            if order.id in seen:
+                continue
+            together = [
+                each
+                for each in joint_parcels.list_parcel_orders(order, known)
+                if each.id not in seen and ("orders" in query or not _has_label(each))
+            ]
+            seen.update(each.id for each in together)
+            parcel = _keep_shippable(together, skip_warnings)
+            if parcel and _has_method(parcel, query.get("shipping_method")):
+                parcels.append(parcel)
+        yield parcels
+
+
+def _keep_shippable(orders: list[Order], skip_warnings: bool) -> list[Order]:
+    """Return those of a parcel's orders that may go now."""
+    holds = (shipment_orders.find_excluding_hold(o, skip_warnings=True) for o in orders)
+    if skip_warnings and any(holds):
+        return []  # The others wait, or there would be two parcels after all.
+    return [each for each in orders if not shipment_orders.reason_not_to_ship(each)]
+
+
+def _has_method(parcel: Sequence[Order], wanted: str | None) -> bool:
+    """Return whether a parcel belongs in the file of a shipping method.
+
+    Its orders may have different methods, but only one file must list it.
+    """
+    method = _method_of(parcel)
+    return wanted is None or method is None or method.id == wanted
+
+
+def _method_of(parcel: Sequence[Order]) -> ShippingOption | None:
+    return next(filter(None, (order.shipping_method for order in parcel)), None)
 
 
 async def _select(
@@ -133,16 +178,18 @@ def _has_label(order: Order) -> bool:
 
 
 def format_row(
-    order: Order, items: Mapping[str, Item], currency: Currency, point: str
+    orders: Sequence[Order], items: Mapping[str, Item], currency: Currency, point: str
 ) -> list[str] | None:
-    """Return an order's cells, or None if it has no address or nothing to send.
+    """Return a parcel's cells, or None if it has no address or nothing to send.
 
+    :param orders: The orders in the parcel. The first one supplies the recipient.
     :param items: Today's catalogue, because orders do not store weights.
     """
-    contact = order.contact or Contact()
-    address = order.address or _address_from_text(contact)
+    first, method = orders[0], _method_of(orders)
+    contact = first.contact or Contact()
+    address = first.address or _address_from_text(contact)
     contents, weights, value = [], [], 0
-    for line, units in order.unrefunded_units():
+    for line, units in (each for order in orders for each in order.unrefunded_units()):
         item = items.get(line.item)
         if item is None or item.requires_shipping:
             contents.append(f"{units} x {line.name}")
@@ -157,16 +204,16 @@ def format_row(
     # Too low a weight would buy too little postage, so an incomplete one is left out.
     grams = 0 if None in weights else sum(filter(None, weights))
     ounces = f"{grams / _GRAMS_PER_OUNCE:.2f}".replace(".", point)
-    currency = order.currency_or(currency)
-    due = order.due_on_delivery()
+    currency = first.currency_or(currency)
+    due = sum(order.due_on_delivery() for order in orders)
     cells = (
-        str(order.number or order.id),
+        join_names(str(order.number or order.id) for order in orders),
         *(address.name, address.company, address.line1, address.line2),
         *split_street(address.line1, address.country),
         *(address.city, address.region, address.postcode, address.country),
         *(contact.email, contact.phone),
         *((format_amount(grams, 3, point), ounces) if grams else ("", "")),
-        order.shipping_method.name if order.shipping_method else None,
+        method.name if method else None,
         *(format_amount(value, currency.decimals, point), currency.code),
         "; ".join(contents),
         format_amount(due, currency.decimals, point) if due else None,

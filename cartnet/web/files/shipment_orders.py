@@ -33,8 +33,9 @@ _REASONS: Final = {
     "exchange": "It is an exchange for items that have been refunded.",
     "withdrawal": "The customer has withdrawn from the purchase.",
     "restored": "The order may have been shipped before the shop was restored.",
+    "original_disputed": "It is an exchange for an order whose payment is disputed.",
 }
-"""The sentence for each kind of hold. Any other kind is only named."""
+"""The sentence for each kind of hold that excludes an order. Others are only named."""
 
 
 async def search(shop: ShopClient, **filters: Any) -> AsyncIterator[Sequence[Order]]:
@@ -96,8 +97,7 @@ def reason_not_to_ship(order: Order, *, skip_warnings: bool = False) -> str | No
 
     :param skip_warnings: Whether holds of the level ``warning`` count too.
     """
-    holds = (each for each in holds_of(order) if _excludes(each, skip_warnings))
-    if hold := next(holds, None):
+    if hold := find_excluding_hold(order, skip_warnings=skip_warnings):
         kind = "returned" if order.delivery == "returned" else hold.kind
         if kind not in _REASONS:
             return f"The order is on hold ({kind})."
@@ -109,8 +109,15 @@ def reason_not_to_ship(order: Order, *, skip_warnings: bool = False) -> str | No
     return None
 
 
+def find_excluding_hold(order: Order, *, skip_warnings: bool) -> ShippingHold | None:
+    """Return the most severe of the holds that keep an order out of the files."""
+    return next((e for e in holds_of(order) if _excludes(e, skip_warnings)), None)
+
+
 def _excludes(hold: ShippingHold, skip_warnings: bool) -> bool:
     if hold.level != "warning":
         return True
+    if hold.kind == "ships_with":  # It says how to ship the order, and not whether.
+        return False
     # Anyone can send an unverified statement, so it must not keep an order back.
     return skip_warnings and (hold.kind != "withdrawal" or hold.verified)

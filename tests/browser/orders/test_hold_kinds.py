@@ -123,6 +123,20 @@ CASES = [
         CHECK,
         "Restored: check before you ship",
     ),
+    Case(
+        "original_disputed",
+        "warning",
+        ["To pack", "Original disputed"],
+        CHECK,
+        "Original disputed: check before you ship",
+    ),
+    Case(
+        "ships_with",
+        "warning",
+        ["To pack", "Ships together"],
+        CHECK,
+        "Ships together: check before you ship",
+    ),
     Case("later_kind", "blocked", ["On hold", "Held back"], ON_HOLD),
     Case(
         "later_kind",

@@ -88,6 +88,13 @@ class HoldsShop:
         quote = await self.staff("quote_exchange", order=original, **units)
         return (await self.staff("create_order", **quote["arguments"]))["id"]
 
+    async def add_to(self, original):
+        """Add a mug that is paid in cash, and return the addition's id."""
+        link = {"copied_from": original, "ships_with": original, "shipping_price": 0}
+        paid = {"paid": {"by": "cash"}, "expected_total": 2000}
+        order = await self.staff("create_order", lines=MUG, **BUYER, **link, **paid)
+        return order["id"]
+
     async def tell_own_shard(self, order, call, **args):
         for shard in "s1", "s2":
             try:
@@ -318,6 +325,34 @@ async def plain_copy_of_a_withdrawn_order(shop):
     draft.pop("payment_method", None)
     paid = {"paid": {"by": "cash"}, "expected_total": 2500}
     return (await shop.staff("create_order", **draft | paid))["id"]
+
+
+@case("original_disputed warning", "to_pack", "processing", "warn", "ok", "ok")
+async def exchanged_and_disputed(shop):
+    original = await shop.paid(provider="stripe", livemode=True)
+    await shop.staff("mark_order", order=original, delivery="shipped")
+    free = await shop.exchange(original)
+    dispute = {"dispute": "du_2", "amount": 2500, "status": "open"}
+    await shop.tell_own_shard(original, "update_dispute", **dispute)
+    return free
+
+
+@case("ships_with warning", "to_pack", "processing", "take", "ok", "ok")
+async def added_to(shop):
+    await shop.add_to(original := await shop.paid())
+    return original
+
+
+@case("ships_with warning", "to_pack", "processing", "take", "ok", "ok")
+async def addition(shop):
+    return await shop.add_to(await shop.paid())
+
+
+@case(*READY)
+async def addition_to_an_order_that_has_left(shop):
+    order = await shop.add_to(original := await shop.paid())
+    await shop.staff("mark_order", order=original, delivery="shipped")
+    return order
 
 
 @case("restored warning", "to_pack", "processing", "warn", "ok", "ok")

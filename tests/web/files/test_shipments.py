@@ -70,7 +70,7 @@ def test_every_country_has_its_present_code():
         order = Order(
             "x-1", "placed", (ShownLine("A", "", 1, 5),), 5, 0, address=address
         )
-        return format_row(order, {}, Currency("EUR", 2), ".")[-1]
+        return format_row([order], {}, Currency("EUR", 2), ".")[-1]
 
     assert all(len(code(country)) == 3 for country in country_codes())
     renamed = ("CD", "CW", "DE", "FR", "MM", "RS", "RU", "SA", "TL", "YE")
@@ -82,7 +82,7 @@ def test_order_of_an_early_release():
     order = Order(
         "x-1", "placed", (ShownLine("A", "Tea", 2, 50),), 100, 0, contact=contact
     )
-    assert ";".join(format_row(order, {}, Currency("CHF", 2), ",")) == (
+    assert ";".join(format_row([order], {}, Currency("CHF", 2), ",")) == (
         "x-1;Ann;;Rue 1;Genève, CH;Rue 1;;;;;;;'+1+cmd|x;;;;1,00;CHF;2 x Tea;;"
     )
     assert reason_not_to_ship(order) is None
@@ -97,6 +97,8 @@ def test_order_of_an_early_release():
         (ShippingHold("withdrawal", "warning", verified=True), False, True),
         (ShippingHold("withdrawal", "manual", verified=True), True, True),
         (ShippingHold("restored", "warning"), False, True),
+        (ShippingHold("original_disputed", "warning"), False, True),
+        (ShippingHold("ships_with", "warning"), False, False),
         (ShippingHold("later_kind", "warning"), False, True),
         (ShippingHold("later_kind", "manual"), True, True),
     ],

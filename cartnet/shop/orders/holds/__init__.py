@@ -11,6 +11,7 @@ Read in this order::
     kinds.py     each kind of hold, with its level, its rule and its SQL
     reads.py     adds the holds to an order, and selects the orders on hold
     refunded.py  finds the orders whose goods have been refunded
+    linked.py    finds the orders to pack with an order, and an exchange's disputed ones
     flags.py     the table of flags, and the orders that a flag covers
     sync.py      stores a flag, and records the events of holds that lack their own
     calls.py     the job's calls to a shard

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.results import Order
-    from cartnet.shop.orders.tables import Scope
+    from cartnet.shop.orders.tables import OrderRow, Scope
 
 _LEVELS: Final = get_args(HoldLevel)
 
@@ -26,11 +26,15 @@ class Circumstances(NamedTuple):
 
     :ivar withdrawals: The result of :func:`flags.find_withdrawals`.
     :ivar is_under_review: Whether the open review of a restore covers the order.
+    :ivar partners: The orders that are to be shipped with it.
+    :ivar disputed_originals: The disputed orders that it is an exchange for.
     """
 
     has_exchange_problem: bool = False
     withdrawals: Sequence[tuple[str, str]] = ()
     is_under_review: bool = False
+    partners: Sequence[OrderRow] = ()
+    disputed_originals: Sequence[OrderRow] = ()
 
 
 class Kind(NamedTuple):
@@ -81,6 +85,11 @@ def _list_withdrawals(_: Order, known: Circumstances) -> Iterator[ShippingHold]:
         level: HoldLevel = "manual" if withdrawal == "manual" else "warning"
         is_verified = withdrawal != "unverified"
         yield ShippingHold("withdrawal", level, order=order_id, verified=is_verified)
+
+
+def _warn_of(kind: str, others: Iterable[OrderRow]) -> Iterator[ShippingHold]:
+    for other in others:
+        yield ShippingHold(kind, "warning", order=other.order_id, number=other.number)
 
 
 KINDS: Final = (
@@ -172,6 +181,20 @@ KINDS: Final = (
         "warning",
         versions.HOLD_LISTS.since,
         lambda _, known: known.is_under_review,
+    ),
+    Kind(
+        "original_disputed",
+        "warning",
+        versions.ORDER_CHANGES.since,
+        lambda _, known: known.disputed_originals,
+        lambda _, known: _warn_of("original_disputed", known.disputed_originals),
+    ),
+    Kind(
+        "ships_with",
+        "warning",
+        versions.ORDER_CHANGES.since,
+        lambda _, known: known.partners,
+        lambda _, known: _warn_of("ships_with", known.partners),
     ),
 )
 """All kinds, in the order in which ``ship_order`` reports them."""

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from cartnet.replication.objects import group
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.orders import exchanges
-from cartnet.shop.orders.holds import flags
+from cartnet.shop.orders.holds import flags, linked
 from cartnet.shop.orders.holds.kinds import (
     Circumstances,
     find_holds,
@@ -57,9 +57,13 @@ class HoldReader:
         if not self._has_flags:
             return order
         known = _NO_CIRCUMSTANCES
-        may_have_some = row.is_follow_up or row.log_index in self._flagged
+        is_linked = row.copied_from is not None or row.additions is not None
+        may_have_some = is_linked or row.log_index in self._flagged
         if may_have_some and order.delivery != "shipped":
-            known = _read_circumstances(self._tables, row)
+            known = _read_circumstances(self._tables, row)._replace(
+                partners=linked.find_partners(self._tables, row),
+                disputed_originals=linked.find_disputed_originals(self._tables, row),
+            )
         if row.log_index <= self._last_reviewed and row.delivery != "returned":
             known = known._replace(is_under_review=True)
         return replace(order, shipping_holds=find_holds(order, known, self._kinds))

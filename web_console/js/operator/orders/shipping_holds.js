@@ -80,6 +80,14 @@ export const HOLD_TEXTS = {
       `The shop was restored from a backup, so ${orders} may have been shipped, cancelled or ` +
       "refunded already.",
   },
+  original_disputed: {
+    label: "Original disputed",
+    explain: (orders) => `The payment for the items that ${orders} would replace is disputed.`,
+  },
+  ships_with: {
+    label: "Ships together",
+    explain: (orders) => `Another order belongs in the same parcel as ${orders}.`,
+  },
   unchecked: {
     label: "Holds not checked",
     explain: (orders) =>

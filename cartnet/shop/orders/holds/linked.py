@@ -1,0 +1,48 @@
+"""Finds the other orders that an order's warnings name.
+
+A command on PostgreSQL does not lock those orders, so no state machine may use this.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.shop.orders.copies import find_additions, is_addition, is_exchange
+from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.refunds import disputes
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+
+
+def find_partners(tables: Tables, order: OrderRow) -> list[OrderRow]:
+    """Return an order's additions, or an addition's original, that await shipping."""
+    if not _awaits_shipping(order):
+        return []
+    if is_addition(order):
+        linked = [_original_of(tables, order)]
+    else:
+        linked = find_additions(tables, order)
+    return [each for each in linked if _awaits_shipping(each)]
+
+
+def find_disputed_originals(tables: Tables, order: OrderRow) -> list[OrderRow]:
+    """Return the disputed orders that an order is an exchange for, at any depth."""
+    disputed = []
+    while is_exchange(order):
+        order = _original_of(tables, order)
+        rows = disputes.rows_of(tables, order.log_index)
+        if any(each.status != "won" for each in rows):
+            disputed.append(order)
+    return disputed
+
+
+def _original_of(tables: Tables, copy: OrderRow) -> OrderRow:
+    original = tables.get(OrderRow, copy.copied_from)
+    assert original is not None, "only a pending order is ever deleted"
+    return original
+
+
+def _awaits_shipping(order: OrderRow) -> bool:
+    is_live = order.shown_status in ("unpaid", "placed")
+    return is_live and order.delivery in (None, "packed")
