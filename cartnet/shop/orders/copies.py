@@ -2,8 +2,8 @@
 
 A *successor* is a copy that replaces a cancelled order, and an *exchange* is a copy for
 which the buyer has returned some units. Both are *follow-ups*: they depend on their
-original's state, and so are always on its shard. An *addition* is a copy that is shipped
-with its original, and is on that shard too. Any other copy is *plain*.
+original's state, and so are always on its shard. An *addition* is a copy that is
+shipped with its original, and is on that shard too. Any other copy is *plain*.
 """
 
 from __future__ import annotations

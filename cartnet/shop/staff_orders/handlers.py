@@ -30,7 +30,11 @@ from cartnet.shop.staff_orders.calls import (
     StaffOrderArgs,
     to_requested,
 )
-from cartnet.shop.staff_orders.machine import BeginAddition, BeginFollowUp, BeginStaffOrder
+from cartnet.shop.staff_orders.machine import (
+    BeginAddition,
+    BeginFollowUp,
+    BeginStaffOrder,
+)
 
 if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher

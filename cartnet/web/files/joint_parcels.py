@@ -45,7 +45,7 @@ def list_parcel_orders(order: Order, known: Mapping[str, Order]) -> list[Order]:
 
 def _list_partners(order: Order, known: Mapping[str, Order]) -> Iterable[Order]:
     ids = [hold.order for hold in holds_of(order) if hold.kind == "ships_with"]
-    partners = [known[each] for each in ids if each in known]
+    partners = [known[each] for each in ids if each and each in known]
     # One of them may have been shipped since the holds were read.
     return [each for each in partners if each.delivery != "shipped"]
 

@@ -1,8 +1,5 @@
 """The files for label tools: addresses out, and tracking numbers in."""
 
-import csv
-import io
-
 import msgspec
 import pytest
 
@@ -15,18 +12,9 @@ from cartnet.shop.orders.results import Order, Paid, ShippingHold, ShownLine
 from cartnet.web.files.house_numbers import split_street
 from cartnet.web.files.shipment_export import format_row
 from cartnet.web.files.shipment_orders import reason_not_to_ship
-from tests.shop.books.bookshop import GERMANY
-from tests.web.http_harness import ConsoleHarness, asset_folder
+from tests.web.files.shipping_desk import ADDRESS, TITLES, ShippingDesk, outcomes
+from tests.web.http_harness import asset_folder
 
-TITLES = "Order ID,Tracking Number\n"
-ADDRESS = {
-    "name": "=Jörg",
-    "company": "Ton, Steine",
-    "line1": "Am Markt 12e",
-    "postcode": "01067",
-    "city": "Dresden",
-    "country": "DE",
-}
 ELSEWHERE = ADDRESS | {"name": "Ute Rau", "line1": "Weg 1", "postcode": "10969"}
 WITH_RECIPIENT = "Order,Tracking,Recipient,Postcode\n"
 
@@ -110,73 +98,12 @@ def test_holds_that_are_skipped(hold, by_default, with_skip_warnings):
     assert bool(reason_not_to_ship(order, skip_warnings=True)) == with_skip_warnings
 
 
-class ShippingDesk(ConsoleHarness):
-    """A shop whose files are handled by staff who have only the right ``orders``."""
-
-    def open(self):
-        self.owner, self.customer = self.operator(), self.token()
-        self.ask("PATCH", "/settings", {**GERMANY, "expected_version": 0})
-        self.ask(
-            "PATCH",
-            "/inventory/A",
-            {"name": "Mug", "price": 900, "weight_grams": 350, "stock": 999},
-        )
-        self.ask("PATCH", "/inventory/C", {"requires_shipping": False})
-        self.hire("orders")
-
-    def hire(self, right):
-        token = self.ask("POST", "/tokens", {"name": right, "rights": [right]})["token"]
-        self.packer = f"Bearer {token}"
-
-    def ask(self, method, path, body=None, token=None, **headers):
-        response = self.api(
-            method, path, body, Authorization=f"Bearer {token or self.owner}", **headers
-        )
-        assert response.status < 300, (response.body, self.logged())
-        return response.json
-
-    def buy(self, items="A", method="parcel", pays=True, address=ADDRESS):
-        """Place an order, and return its path."""
-        for item in items:
-            self.ask(
-                "POST", "/cart/items", {"item": item, "quantity": 1}, self.customer
-            )
-        contact = {"email": "j@example.org", "phone": "+49 351 1234"}
-        body = {"address": address, "contact": contact, "shipping_method": method}
-        order = self.ask("POST", "/checkout", body, self.customer)
-        path = f"/orders/{order['id']}"
-        if pays:
-            self.ask(
-                "POST", f"{path}/payment", {"amount": order["total"], "reference": "r"}
-            )
-        return path
-
-    def download(self, query=""):
-        """Return the rows, or an error's status."""
-        response = self.api("GET", f"/shipments.csv?{query}", Authorization=self.packer)
-        if response.status != 200:
-            return response.status
-        return list(csv.DictReader(io.StringIO(response.body.decode("utf-8-sig"))))
-
-    def upload(self, rows, query="", titles=TITLES):
-        return self.api(
-            "POST",
-            f"/shipments.csv?{query}",
-            (titles + rows).encode(),
-            Authorization=self.packer,
-        )
-
-
 @pytest.fixture
 def shop(tmp_path):
     harness = ShippingDesk(asset_folder(tmp_path))
     harness.open()
     yield harness
     harness.stop()
-
-
-def outcomes(response):
-    return [row["reason"] or row["outcome"] for row in response.json["rows"]]
 
 
 def test_download_has_only_what_goes_into_parcels(shop):

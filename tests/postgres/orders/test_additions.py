@@ -1,0 +1,111 @@
+"""Additions, with two processes on one database."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import ADDITIONS_MAX
+from tests.postgres.two_processes import concurrently
+from tests.postgres.whole_process import (
+    DatabaseTestCase,
+    Process,
+    is_reactor_idle,
+    until,
+)
+from tests.shop.books.bookshop import ADDRESS, GERMANY
+
+
+async def outcome(call):
+    try:
+        await call
+    except ApiError as error:
+        return error.details.get("reason", error.code)
+    return "ok"
+
+
+def add_to(process, order, quantity=1):
+    lines = [{"item": "A", "quantity": quantity}]
+    link = {"copied_from": order, "ships_with": order}
+    return process.staff("create_order", lines=lines, address=ADDRESS, **link)
+
+
+class AdditionTests(DatabaseTestCase):
+    async def open(self):
+        self.addCleanup(until, is_reactor_idle)
+        self.processes = [Process(self.engine, self.folder, []) for _ in range(2)]
+        for process in self.processes:
+            self.addCleanup(process.groups.stop)
+            await process.open()
+        self.shop, self.other = self.processes
+        await self.shop.staff("change_settings", expected_version=0, **GERMANY)
+
+    async def paid(self):
+        return (await self.shop.pay(await self.shop.buy()))["id"]
+
+    async def get(self, order):
+        return await self.other.staff("get_order", order=order)
+
+    async def partners(self, order):
+        holds = (await self.get(order))["shipping_holds"]
+        return [each["order"] for each in holds if each["kind"] == "ships_with"]
+
+    async def test_concurrent_additions_are_all_listed_up_to_the_limit(self):
+        await self.open()
+        order = await self.paid()
+
+        outcomes = await concurrently(
+            outcome(add_to(each, order)) for each in self.processes * ADDITIONS_MAX
+        )
+
+        expected = {"ok": ADDITIONS_MAX, "too_large": ADDITIONS_MAX}
+        self.assertEqual(Counter(outcomes), expected)
+        copies = [each["id"] for each in (await self.get(order))["copies"]]
+        self.assertEqual(await self.partners(order), copies)
+
+    async def test_addition_races_with_shipping_and_cancellation(self):
+        await self.open()
+        ends = (
+            ("ship_order", "delivery", "shipped"),
+            ("cancel_order", "status", "cancelled"),
+        )
+        for call, field, end in ends * 5:
+            order = await self.paid()
+            calls = add_to(self.shop, order), self.other.staff(call, order=order)
+
+            added, ended = await concurrently(map(outcome, calls))
+
+            original = await self.get(order)
+            self.assertEqual((ended, original[field]), ("ok", end))
+            copies = original.get("copies", ())
+            self.assertIn((added, len(copies)), (("ok", 1), (end, 0)))
+            for each in copies:
+                self.assertEqual(await self.partners(each["id"]), [])
+
+    async def test_rejected_addition_leaves_no_hold(self):
+        await self.open()
+        order = await self.paid()
+        await self.shop.staff("change_item", item="A", stock=1)
+
+        self.assertEqual(await outcome(add_to(self.shop, order, 2)), "out_of_stock")
+
+        self.assertEqual(await self.partners(order), [])
+        addition = await add_to(self.shop, order)
+        self.assertEqual(await self.partners(order), [addition["id"]])
+
+    async def test_exchange_and_cancellation_restock_each_unit_once(self):
+        await self.open()
+        staff, units = self.shop.staff, [{"item": "A", "quantity": 1}]
+
+        async def stock():
+            return (await self.other.staff("get_item", item="A"))["stock"]
+
+        before, order = await stock(), await self.paid()
+        await staff("ship_order", order=order)
+        quote = await staff("quote_exchange", order=order, returned=units, lines=units)
+        sold = await stock()
+
+        await staff("create_order", **quote["arguments"], restock_returned=True)
+        self.assertEqual(await stock(), sold)
+        await staff("cancel_order", order=order)
+        self.assertEqual(await stock(), before - 1)
