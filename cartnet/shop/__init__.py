@@ -43,6 +43,7 @@ Buying::
     payments/       card payments, and payments that match no order
     refunds/        partial refunds
     swaps/          replaces items of an unshipped order
+    confirmations/  sends an order's confirmation again
     staff_orders/   orders that staff enter
     preorders/      lists and releases the orders that wait for goods
 

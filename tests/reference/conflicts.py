@@ -312,6 +312,19 @@ CAUSES: Final = (
         "The order has been anonymised",
     ),
     Cause(
+        "resend_confirmation",
+        "shop.confirmations.machine:CANCELLED shop.confirmations.machine:ERASED",
+        "The order is cancelled, or its customer has been erased",
+        "cancelled erased",
+    ),
+    Cause(
+        "resend_confirmation",
+        "shop.confirmations.machine:NO_EMAIL"
+        " shop.confirmations.routes:_require_mail",
+        "The order has no email address, or the shop has no mail server",
+        "no_email mail_off",
+    ),
+    Cause(
         "correct_order",
         "shop.orders.corrections:_correct_contact",
         "The delivery address would get another country or region",

@@ -48,6 +48,10 @@ from cartnet.shop.checkout.routes import CheckoutRoutes
 from cartnet.shop.closing import calls as closing_calls
 from cartnet.shop.closing import machine as closing_machine
 from cartnet.shop.closing.routes import ClosingRoutes
+from cartnet.shop.confirmations import calls as confirmations_calls
+from cartnet.shop.confirmations import machine as confirmations_machine
+from cartnet.shop.confirmations.handlers import ConfirmationHandlers
+from cartnet.shop.confirmations.routes import ConfirmationRoutes
 from cartnet.shop.customers import calls as customers_calls
 from cartnet.shop.customers import machine as customers_machine
 from cartnet.shop.customers.guest_handlers import GuestHandlers
@@ -339,6 +343,13 @@ FEATURES: Final = (
         swaps_calls.CALLS,
         shard=swaps_machine.SHARD,
         inventory=swaps_stock.INVENTORY,
+    ),
+    Feature(
+        "orders",
+        confirmations_calls.CALLS,
+        shard=confirmations_machine.SHARD,
+        in_shard=lambda s: ConfirmationHandlers(s.dispatcher),
+        in_router=lambda r: ConfirmationRoutes(r.routes, r.shard_ids),
     ),
     Feature(
         "orders",

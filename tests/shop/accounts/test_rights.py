@@ -77,6 +77,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "release_order": {"order": "s1-1"},
     "change_app": {"name": "erp", "holds": False},
     "annotate_order": {"order": "s1-1"},
+    "resend_confirmation": {"order": "s1-1"},
     "note_order": {"order": "s1-1", "internal_note": "x"},
     "correct_order": {"order": "s1-1", "vat_id": "DE123456789"},
     "export_guest": {"email": "ann@example.com"},

@@ -212,6 +212,7 @@ def fulfil_order(call: Client, shop: Bookshop) -> None:
     order = placed["id"]
     call("extend_payment", id=order, pay_by=placed["pay_by"] + 3600)
     call("correct_order", id=order, contact={"email": EMAIL})
+    call("resend_confirmation", id=order)
     call("note_order", id=order, internal_note="Call first.")
     call("annotate_order", id=order, internal_note="Called.")
     call("issue_invoice", id=order)

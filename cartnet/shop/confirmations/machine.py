@@ -1,0 +1,92 @@
+"""The command that resends a confirmation, and its rule in a shard's state machine."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Final
+
+from cartnet.base import versions
+from cartnet.base.limits import ORDER_CHANGES_MAX, RESENDS_MAX
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines import idempotency
+from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.machines.locks import Lock
+from cartnet.shop.machines.machine import Part
+from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.orders import contacts, events, fulfilment
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.results import CONFIRMATION_RESENT
+from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.sessions.users import GUEST_PREFIX
+
+CANCELLED: Final = stored_rejection(
+    "conflict",
+    "This order is cancelled, so it cannot be confirmed.",
+    {"reason": "cancelled"},
+)
+ERASED: Final = stored_rejection(
+    "conflict",
+    "This order's customer has been erased, so nobody can be emailed.",
+    {"reason": "erased"},
+)
+NO_EMAIL: Final = stored_rejection(
+    "conflict",
+    "This order has no email address. Add one to its details first.",
+    {"reason": "no_email"},
+)
+RESENT_TOO_OFTEN: Final = stored_rejection(
+    "too_large",
+    f"An order's confirmation can be sent again at most {RESENDS_MAX} times.",
+)
+
+
+class ResendConfirmation(KeyedCommand, frozen=True, tag="resend_confirmation"):
+    """Record the order event that causes another confirmation mail."""
+
+    since = versions.ORDER_CHANGES.since
+    call = "resend_confirmation"
+    key_fields = ("order",)
+    locks = (Lock.ORDER,)
+
+    order: str
+    by: str | None = None
+
+
+def _resend_once(
+    tables: Tables, index: int, now: int, command: ResendConfirmation
+) -> CommandResult:
+    order = orders.by_id(tables, command.order)
+    if order is None or command.by is None:
+        return fulfilment.UNKNOWN
+    resend = partial(_resend, tables, now, order, command.by)
+    rejection = idempotency.apply_staff_command(
+        tables, index, now, command, command.by, resend
+    )
+    return rejection or orders.to_response(tables, orders.reload(tables, order))
+
+
+def _resend(
+    tables: Tables, now: int, order: OrderRow, by: str
+) -> CommandRejected | None:
+    if order.placed_at is None:
+        return fulfilment.PENDING
+    if order.pending_swap is not None:
+        return fulfilment.SWAPPING
+    if order.status == "cancelled":
+        return CANCELLED
+    if order.username == GUEST_PREFIX:
+        return ERASED
+    if not contacts.decode_stored(order.contact).email:
+        return NO_EMAIL
+    kinds = [event.what for event in events.history(tables, order)]
+    if kinds.count(CONFIRMATION_RESENT) >= RESENDS_MAX:
+        return RESENT_TOO_OFTEN
+    if order.counted_changes >= ORDER_CHANGES_MAX:
+        return fulfilment.CHANGED_TOO_OFTEN
+    events.record(tables, now, order, CONFIRMATION_RESENT, by)
+    return None
+
+
+SHARD: Final = Part((), (_resend_once,))
