@@ -20,7 +20,7 @@ from cartnet.shop.notifications.errors import DeliveryHeld, Undelivered
 from cartnet.shop.notifications.private_networks import PublicOnlyReactor
 from cartnet.shop.notifications.webhook import deliver, signature_headers
 from cartnet.shop.orders.calls import GET_ORDER
-from cartnet.shop.orders.results import NOTED, Order
+from cartnet.shop.orders.results import CONFIRMATION_RESENT, NOTED, Order
 from cartnet.shop.orders.statuses import status_of
 from cartnet.shop.sessions.users import OPERATOR
 from cartnet.shop.webhooks.machine import find, subscriber_name
@@ -130,7 +130,8 @@ def _topics_of(order: Order) -> tuple[str, ...]:
         return ()
     if order.changes:
         # A workflow that adds a note to each updated order would never end.
-        return () if order.changes[-1].what == NOTED else ("order.updated",)
+        is_update = order.changes[-1].what not in (NOTED, CONFIRMATION_RESENT)
+        return ("order.updated",) if is_update else ()
     # Leave out the holds that have begun since, which may end again without an event.
     if status_of(replace(order, shipping_holds=None)) in ("processing", "completed"):
         # WooCommerce creates every order as pending, so apps wait for this update.

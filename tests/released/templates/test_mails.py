@@ -25,7 +25,7 @@ from cartnet.shop.notifications.results import Recipient
 from cartnet.shop.notifications.sending.mail import Mailer, _encode
 from cartnet.shop.notifications.sending.mail_check import MailChecker
 from cartnet.shop.notifications.tables import AlertRow
-from cartnet.shop.orders.results import Change, Paid, ShownLine, StaffEntry
+from cartnet.shop.orders.results import Change, Paid, ShownLine, StaffEntry, Swap
 from cartnet.shop.product_reviews.requests.mail import request_mail
 from cartnet.shop.refunds.results import Refund
 from cartnet.shop.settings.model import (
@@ -88,6 +88,19 @@ ORDERS = [
     changed(UNPAID, "payment_failed"),
     changed(PAID, "payment_failed"),
     changed(PAID, "paid"),
+    changed(PLACED, "confirmation_resent"),
+    replace(
+        UNPAID,
+        changes=(
+            Change(
+                1,
+                "operator",
+                "swapped",
+                "Gladly",
+                swaps=(Swap("P", "Pear", 2, "A", "Apple"),),
+            ),
+        ),
+    ),
     replace(
         PAID,
         changes=(

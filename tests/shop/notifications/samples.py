@@ -30,9 +30,11 @@ ORDER = Order(
 
 def latest(shop, order):
     """Return an order as the mail sender reads it."""
-    return shop.groups["s1"].query(
-        lambda tables: orders.find(tables, None, order["id"])
+    found = (
+        shop.groups[name].query(lambda tables: orders.find(tables, None, order["id"]))
+        for name in shop.shards
     )
+    return next(filter(None, found))
 
 
 def shop(url="https://shop.example/", **settings):

@@ -6,6 +6,7 @@ Read in this order::
     mail_preview.py  shows the owner's own text in a mail about a made-up order
     payment_mails.py the owner's mails about disputes, and awaited or failed payments
     delay_mail.py    the notice of a pre-order's new date
+    swap_mail.py     the notice of swapped items
     mail_parts.py    the letterheads, links and dates that mails share
     mail_tables.py   the amounts of an order or a refund
     mail_layout.py   lays out a mail as plain text and as HTML

@@ -32,7 +32,7 @@ def order_rows(order: Order, currency: Currency, mail: MailContext) -> list[Row]
     """Return the rows of the table that itemises an order's total in a mail."""
     lines = [
         Row(
-            _line_label(line.quantity, line.name or line.item),
+            line_label(line.quantity, line.name or line.item),
             format_money(line.quantity * (line.price or 0), currency),
             item=line.item,
             notes=[*_notes(order, line, mail)],
@@ -58,7 +58,7 @@ def unrefunded_lines(order: Order, mail: MailContext) -> list[str]:
     """Return the quantity, name and notes of each line, without the refunded units."""
     lines = []
     for line, units in order.unrefunded_units():
-        lines.append(_line_label(units, line.name or line.item))
+        lines.append(line_label(units, line.name or line.item))
         # A refund does not say which of a line's texts it was for.
         is_uniform = all(each.quantity == line.quantity for each in line.texts)
         is_known = is_uniform or units == line.quantity
@@ -82,14 +82,17 @@ def _notes(order: Order, line: ShownLine, mail: MailContext) -> Iterator[str]:
 def _preorder_note(order: Order, item: str, promised: str, today: str) -> str:
     """Give an awaited line's promised date or, after a delay, the order's new day.
 
-    The mail that announces an item's new date shows its original date instead.
+    The mail that announces an item's new date shows its original date instead. A swap
+    outdates the order's day, which may have depended on an item that has left.
     """
     changes = order.changes or ()
     expected = item_date = promised
     for change in changes:
         if change.item == item and change.preorder_date:
             expected = item_date = change.preorder_date
-        expected = change.ships_on or expected
+        if any(swap.to == item for swap in change.swaps):
+            item_date = promised
+        expected = item_date if change.swaps else change.ships_on or expected
     if changes and changes[-1].item == item and changes[-1].preorder_date != promised:
         text, expected = _("Pre-order: originally expected on %(date)s"), promised
     elif expected < today:
@@ -105,7 +108,7 @@ def refund_rows(order: Order, refund: Refund, currency: Currency) -> list[Row]:
     """Return the table rows that itemise a refund in a mail. Amounts include tax."""
     names = {line.item: line.name for line in order.lines}
     parts = [
-        (_line_label(line.quantity, names.get(line.item) or line.item), line.amount)
+        (line_label(line.quantity, names.get(line.item) or line.item), line.amount)
         for line in refund.lines
     ]
     if refund.shipping:
@@ -123,7 +126,8 @@ def _format(parts: list[tuple[str, int]], currency: Currency) -> list[Row]:
     return [Row(label, format_money(amount, currency)) for label, amount in parts]
 
 
-def _line_label(quantity: int, name: str) -> str:
+def line_label(quantity: int, name: str) -> str:
+    """Return an item's name, with a number of units before it."""
     return f"{quantity} \N{MULTIPLICATION SIGN} {isolate_bidi(name)}"
 
 

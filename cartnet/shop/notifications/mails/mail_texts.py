@@ -46,7 +46,9 @@ from cartnet.shop.notifications.mails.payment_mails import (
     payment_alert,
     transfer_advice,
 )
+from cartnet.shop.notifications.mails.swap_mail import swap_notice
 from cartnet.shop.orders.move_to_cart import is_moved_to_cart
+from cartnet.shop.orders.results import CONFIRMATION_RESENT
 from cartnet.shop.payments.transfer_qr import transfer_code, transfer_reference
 from cartnet.shop.refunds.disputes import is_disputed_after
 from cartnet.shop.refunds.history import CANCELLATION
@@ -125,7 +127,7 @@ def _paragraphs(text: str | None) -> Iterator[OwnerText]:
 def _origin(order: Order) -> Iterator[str]:
     """Explain, in its first mail, an order that follows from an earlier one."""
     entry = order.staff_entry
-    if entry is None or order.changes:
+    if entry is None or (order.changes and not _is_resent(order)):
         return
     if entry.returned and not order.total:
         yield _("This is an exchange for items of an earlier order. It costs nothing.")
@@ -137,6 +139,14 @@ def _origin(order: Order) -> Iterator[str]:
         )
     elif entry.replaces:
         yield _("This order replaces your cancelled order. Do not pay for that one.")
+    elif entry.ships_with:
+        yield _(
+            "These items are an addition to your earlier order, which stays as it is."
+        )
+
+
+def _is_resent(order: Order) -> bool:
+    return latest_change(order)[0] == CONFIRMATION_RESENT
 
 
 def _preorder_notice(order: Order) -> Iterator[str]:
@@ -183,15 +193,15 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
         case ("clearing", "unpaid") if order.payment_action:
             return _payment_request(shop, order)
         case ("clearing", "unpaid"):
-            thanks = _(
-                "Thank you for your order. Your payment can take several days to "
-                "arrive. We will keep your items, and write to you when it is here."
+            return _clearing_notice()
+        case ("confirmation_resent", "unpaid"):
+            return _payment_reminder(shop, order)
+        case ("confirmation_resent", _):
+            again = _(
+                "We are sending you this confirmation again. It is not a new order."
             )
-            return _Announcement(
-                _("We are waiting for your payment for order %(number)s"),
-                [thanks],
-                has_address=True,
-            )
+            confirmation = _confirmation(shop, order)
+            return confirmation._replace(blocks=[again, *confirmation.blocks])
         case ("payment_failed", "unpaid") if (order.pay_by or 0) > change_time(order):
             request = _(
                 "Your payment has failed. You can pay again on your order's page. We "
@@ -201,21 +211,8 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
                 _("Your payment for order %(number)s has failed"),
                 [request % {"deadline": format_time(shop, order.pay_by or 0)}],
             )
-        case ("placed", "placed") if order.paid_at() is None:
-            return _Announcement(
-                _("Your order %(number)s"),
-                [*_confirmation(shop, order)],
-                kind="confirmed",
-                has_address=True,
-            )
         case ("placed" | "paid", "placed"):
-            thanks = _("Thank you for your order. We have received your payment.")
-            return _Announcement(
-                _("Your order %(number)s is paid and confirmed"),
-                [thanks, *_shipping_instructions(order)],
-                kind="confirmed",
-                has_address=True,
-            )
+            return _confirmation(shop, order)
         case ("paid", "cancelled") if not (order.payment and order.payment.matched_by):
             apology = _(
                 "Unfortunately, your order had already been cancelled when we "
@@ -247,6 +244,8 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
             title = _("A new date for your order %(number)s")
             together = _preorder_notice(order) if len(order.lines) > 1 else ()
             return _Announcement(title, [*delay_notice(shop, order), *together])
+        case ("swapped", _):
+            return _swap_announcement(shop, order)
         case ("corrected" | "text_corrected", _) if not is_unmailed:
             # Repeat the request to pay, which may have gone to a mistyped address.
             reminder = _payment_request(shop, order)
@@ -268,15 +267,48 @@ def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
             return None
 
 
-def _payment_request(shop: SettingsCache, order: Order) -> _Announcement | None:
+def _swap_announcement(shop: SettingsCache, order: Order) -> _Announcement:
+    """Say what has been swapped, and repeat any request to pay."""
+    blocks: list[Block] = [*swap_notice((order.changes or ())[-1])]
+    if order.status == "unpaid" and (reminder := _payment_reminder(shop, order)):
+        blocks += reminder.blocks
+    blocks += _amount_due(shop, order, is_first=True)
+    if len(order.lines) > 1:
+        blocks += _preorder_notice(order)
+    return _Announcement(_("We have changed your order %(number)s"), blocks)
+
+
+def _payment_reminder(shop: SettingsCache, order: Order) -> _Announcement | None:
+    """Ask for an unpaid order's payment, unless that is already on its way."""
+    if order.clearing and not order.payment_action:
+        return _clearing_notice()
+    return _payment_request(shop, order, with_link=True)
+
+
+def _clearing_notice() -> _Announcement:
+    thanks = _(
+        "Thank you for your order. Your payment can take several days to "
+        "arrive. We will keep your items, and write to you when it is here."
+    )
+    title = _("We are waiting for your payment for order %(number)s")
+    return _Announcement(title, [thanks], has_address=True)
+
+
+def _payment_request(
+    shop: SettingsCache, order: Order, *, with_link: bool = False
+) -> _Announcement | None:
     """Ask for the payment of a new order, or announce its extended deadline.
 
     A new order gets no such mail if the customer pays straight after the checkout.
+
+    :param with_link: Whether to ask even that customer, with a link to the payment.
     """
     if order.pay_by is None:
         return None  # The order has been paid or cancelled since.
     if order.payment_action is not None:
         return _action_request(shop, order, order.payment_action)
+    if order.clearing:
+        return None
     method = order.payment_method
     instructions = shop.current.payment_instructions(method)
     values = {
@@ -294,8 +326,9 @@ def _payment_request(shop: SettingsCache, order: Order) -> _Announcement | None:
         requests.append(request % values)
         if instructions:
             requests.append(isolate_bidi(instructions))
-    if order.staff_entry and not is_transfer:
-        # This buyer has seen no checkout, so only the mail leads to the payment page.
+    # The buyer of an order that staff entered has seen no checkout, so only the mail
+    # leads to the payment page.
+    if (with_link or order.staff_entry) and not is_transfer:
         requests = requests or [
             _("Please pay %(total)s on your order's page.") % values
         ]
@@ -358,7 +391,19 @@ def _action_request(
     return _Announcement(title, blocks, has_address=True)
 
 
-def _confirmation(shop: SettingsCache, order: Order) -> Iterator[str]:
+def _confirmation(shop: SettingsCache, order: Order) -> _Announcement:
+    """Confirm a placed order, and its payment if that has arrived."""
+    if order.paid_at() is None:
+        title, thanks = _("Your order %(number)s"), [*_thanks_unpaid(shop, order)]
+    else:
+        title = _("Your order %(number)s is paid and confirmed")
+        thanks = [_("Thank you for your order. We have received your payment.")]
+    blocks: list[Block] = [*thanks, *_shipping_instructions(order)]
+    return _Announcement(title, blocks, has_address=True, kind="confirmed")
+
+
+def _thanks_unpaid(shop: SettingsCache, order: Order) -> Iterator[str]:
+    """Thank for an order that has been placed without waiting for a payment."""
     yield _("Thank you for your order.")
     method = order.payment_method
     if method is not None and method.id == "on_delivery":
@@ -367,7 +412,6 @@ def _confirmation(shop: SettingsCache, order: Order) -> Iterator[str]:
         }
         if method.instructions:
             yield isolate_bidi(method.instructions)
-    yield from _shipping_instructions(order)
 
 
 def _shipping_notice(shop: SettingsCache, order: Order) -> _Announcement | None:
@@ -638,17 +682,18 @@ def password_reset_mail(
 def _order_summary(shop: SettingsCache, order: Order, *, with_texts: bool) -> Block:
     """Itemise an order's total or, after a refund, list the units that are left.
 
-    A mail about a refund or a cancellation always shows the order as it was placed.
+    A mail about a refund or a cancellation always shows the whole order, and so does a
+    confirmation that is sent again.
     """
     caption = _("Order %(number)s, placed on %(date)s") % {
         "number": _order_reference(order),
         "date": format_time(shop, order.placed_at or 0),
     }
     kind, status = latest_change(order)
-    is_about_goods = status != "cancelled" and not kind.startswith("refund")
+    is_whole = status == "cancelled" or kind.startswith("refund") or _is_resent(order)
     today = date_at(change_time(order), shop.current.timezone)
     mail = MailContext(with_texts, today)
-    if is_about_goods and any(refund.lines for refund in order.refunds):
+    if not is_whole and any(refund.lines for refund in order.refunds):
         return "\n".join([caption, *unrefunded_lines(order, mail)])
     return Table(order_rows(order, _currency(shop, order), mail), caption)
 

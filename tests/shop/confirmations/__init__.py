@@ -1,0 +1,1 @@
+"""Tests of sending an order's confirmation again."""
