@@ -6,6 +6,7 @@ The amounts are those of the e-invoice, so they add up to the stored total and t
 from __future__ import annotations
 
 from collections import Counter
+from itertools import count
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from zlib import crc32
 
@@ -18,7 +19,7 @@ from cartnet.shop.pricing.tax import home_of
 from cartnet.shop.settings.model import STANDARD_CLASS
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Iterator, Mapping, Sequence
 
     from cartnet.shop.documents.results import DocumentLine
     from cartnet.shop.orders.results import Order
@@ -36,6 +37,14 @@ LAST_POSITION: Final = _IDS_PER_PARENT - 1
 def part_id(parent: int, position: int) -> int:
     """Return the id of a line, note or refund. Positions start at 0."""
     return parent * _IDS_PER_PARENT + position + 1
+
+
+def line_ids(order: Order) -> dict[str, int]:
+    """Return the ids of an order's product lines, by SKU."""
+    return {
+        line.item: part_id(order.number or 0, at if line.slot is None else line.slot)
+        for at, line in enumerate(order.lines)
+    }
 
 
 def rate_id(rate: str | None) -> int:
@@ -126,10 +135,21 @@ class Amounts:
         }
         if is_order:
             lists["coupon_lines"] = [self._coupon()] if order.discount_code else []
-        for at, line in enumerate(each for lines in lists.values() for each in lines):
-            line["id"] = part_id(parent, at)
-            line.setdefault("meta_data", [])
+        lines = [line for each in lists.values() for line in each]
+        for line, line_id in zip(lines, self._ids(parent), strict=False):
+            line.update(id=line_id, meta_data=[])
         return lists
+
+    def _ids(self, parent: int) -> Iterator[int]:
+        """Yield the ids of the product lines, and then those of all other lines.
+
+        A swap changes no id, even if it changes the number of product lines.
+        """
+        order, first = self._order, 0
+        if self._sign > 0 and order.at_checkout:
+            products, first = line_ids(order), order.at_checkout.lines
+            yield from (products[part.line.item] for part in self._products)
+        yield from count(part_id(parent, first))
 
     def _money(self, **amounts: int) -> dict[str, str]:
         return {

@@ -12,7 +12,7 @@ from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.documents.pdf.content import payment_method_name
 from cartnet.shop.orders.statuses import status_of
 from cartnet.web.files.order_rows import payment_moved_to
-from cartnet.web.woocommerce.amounts import Amounts, part_id
+from cartnet.web.woocommerce.amounts import Amounts, line_ids, part_id
 from cartnet.web.woocommerce.order_meta import meta_data, text_entries
 from cartnet.web.woocommerce.wire import WOOCOMMERCE_VERSION, dates, links
 
@@ -112,7 +112,7 @@ def refund_body(
         order.currency_or(site.currency).decimals,
     )
     lines = Amounts(order, site, refund).lines(own_id, ids)
-    sold = {line.item: part_id(number, at) for at, line in enumerate(order.lines)}
+    sold = line_ids(order)
     for line in lines["line_items"]:
         entry = {"key": "_refunded_item_id", "value": str(sold[line["sku"]])}
         line["meta_data"] = [{"id": line["id"], **entry}]

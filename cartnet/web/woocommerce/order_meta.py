@@ -20,6 +20,9 @@ if TYPE_CHECKING:
 _HOLDS_KEY: Final = "shipping_holds"
 """Its entry comes last and has the last id, so that it shifts no other entry."""
 
+_PREORDER_KEY: Final = "preorder_date"
+"""If a swap adds its entry, that has the last id but one, for the same reason."""
+
 
 class _Entry(msgspec.Struct):
     id: Any = None
@@ -30,10 +33,14 @@ class _Entry(msgspec.Struct):
 def meta_data(order: Order) -> list[dict[str, Any]]:
     """Describe an order's entries. An entry's id follows from its position."""
     values, stored = _own_values(order), order.meta or {}
+    is_added = order.at_checkout is not None and not order.at_checkout.preorder
+    added_date = values.pop(_PREORDER_KEY, None) if is_added else None
     for key in order.meta_keys or stored:
         values[key] = values.get(key) or msgspec.json.decode(stored.get(key, "null"))
     entries = list(enumerate(values.items()))
-    # An app may have stored an entry with this key before the shop used it.
+    # An app may have stored entries with these keys before the shop used them.
+    if values.get(_PREORDER_KEY) is None:
+        entries.append((LAST_POSITION - 1, (_PREORDER_KEY, added_date)))
     if values.get(_HOLDS_KEY) is None:
         entries.append((LAST_POSITION, (_HOLDS_KEY, _list_holds(order))))
     return [
@@ -66,12 +73,13 @@ def text_entries(order: Order) -> dict[str, list[dict[str, Any]]]:
 def _own_values(order: Order) -> dict[str, Any]:
     invoices = [d.number for d in order.documents or () if d.kind == "invoice"]
     dates = [line.preorder_date for line in order.lines if line.preorder_date]
+    has_key = dates or (order.at_checkout and order.at_checkout.preorder)
     return {
         "tracking_numbers": ", ".join(order.tracking_numbers) or order.tracking,
         "vat_id": order.vat_id,
         "invoice_number": invoices[-1] if invoices else None,
         # Other orders lack even the key, which would shift the ids of apps' entries.
-        **({"preorder_date": max(dates)} if dates else {}),
+        **({_PREORDER_KEY: max(dates, default=None)} if has_key else {}),
     }
 
 
