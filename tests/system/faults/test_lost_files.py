@@ -19,6 +19,7 @@ from tests.repository import TOP
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.faults.disks import files
+from tests.system.line_clients import LineClient
 
 TIMING = "[timing]\nlog_kept = 20\nelection_timeout = 2\n"
 """A short log forces snapshots, and a long timeout avoids elections on a busy machine.
@@ -48,7 +49,7 @@ class LostFileTests(SynchronousTestCase):
         ) as cluster:
             cluster.start_all()
             cluster.wait_until_leads("it0")
-            self._change_stock(cluster, 50)
+            eventually(lambda: self._has_compacted(cluster), "a compacted log")
             cluster.wait_until_caught_up("it")
             cluster.admin_command("kill it2")
             corrupt(cluster)
@@ -73,6 +74,12 @@ class LostFileTests(SynchronousTestCase):
 
             for stock in range(times):
                 eventually(partial(is_set, stock), f"{stock} of A")
+
+    def _has_compacted(self, cluster: ProcessCluster) -> bool:
+        """Write some entries, and return whether the leader has deleted its first."""
+        self._change_stock(cluster, 50)
+        with LineClient(cluster.addresses["it0"]) as line:
+            return bool(line.call("status")["first"] > 1)
 
     def _log(self, cluster: ProcessCluster) -> str:
         return (cluster.folder / "logs" / "it2.log").read_text()
