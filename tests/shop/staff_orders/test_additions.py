@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from cartnet.base import versions
 from cartnet.base.limits import ADDITIONS_MAX
+from tests.shop.books.bookshop import Bookshop
 from tests.shop.refusals import code_of, reason_of, refusal
 from tests.shop.staff_orders.entries import MUG, PHONE_ORDER, cancel, enter, reread
 
@@ -131,6 +133,34 @@ def test_original_that_leaves_while_the_addition_is_pending(shop, original):
     addition = shop.pay(add_to(shop, original, key="k"))
 
     assert reread(shop, addition)["shipping_holds"] == []
+
+
+def test_pending_addition_is_not_named_yet(shop, original):
+    shop.groups["it"].answers_lost = 100
+    assert code_of(add_to, shop, original) == "timeout"
+
+    read = reread(shop, original)
+
+    assert [each["status"] for each in read["copies"]] == ["pending"]
+    assert read["shipping_holds"] == []
+
+
+def test_new_arguments_begin_nothing_until_the_inventory_is_upgraded():
+    shop = Bookshop(version=versions.V13)
+    unshipped, shipped = shop.pay(shop.buy()), shop.pay(shop.buy())
+    mark(shop, shipped, "shipped")
+    exchange = {"copied_from": shipped["id"], "returned": [MUG]}
+    for name in "lb", *shop.shards:
+        shop.groups[name].upgrade(versions.V14)
+
+    codes = (
+        code_of(add_to, shop, unshipped),
+        code_of(enter, shop, PHONE_ORDER | exchange, restock_returned=True),
+    )
+
+    assert codes == ("unavailable", "unavailable")
+    assert not any("copies" in reread(shop, each) for each in (unshipped, shipped))
+    shop.stop()
 
 
 @pytest.mark.parametrize(
