@@ -1,6 +1,6 @@
 """Applies a state machine command inside a PostgreSQL transaction.
 
-With Raft, a checkout or a restock is a saga across the logs of a shard and the
+With Raft, a checkout, a restock or a swap is a saga across the logs of a shard and the
 inventory group. In PostgreSQL, both groups' steps run in one transaction, so nobody
 sees them half done.
 """
@@ -21,6 +21,7 @@ from cartnet.postgres.locks import (
     lock,
     lock_for_checkout,
     lock_for_restock,
+    lock_for_swap,
     prefetch,
 )
 from cartnet.postgres.objects import NEXT_EVENT_NUMBER, TransactionObjects
@@ -38,10 +39,13 @@ from cartnet.shop.accounts.totp.commands import ConfirmTotp, RequireTotp
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.checkout import allocation, messages
 from cartnet.shop.checkout.commands import Decision, FinishRestock
+from cartnet.shop.checkout.coordinator import SagaBegun
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.order_numbers.machine import SetNextOrderNumber
 from cartnet.shop.orders.tables import InventoryCountersRow, ShardCountersRow
+from cartnet.shop.swaps import messages as swap_messages
+from cartnet.shop.swaps.commands import SwapBegun, SwapDecision
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -129,7 +133,7 @@ class CommandRunner:
         self.uses_backlog = False
 
     def apply(self, command: Any, now: int, transaction: Transaction) -> CommandResult:
-        """Apply a command. For a checkout or restock, also update the inventory.
+        """Apply a command. If it begins a saga, also update the inventory.
 
         :raises ApiError: if the transaction must be rolled back.
         :raises cartnet.postgres.restores.UncheckedServer: if the database may have been
@@ -165,7 +169,7 @@ class CommandRunner:
             result = _set_next_order_number(command, participant)
         else:
             result = participant.apply(command)
-        if isinstance(result, CheckoutBegun | RestockBegun):
+        if isinstance(result, SagaBegun):
             result = self._complete_saga(result, participant, transaction)
         objects.flush()
         last = objects.get(ShardCountersRow, 1)
@@ -201,18 +205,20 @@ class CommandRunner:
 
     def _complete_saga(
         self,
-        begun: CheckoutBegun | RestockBegun,
+        begun: SagaBegun,
         shard: _Participant,
         transaction: Transaction,
     ) -> CommandResult:
-        """Finish a checkout or restock: first in the inventory, then in the shard."""
+        """Finish a saga: first in the inventory, then in the shard."""
         stock = self._objects(transaction, self._inventory, shard.now)
         stock.entry = shard.objects.entry
         inventory = _Participant(self._inventory_machine, stock, shard.index, shard.now)
         if isinstance(begun, CheckoutBegun):
             result = self._check_out(begun, shard, inventory)
-        else:
+        elif isinstance(begun, RestockBegun):
             result = _restock(begun, shard, inventory)
+        else:
+            result = _swap(begun, shard, inventory)
         # Write the inventory's rows last, since they may lock the revision counter.
         shard.objects.flush()
         # The inventory need not record a rejection: no coordinator will retry the step.
@@ -288,3 +294,15 @@ def _restock(
     if isinstance(result, CommandRejected):
         result.raise_()
     return shard.apply(FinishRestock(begun.order, begun.refund))
+
+
+def _swap(
+    begun: SwapBegun, shard: _Participant, inventory: _Participant
+) -> CommandResult:
+    command = swap_messages.stock_command(begun)
+    lock_for_swap(inventory.objects, command)
+    decision = inventory.apply(command)
+    if isinstance(decision, CommandRejected):
+        decision.raise_()
+    assert isinstance(decision, SwapDecision)
+    return shard.apply(swap_messages.finish_command(begun, decision))

@@ -307,6 +307,58 @@ CAUSES: Final = (
         "The order has been shipped",
     ),
     Cause(
+        "swap_items",
+        "shop.swaps.rejections:conflict",
+        "The order is cancelled, has ever been shipped, or has been anonymised",
+        "cancelled shipped erased",
+    ),
+    Cause(
+        "swap_items",
+        "shop.swaps.rejections:conflict",
+        "The order has a refund, Stripe is refunding it, or its payment has an open or"
+        " lost dispute",
+        "has_refunds refunding disputed",
+    ),
+    Cause(
+        "swap_items",
+        "shop.swaps.rejections:conflict",
+        "Another caller holds the order",
+        "held",
+    ),
+    Cause(
+        "swap_items",
+        "shop.swaps.rejections:conflict",
+        "The order has fewer units of `details.item`, or would keep more texts than"
+        " units of it",
+        "too_many_units texts_unclear",
+    ),
+    Cause(
+        "swap_items",
+        "shop.swaps.rejections:conflict",
+        "The order has `details.to` already, at another price, tax rate or tax class",
+        "line_exists",
+    ),
+    Cause(
+        "swap_items",
+        "shop.swaps.rejections:conflict",
+        "Today, `details.item` costs `details.price` and `details.to` costs"
+        " `details.to_price`, and the call lacks `any_price`",
+        "price_differs",
+    ),
+    Cause(
+        "swap_items",
+        "shop.swaps.rejections:conflict",
+        "The two items differ in their tax class, their own tax rate or"
+        " `requires_shipping`",
+        "tax_differs shipping_differs",
+    ),
+    Cause(
+        "swap_items",
+        "shop.swaps.rejections:conflict",
+        "The inventory has lost its record of the order, for example in a recovery",
+        "stock_record_missing",
+    ),
+    Cause(
         "annotate_order correct_order",
         "shop.orders.corrections:ANONYMISED",
         "The order has been anonymised",
@@ -319,8 +371,7 @@ CAUSES: Final = (
     ),
     Cause(
         "resend_confirmation",
-        "shop.confirmations.machine:NO_EMAIL"
-        " shop.confirmations.routes:_require_mail",
+        "shop.confirmations.machine:NO_EMAIL shop.confirmations.routes:_require_mail",
         "The order has no email address, or the shop has no mail server",
         "no_email mail_off",
     ),

@@ -74,6 +74,7 @@ NEWER_CALLS = {
     "sales/rules.py": 6,
     "settings/rules.py": 1,
     "staff_orders/follow_ups.py": 8,
+    "swaps/rejections.py": 6,
     "tax_table/rules.py": 3,
     "webhooks/machine.py": 2,
 }

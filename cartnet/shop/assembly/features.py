@@ -160,6 +160,8 @@ from cartnet.shop.staff_orders.routes import StaffOrderRoutes
 from cartnet.shop.swaps import calls as swaps_calls
 from cartnet.shop.swaps import machine as swaps_machine
 from cartnet.shop.swaps import stock as swaps_stock
+from cartnet.shop.swaps.handlers import SwapHandlers, serve_stock
+from cartnet.shop.swaps.routes import SwapRoutes
 from cartnet.shop.tax_table import calls as tax_table_calls
 from cartnet.shop.tax_table import machine as tax_table_machine
 from cartnet.shop.tax_table.handlers import TaxTableHandlers
@@ -343,6 +345,9 @@ FEATURES: Final = (
         swaps_calls.CALLS,
         shard=swaps_machine.SHARD,
         inventory=swaps_stock.INVENTORY,
+        in_shard=lambda s: SwapHandlers(s.dispatcher, s.carts, s.coordinator),
+        in_inventory=lambda i: serve_stock(i.dispatcher),
+        in_router=lambda r: SwapRoutes(r.routes, r.shard_ids),
     ),
     Feature(
         "orders",

@@ -1,4 +1,4 @@
-"""The coordinator, which drives checkout and restock sagas on a shard's leader."""
+"""The coordinator, which drives a shard's checkout, restock and swap sagas."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from twisted.internet.defer import CancelledError, Deferred, fail
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import Backoff, IterativeSemaphore, pause, with_timeout
-from cartnet.replication.objects.group import group_id, time_at
+from cartnet.replication.objects.group import group_id, time_at, version
 from cartnet.shop.api.errors import LeadershipLostError, timed_out
 from cartnet.shop.checkout.batches import AllocationBatcher
 from cartnet.shop.checkout.commands import (
@@ -28,6 +28,9 @@ from cartnet.shop.checkout.saga import CheckoutSaga, RestockSaga, SagaOutcome
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import ExpireOrder
 from cartnet.shop.orders.tables import ShardCountersRow
+from cartnet.shop.swaps import rules as swaps
+from cartnet.shop.swaps.commands import SwapBegun, SwapDecision, SwapStock
+from cartnet.shop.swaps.saga import SwapSaga
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -71,13 +74,21 @@ waiting for.
 """
 
 
-_SagaKey = tuple[type[CheckoutBegun] | type[RestockBegun], str, int | None]
-"""A saga's kind, order id and refund id. The order id alone is not enough, because an
-order can be cancelled before the coordinator knows that its checkout has finished.
+SagaBegun = CheckoutBegun | RestockBegun | SwapBegun
+"""A command's result that asks for a saga to be run."""
+
+_Saga = CheckoutSaga | RestockSaga | SwapSaga
+
+_SagaKey = tuple[type[SagaBegun], str, int | None]
+"""A saga's kind, its order's id, and its refund's or swap's id. The order id alone is
+not enough, because an order can be cancelled before the coordinator knows that its
+checkout has finished.
 """
 
 
-def _saga_key(begun: CheckoutBegun | RestockBegun) -> _SagaKey:
+def _saga_key(begun: SagaBegun) -> _SagaKey:
+    if isinstance(begun, SwapBegun):
+        return SwapBegun, begun.order, begun.swap
     refund = begun.refund if isinstance(begun, RestockBegun) else None
     return type(begun), begun.order, refund
 
@@ -85,7 +96,7 @@ def _saga_key(begun: CheckoutBegun | RestockBegun) -> _SagaKey:
 class _SagaRun:
     """A saga that this coordinator is running, and the callers that wait for it."""
 
-    def __init__(self, saga: CheckoutSaga | RestockSaga) -> None:
+    def __init__(self, saga: _Saga) -> None:
         self.order = saga.begun.order
         self.key = _saga_key(saga.begun)
         self.saga = saga
@@ -122,7 +133,7 @@ class _SagaRun:
 
 
 class Coordinator:
-    """Runs the checkout and restock sagas while this replica is its shard's leader.
+    """Runs the sagas of orders while this replica is its shard's leader.
 
     It is safe for several coordinators to believe that they lead, and for their
     messages to arrive late: the inventory group decides an order only once, and the
@@ -193,7 +204,7 @@ class Coordinator:
             run.abandon()
         self._batcher.stop()
 
-    def run_saga(self, begun: CheckoutBegun | RestockBegun) -> Deferred[SagaOutcome]:
+    def run_saga(self, begun: SagaBegun) -> Deferred[SagaOutcome]:
         """Run an order's saga to its end, and fire with the outcome.
 
         The Deferred fails with :class:`LeadershipLostError` if this replica steps down.
@@ -209,11 +220,11 @@ class Coordinator:
         self._begin(run)
         return waiter
 
-    def _new_saga(
-        self, begun: CheckoutBegun | RestockBegun
-    ) -> CheckoutSaga | RestockSaga:
+    def _new_saga(self, begun: SagaBegun) -> _Saga:
         if isinstance(begun, RestockBegun):
             return RestockSaga(begun)
+        if isinstance(begun, SwapBegun):
+            return SwapSaga(begun)
         supports_terms = versions.FULFILMENT.is_available(self._store.version)
         return CheckoutSaga(begun, self._terms if supports_terms else None)
 
@@ -265,7 +276,7 @@ class Coordinator:
             await pause(self._clock, PENDING_SCAN_SECONDS)
 
     async def _resume_unfinished(self) -> None:
-        """Start a saga for every order that is pending or due to be restocked."""
+        """Start a saga for every pending order or swap, and every due restock."""
         # A stale read is enough. It includes everything that previous leaders began,
         # and running a finished order's saga again is harmless.
         now, last = self._store.now(), self._last_scan
@@ -304,10 +315,12 @@ class Coordinator:
                 while saga.outcome is None:
                     if self._runs.get(run.key) is not run:
                         return
-                    if isinstance(saga, RestockSaga):
+                    if isinstance(saga, CheckoutSaga):
+                        await self._checkout_step(saga)
+                    elif isinstance(saga, RestockSaga):
                         await self._restock_step(saga)
                     else:
-                        await self._checkout_step(saga)
+                        await self._swap_step(saga)
                 break
             except (ApiError, msgspec.MsgspecError) as error:
                 # A response that cannot be decoded comes from another release, so retry
@@ -343,6 +356,14 @@ class Coordinator:
                 raise AssertionError("a saga without an outcome has a next step")
             case _:
                 assert_never(command)
+
+    async def _swap_step(self, saga: SwapSaga) -> None:
+        command = saga.next()
+        if isinstance(command, SwapStock):
+            result = await self._call_inventory("swap_stock", call_arguments(command))
+            saga.decision = _SWAP_DECISIONS.decode(result)
+        else:
+            saga.on_shard_result(await self._store.propose(command))
 
     async def _checkout_step(self, saga: CheckoutSaga) -> None:
         if self._group_id is None:
@@ -382,6 +403,7 @@ class Coordinator:
 
 
 _DECISIONS: Final = msgspec.json.Decoder[Decision](Decision)
+_SWAP_DECISIONS: Final = msgspec.json.Decoder[SwapDecision](SwapDecision)
 
 
 @dataclass(frozen=True)
@@ -389,13 +411,13 @@ class _Scan:
     """The result of a scan for unfinished orders.
 
     :ivar last_order: The shard's order counters, which change with every new checkout
-        and every new hold on stock (for an unpaid or cancelled order).
+        or swap, and every new hold on stock (for an unpaid or cancelled order).
     :ivar due_at: The time on the replicated clock at which the next hold expires.
     """
 
     group_id: str | None
     finished_index: int
-    pending: tuple[CheckoutBegun, ...]
+    pending: tuple[CheckoutBegun | SwapBegun, ...]
     restocks: tuple[RestockBegun, ...]
     last_order: ShardCountersRow | None
     due_at: int
@@ -411,10 +433,11 @@ def _scan(tables: Tables, now: int, last: _Scan | None) -> _Scan:
     ):
         # Nothing has changed, so avoid a search, which would force a flush.
         return last
+    has_swaps = versions.ORDER_CHANGES.is_available(version(tables))
     return _Scan(
         group_id(tables),
         orders.finished_index(tables),
-        orders.pending(tables),
+        (*orders.pending(tables), *(swaps.pending(tables) if has_swaps else ())),
         orders.due_for_restock(tables, time),
         last_order,
         orders.next_hold_end(tables),

@@ -19,6 +19,7 @@ from cartnet.shop.checkout.commands import (
 if TYPE_CHECKING:
     from cartnet.config.shop import Terms
     from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+    from cartnet.shop.swaps.commands import SwapStock
 
 
 def allocate_command(
@@ -62,7 +63,7 @@ def restock_command(begun: RestockBegun) -> Restock:
     )
 
 
-def call_arguments(command: AllocateStock | Restock) -> dict[str, Any]:
+def call_arguments(command: AllocateStock | Restock | SwapStock) -> dict[str, Any]:
     """Return the arguments of the call that makes the inventory propose a command."""
     fields = msgspec.to_builtins(command).items()
     return {name: value for name, value in fields if name != "do" and value is not None}

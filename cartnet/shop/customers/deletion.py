@@ -73,6 +73,19 @@ _WAS_WAITING: Final = (
 It relies on ``PREORDER_HOLDER`` preceding all other holders.
 """
 
+_IS_SWAPPED: Final = (
+    "pending_swap IS NOT NULL OR swaps > 0"
+    " AND status IS NULL AND (delivery IS NULL OR delivery = 'packed')"
+    " AND (held_by LIKE 'preorder:%' OR EXISTS (SELECT 1 FROM order_events e"
+    " WHERE order_index = orders.log_index AND e.at > ?"
+    " AND e.what IN ('swapped', 'released')))"
+)
+"""The SQL condition for the orders that a swap keeps open.
+
+Those are being swapped, or are unshipped and were swapped or released after a time, or
+wait for a pre-order. ``_WAS_WAITING`` finds only orders that began as pre-orders.
+"""
+
 _OLDEST: Final = "username = ? ORDER BY log_index LIMIT ?"
 
 
@@ -103,6 +116,8 @@ def open_orders(
         reasons.append(_IS_CLEARING)
     if versions.PREORDERS.is_available(group.version(tables)):
         reasons.append(_WAS_WAITING)
+    if versions.ORDER_CHANGES.is_available(group.version(tables)):
+        reasons.append(_IS_SWAPPED)
     return tables.select(
         OrderRow,
         f"{column} = ? AND ({' OR '.join(reasons)}) ORDER BY log_index LIMIT ?",

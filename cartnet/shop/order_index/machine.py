@@ -14,6 +14,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.orders.contacts import fold_term
+from cartnet.shop.orders.swap_history.reads import decode_swaps, done_swaps
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
 
 
@@ -79,6 +80,9 @@ def _index(tables: Tables, index: int, now: int, command: IndexOrders) -> None:
                 replace(order, buyer_email=email, lookup_revision=entry.revision)
             )
             key = order.placed_at, order.log_index
+            if order.swaps:
+                _index_swapped(tables, order, entry.terms)
+                continue
             first = fold_term(order.lines[0].item), *key
             lookups[first] = [(term, *key) for term in entry.terms]
     if tables.is_shared:  # This saves round trips.
@@ -88,6 +92,17 @@ def _index(tables: Tables, index: int, now: int, command: IndexOrders) -> None:
         store = tables.add if tables.get(LookupRow, first) is None else tables.put
         for row in rows:
             store(LookupRow(*row))
+
+
+def _index_swapped(tables: Tables, order: OrderRow, terms: list[str]) -> None:
+    """Store a swapped order's lookups, and delete those of the items that have left."""
+    assert order.placed_at is not None, "only placed orders are swapped"
+    key = order.placed_at, order.log_index
+    for swap in done_swaps(tables, order):
+        for each in decode_swaps(swap.swaps):
+            tables.remove(LookupRow(fold_term(each.item), *key))
+    for term in terms:
+        tables.put(LookupRow(term, *key))
 
 
 SHARD: Final = Part((LookupRow,), (_index,))

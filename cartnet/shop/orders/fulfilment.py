@@ -277,6 +277,8 @@ def cancel(
     """Cancel an order, unless it is already cancelled, and schedule its restock."""
     if order.placed_at is None:
         return PENDING
+    if order.pending_swap is not None:
+        return SWAPPING
     if order.status == "cancelled":
         return orders.response_or_saga(tables, order)
     if command.by is None and order.status != "unpaid":
@@ -298,9 +300,13 @@ def cancel(
 
 
 def expire(tables: Tables, now: int, order: OrderRow) -> orders.OrderOrSaga:
-    """Cancel an unpaid order if its payment deadline has passed."""
+    """Cancel an unpaid order if its payment deadline has passed.
+
+    During a swap this does nothing. The hold stays due, so the next scan tries again.
+    """
     hold = tables.get(HoldRow, order.log_index)
-    if order.status == "unpaid" and hold is not None and now >= hold.ends_at:
+    is_due = order.status == "unpaid" and hold is not None and now >= hold.ends_at
+    if is_due and order.pending_swap is None:
         _cancel(tables, now, order, None, _EXPIRY_NOTE, restock=True)
     return orders.response_or_saga(tables, orders.reload(tables, order))
 

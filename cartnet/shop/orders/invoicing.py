@@ -24,6 +24,7 @@ from cartnet.shop.documents.results import (
     Issuer,
     RateTotal,
 )
+from cartnet.shop.machines.results import NoResult
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.copies import find_exchanged_number
 from cartnet.shop.orders.fulfilment import CANCELLED
@@ -128,26 +129,56 @@ def issue(
     if order.status == "cancelled":
         return CANCELLED
     view, at = to_response(tables, order), group.to_wall_time(tables, now)
-    new = []
-    if existing:
-        if view.refunds:
-            return HAS_REFUNDS
-        if order.username == GUEST_PREFIX:
-            return ANONYMISED
-        if sum([each.kind == "invoice" for each in existing]) >= INVOICES_MAX:
-            return REPLACED_TOO_OFTEN
-        whole = history.refundable(order, []).everything()
-        note_id = documents.make_id(index, 0)
-        note = _credit_note(existing[-1], view, whole, note_id, at)
-        new.append(replace(note, cancellation="replaced"))
-    invoice = _new_invoice(tables, order, view, documents.make_id(index, len(new)), at)
-    if existing:
-        # Copy the country and region of taxation from the old invoice. A legacy order
-        # does not store them itself.
-        invoice = replace(invoice, country=new[0].country, region=new[0].region)
-        invoice = replace(invoice, replaces=new[0].invoice)
-    _store(tables, order, [*new, invoice], order.changes + 1)
+    if not existing:
+        new = [_new_invoice(tables, order, view, documents.make_id(index, 0), at)]
+    elif view.refunds:
+        return HAS_REFUNDS
+    elif order.username == GUEST_PREFIX:
+        return ANONYMISED
+    elif has_most_invoices(tables, order):
+        return REPLACED_TOO_OFTEN
+    else:
+        new = _replace_invoice(tables, index, at, order, invoiced=order)
+    _store(tables, order, new, order.changes + 1)
     return None
+
+
+def has_most_invoices(tables: Tables, order: OrderRow) -> bool:
+    """Return whether an order has so many invoices that none can be replaced."""
+    existing = _documents_of(tables, order)
+    return sum([each.kind == "invoice" for each in existing]) >= INVOICES_MAX
+
+
+def write_after_swap(tables: Tables, index: int, now: int, before: OrderRow) -> None:
+    """Replace the invoice of an order that has just been swapped, or write one if due.
+
+    :param before: The order's row before the swap.
+    """
+    order = reload(tables, before)
+    if order.documents:
+        at = group.to_wall_time(tables, now)
+        new = _replace_invoice(tables, index, at, order, invoiced=before)
+        _store(tables, order, new, order.changes)
+    else:  # A paid order that has become a pre-order is invoiced now.
+        write_due(tables, index, now, order, NoResult())
+
+
+def _replace_invoice(
+    tables: Tables, index: int, at: int, order: OrderRow, *, invoiced: OrderRow
+) -> list[Document]:
+    """Build the credit note and the new invoice for an order that has no refunds.
+
+    :param invoiced: The order with the lines that its present invoice has.
+    """
+    view, old = to_response(tables, order), _documents_of(tables, order)[-1]
+    whole = history.refundable(invoiced, []).everything()
+    note = _credit_note(old, view, whole, documents.make_id(index, 0), at)
+    invoice = _new_invoice(tables, order, view, documents.make_id(index, 1), at)
+    return [
+        replace(note, cancellation="replaced"),
+        # A legacy order does not store the country and region of taxation itself.
+        replace(invoice, country=old.country, region=old.region, replaces=note.invoice),
+    ]
 
 
 def store_legacy(

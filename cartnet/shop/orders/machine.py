@@ -115,6 +115,8 @@ def _apply_staff_command_once(
         return fulfilment.UNKNOWN
 
     def change() -> CommandRejected | None:
+        if order.pending_swap is not None:
+            return fulfilment.SWAPPING
         if isinstance(command, ConfirmRefund):
             return fulfilment.confirm_refund(tables, now, order, command)
         if order.placed_at is None:

@@ -16,7 +16,15 @@ from cartnet.shop.documents.tables import DocumentRow
 from cartnet.shop.machines.callers import names_of
 from cartnet.shop.orders import contacts, deadlines
 from cartnet.shop.orders import events as order_events
-from cartnet.shop.orders.results import DELETED_META, Order, Paid, ShownLine, StaffEntry
+from cartnet.shop.orders.results import (
+    DELETED_META,
+    SWAPPED,
+    Order,
+    Paid,
+    ShownLine,
+    StaffEntry,
+)
+from cartnet.shop.orders.swap_history.reads import as_before, done_swaps, with_swaps
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
 from cartnet.shop.payments.sessions import action_of, grace_seconds, is_clearing_after
 from cartnet.shop.payments.tables import PaymentSessionRow
@@ -30,6 +38,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.swap_history.tables import OrderSwapRow
     from cartnet.shop.orders.tables import OrderLineRow
     from cartnet.shop.pricing.results import Breakdown, Charge
 
@@ -61,11 +70,14 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
 
     :param through: The number of the last event to include in its history.
     """
+    events = order_events.history(tables, order, through)
+    swaps = None
+    if order.swaps:
+        order, swaps = _rewind(tables, order, events)
     lines = [_show_line(order, line) for line in order.lines]
     status = order.shown_status
     code, decimals = stored_currency(tables, order)
     contact = contacts.decode_stored(order.contact)
-    events = order_events.history(tables, order, through)
     tracking_numbers = order_events.tracking_numbers(events)
     stored_meta = msgspec.json.decode(order.meta) if order.meta else {}
     meta = {key: text for key, text in stored_meta.items() if text != DELETED_META}
@@ -105,12 +117,28 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
     )
     if (breakdown := decode_breakdown(order.breakdown)) is not None:
         response = _with_breakdown(response, breakdown)
+    if swaps:
+        response = with_swaps(response, swaps)
     if order.documents:
         changes = None if through is None else len(response.changes or ())
         listed = documents.summaries(tables, order.log_index, changes)
         response = replace(response, documents=listed)
     may_be_paid = response.changes or order.staff_entry
     return _with_money(tables, order, response) if may_be_paid else response
+
+
+def _rewind(
+    tables: Tables, order: OrderRow, events: Sequence[OrderEventRow]
+) -> tuple[OrderRow, list[OrderSwapRow]]:
+    """Return a swapped order with its lines after some events, and those events' swaps.
+
+    :param events: The order's history, or the beginning of it.
+    """
+    swaps = done_swaps(tables, order)
+    shown = sum([event.what == SWAPPED for event in events])
+    if shown < len(swaps):
+        order = as_before(order, swaps[shown])
+    return order, swaps[:shown]
 
 
 def _show_line(order: OrderRow, line: OrderLineRow) -> ShownLine:

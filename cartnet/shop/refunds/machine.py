@@ -10,6 +10,7 @@ from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import invoicing
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.fulfilment import SWAPPING
 from cartnet.shop.refunds import dispute_reports, shipping_hold, stripe_reports
 from cartnet.shop.refunds.commands import (
     UpdateDispute,
@@ -25,6 +26,8 @@ def _update(
     order = orders.by_id(tables, command.order)
     if order is None:
         return None
+    if order.pending_swap is not None:
+        return SWAPPING
     stripe_reports.apply(tables, index, now, order, command)
     result = orders.to_response(tables, orders.reload(tables, order))
     return invoicing.write_due(tables, index, now, order, result)
@@ -32,10 +35,14 @@ def _update(
 
 def _update_hold(
     tables: Tables, index: int, now: int, command: UpdateShippingHold
-) -> CommandResult:
-    if (order := orders.by_id(tables, command.order)) is not None:
-        shipping_hold.update(tables, now, order, is_refunding=command.is_refunding)
-    return NoResult()
+) -> CommandResult | None:
+    order = orders.by_id(tables, command.order)
+    if order is None:
+        return None
+    if order.pending_swap is not None:
+        return SWAPPING
+    shipping_hold.update(tables, now, order, is_refunding=command.is_refunding)
+    return None
 
 
 def _update_dispute(
@@ -44,6 +51,8 @@ def _update_dispute(
     order = orders.by_id(tables, command.order)
     if order is None:
         return None
+    if order.pending_swap is not None:
+        return SWAPPING
     dispute_reports.apply(tables, index, now, order, command)
     return invoicing.write_due(tables, index, now, order, NoResult())
 

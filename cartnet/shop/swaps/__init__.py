@@ -6,10 +6,15 @@ lines. The checkout's coordinator drives these steps.
 
 Read in this order::
 
-    calls.py     the API calls and their arguments
-    commands.py  the three commands, and the inventory's decisions
-    rules.py     begins and finishes a swap in the shard
-    stock.py     moves the stock in the inventory
-    messages.py  builds the commands that pass between the two groups
-    machine.py   lists the shard's table, and passes each command to its rule
+    calls.py       the API calls and their arguments
+    commands.py    the three commands, and the inventory's decisions
+    rules.py       begins and finishes a swap in the shard
+    lines.py       splits and merges an order's lines, with their amounts and texts
+    stock.py       moves the stock in the inventory
+    rejections.py  the reasons why a swap fails
+    machine.py     applies each of the shard's two commands only once
+    messages.py    builds the commands that pass between the two groups
+    saga.py        a swap's next step, and its outcome
+    handlers.py    begins a swap, and waits for its saga
+    routes.py      checks the rights, and finds the order's shard
 """

@@ -5,17 +5,22 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import msgspec
+from msgspec.structs import replace
 
-from cartnet.shop.orders.results import Swap
+from cartnet.shop.orders.results import AtCheckout, Swap
 from cartnet.shop.orders.swap_history.tables import OrderSwapRow
 from cartnet.shop.orders.tables import OrderLineRow
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.results import Order
     from cartnet.shop.orders.tables import OrderRow
 
 decode_swaps = msgspec.json.Decoder(tuple[Swap, ...]).decode
 _decode_lines = msgspec.json.Decoder(tuple[OrderLineRow, ...]).decode
+_decode_slots = msgspec.json.Decoder(dict[str, int]).decode
 
 
 def done_swaps(tables: Tables, order: OrderRow) -> list[OrderSwapRow]:
@@ -42,3 +47,38 @@ def lines_before(swap: OrderSwapRow) -> tuple[OrderLineRow, ...]:
     """Return the lines that a swap has replaced, without their texts."""
     assert swap.earlier_lines is not None, "the swap is done"
     return _decode_lines(swap.earlier_lines)
+
+
+def slots_after(swap: OrderSwapRow) -> dict[str, int]:
+    """Return the slot of each item that the order had after a swap."""
+    assert swap.slots is not None, "the swap is done"
+    return _decode_slots(swap.slots)
+
+
+def as_before(order: OrderRow, swap: OrderSwapRow) -> OrderRow:
+    """Return an order with the lines and the breakdown that it had before a swap.
+
+    Earlier texts are not stored, so only a line that is still the same has any.
+    """
+    texts = {(line.item, line.quantity): line.texts for line in order.lines}
+    lines = [
+        replace(line, texts=texts.get((line.item, line.quantity)))
+        for line in lines_before(swap)
+    ]
+    return replace(order, lines=tuple(lines), breakdown=swap.earlier_breakdown)
+
+
+def with_swaps(order: Order, swaps: Sequence[OrderSwapRow]) -> Order:
+    """Add the swaps that are in a response's history to that response."""
+    first, slots = lines_before(swaps[0]), slots_after(swaps[-1])
+    by_position = {swap.change: decode_swaps(swap.swaps) for swap in swaps}
+    changes = [
+        replace(change, swaps=by_position.get(position, ()))
+        for position, change in enumerate(order.changes or (), 1)
+    ]
+    return replace(
+        order,
+        lines=tuple([replace(line, slot=slots[line.item]) for line in order.lines]),
+        changes=tuple(changes),
+        at_checkout=AtCheckout(len(first), any(line.preorder_date for line in first)),
+    )

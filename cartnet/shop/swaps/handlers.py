@@ -1,0 +1,140 @@
+"""Handles ``swap_items`` in a shard, and its second step in the inventory group."""
+
+from __future__ import annotations
+
+from hashlib import sha256
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.api.errors import LeadershipLostError
+from cartnet.shop.carts.texts import encode_texts
+from cartnet.shop.checkout.handlers import ANY_ITEM
+from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
+from cartnet.shop.orders.views import for_staff
+from cartnet.shop.swaps.calls import SWAP_ITEMS, SWAP_STOCK
+from cartnet.shop.swaps.commands import BeginSwap, RequestedSwap, SwapBegun, SwapStock
+from cartnet.shop.swaps.machine import known_result
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from cartnet.replication.objects.machine import CommandResult
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.carts.proposer import CartProposer
+    from cartnet.shop.checkout.coordinator import Coordinator
+    from cartnet.shop.swaps.calls import (
+        SwapArgs,
+        SwapItemsArgs,
+        SwappedUnitsArgs,
+        SwapStockArgs,
+    )
+
+
+class SwapHandlers:
+    """Begins a swap whose caller a balancer has checked, and runs its saga."""
+
+    def __init__(
+        self, dispatcher: Dispatcher, proposer: CartProposer, coordinator: Coordinator
+    ) -> None:
+        self._dispatcher = dispatcher
+        self._proposer = proposer
+        self._coordinator = coordinator
+        dispatcher.serve(SWAP_ITEMS, self._swap)
+
+    async def _swap(self, context: RequestContext[SwapItemsArgs]) -> PlacedOrder:
+        result: object = await self._begin(context, _build_command(context))
+        if isinstance(result, SwapBegun):
+            result = await self._run_saga(result, context.deadline)
+        if isinstance(result, CommandRejected):
+            result.raise_()
+        if not isinstance(result, Order):
+            raise _undecided()
+        return as_placed(for_staff(result))
+
+    async def _run_saga(self, begun: SwapBegun, deadline: float) -> object:
+        saga = self._coordinator.run_saga(begun)
+        try:
+            outcome = await self._dispatcher.wait_until(deadline, saga, _undecided)
+        except LeadershipLostError:
+            raise _undecided() from None  # The next leader finishes the swap.
+        return outcome
+
+    async def _begin(
+        self, context: RequestContext, command: BeginSwap
+    ) -> CommandResult:
+        """Propose a swap. It freezes its order, so the inventory must be responding."""
+        if not self._dispatcher.store.atomic_checkout:
+            # A retry gets its stored outcome, even while the inventory is down.
+            known = await self._proposer.known_result(context, command, known_result)
+            if known is not None:
+                return known
+            await self._proposer.find_item(context, ANY_ITEM, _inventory_down)
+        return await self._dispatcher.propose(command, context.deadline)
+
+
+def serve_stock(dispatcher: Dispatcher) -> None:
+    """Register the inventory's handler of ``swap_stock``."""
+
+    async def handle(context: RequestContext[SwapStockArgs]) -> object:
+        args = context.args
+        swaps = _to_requested(args.swaps)
+        command = SwapStock(args.group_id, args.index, args.swap, swaps, args.any_price)
+        return await dispatcher.propose(command, context.deadline)
+
+    dispatcher.serve(SWAP_STOCK, handle)
+
+
+def require_key(context: RequestContext) -> str:
+    """Return the idempotency key of a ``swap_items`` request, or refuse the request."""
+    if context.request.key is None:
+        raise ApiError(
+            "bad_request",
+            "swap_items requires an idempotency key, so that a retry cannot swap twice:"
+            " send key, or the header Idempotency-Key",
+        )
+    return context.request.key
+
+
+def _build_command(context: RequestContext[SwapItemsArgs]) -> BeginSwap:
+    args = context.args
+    return BeginSwap(
+        session=None,
+        key=require_key(context),
+        order=args.order,
+        arguments=sha256(msgspec.json.encode(args)).hexdigest(),
+        swaps=_to_requested(args.swaps),
+        texts=tuple(map(_encode_given_texts, args.swaps)),
+        by=args.by or "",
+        by_kind=context.by_kind,
+        any_price=args.any_price,
+        note=args.note,
+    )
+
+
+def _to_requested(swaps: Iterable[SwappedUnitsArgs]) -> tuple[RequestedSwap, ...]:
+    return tuple([RequestedSwap(each.item, each.quantity, each.to) for each in swaps])
+
+
+def _encode_given_texts(swap: SwapArgs) -> str | None:
+    if swap.texts is None:
+        return None
+    return encode_texts(swap.texts, swap.quantity) or "[]"
+
+
+def _inventory_down() -> ApiError:
+    return ApiError(
+        "unavailable",
+        "The inventory is not responding, so nothing was swapped. Try again later.",
+    )
+
+
+def _undecided() -> ApiError:
+    return ApiError(
+        "timeout",
+        "The swap is still pending, and will finish automatically. Retry with the same"
+        " idempotency key to get the result.",
+    )

@@ -1,0 +1,95 @@
+"""A shop in memory that sells shirts in several sizes, and the steps of its tests."""
+
+from __future__ import annotations
+
+from itertools import count
+
+import msgspec
+from twisted.internet.defer import Deferred
+
+from cartnet.replication.rpc.requests import Request
+from cartnet.shop.swaps.rules import pending
+from tests.shop.accounting import assert_conserved
+from tests.shop.books.bookshop import Bookshop
+
+SIZES = ("S", "M", "L", "XL")
+STOCK = 20
+TEXT_FIELD = {"label": "Name", "max_length": 10, "required": False}
+
+
+def units(item="M", quantity=1, to="L", **more):
+    return {"item": item, "quantity": quantity, "to": to, **more}
+
+
+def quantities(order):
+    return {line["item"]: line["quantity"] for line in order["lines"]}
+
+
+def kinds(order):
+    return [change["what"] for change in order["changes"]]
+
+
+class ShirtShop(Bookshop):
+    """Also sells shirts in the ``SIZES``, each for 19.99."""
+
+    def __init__(self, **options):
+        super().__init__(**options)
+        self._keys = count()
+        for size in SIZES:
+            self.put(size)
+
+    def put(self, item, **fields):
+        shirt = {"name": f"Shirt {item}", "price": 1999, "stock": STOCK}
+        self.staff("put_item", item=item, **shirt | fields)
+
+    def get(self, order):
+        return self.staff("get_order", order=order["id"])
+
+    def paid(self, units=None, **args):
+        return self.pay(self.buy(units=units or {"M": 1}, **args))
+
+    def swap(self, order, *swaps, session=None, key=None, **args):
+        """Swap some units of an order, by default one M for an L."""
+        args |= {"order": order["id"], "swaps": swaps or [units()]}
+        key = key or f"swap-{next(self._keys)}"
+        return self.ask("swap_items", session or self.operator, key=key, **args)
+
+    def delete_ada(self):
+        args = {"username": "ada", "password": "correct horse"}
+        login = self.wait(self.shards["s1"].call("login", args, resend=True))
+        session = msgspec.json.decode(login)["session"]
+        self.ask("delete_account", session, password=args["password"])
+
+    def sold(self):
+        """Return the units of each size that have left the stock."""
+        sold = {size: STOCK - self.stock(size) for size in SIZES}
+        return {size: number for size, number in sold.items() if number}
+
+    def start(self, call, session=None, key=None, **args):
+        """Send a call, and return a list to which its result or failure is added."""
+        encoded = msgspec.Raw(msgspec.json.encode(args))
+        request = Request(1, call, encoded, session or self.operator, key)
+        results = []
+        response: Deferred[object] = self.router.call(request, self.caller)
+        response.addBoth(results.append)
+        return results
+
+    def begin_swap(self, order, key="pending", swaps=None):
+        """Begin a swap, which stays pending until :meth:`resume`."""
+        self.run(2)
+        self.groups["it"].holds = True
+        self.start("swap_items", key=key, order=order["id"], swaps=swaps or [units()])
+        self.run(0.2)
+        assert self.pending_swaps()
+
+    def resume(self):
+        self.groups["it"].holds = False
+        self.groups["it"].commit()
+        self.run(3)
+
+    def pending_swaps(self):
+        return self.groups["s1"].query(pending)
+
+    def stop(self):
+        assert_conserved(self.groups["it"].members["it0"].cursor)
+        super().stop()
