@@ -86,6 +86,20 @@ def test_carrier_collects_for_both(shop):
     assert row["Collect on delivery"] == "31.90"
 
 
+def test_swapped_order_lists_its_new_item_and_keeps_its_addition(shop):
+    large = {"name": "Large mug", "price": 900, "weight_grams": 500, "stock": 1}
+    shop.ask("PUT", "/inventory/L", large)
+    add_to(shop, original := shop.buy())
+    swaps = {"swaps": [{"item": "A", "quantity": 1, "to": "L"}]}
+    shop.ask("POST", f"{original}/swaps", swaps, Idempotency_Key="swap")
+
+    [row] = shop.download(AS_THE_PAGE)
+
+    assert (row["Contents"], row["Weight (kg)"]) == ("1 x Large mug; 2 x Mug", "1.200")
+    assert outcomes(shop.upload(f"{row['Order']},A1")) == ["ship", "ship"]
+    assert [line["item"] for line in shop.ask("GET", original)["lines"]] == ["L"]
+
+
 @pytest.mark.parametrize("ticked", ["1", "3", "3,2,1"])
 def test_ticking_any_of_the_orders_lists_the_parcel_once(shop, ticked):
     add_to(shop, original := shop.buy())
