@@ -73,6 +73,7 @@ NEWER_CALLS = {
     "refunds/shipping_hold.py": 1,
     "sales/rules.py": 6,
     "settings/rules.py": 1,
+    "staff_orders/additions.py": 4,
     "staff_orders/follow_ups.py": 8,
     "swaps/rejections.py": 6,
     "tax_table/rules.py": 3,
