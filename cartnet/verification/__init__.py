@@ -9,6 +9,7 @@ Read in this order::
     order_checks.py      checks orders, payments and the order feed in the tables (S8)
     money_checks.py      checks totals, refunds and the uses of discount codes (S8)
     restock_checks.py    checks the units that refunds put back into stock (S7, S8)
+    order_change_checks.py  checks swaps, and the units that exchanges restock (S7, S8)
     document_checks.py   compares orders with their invoices and credit notes (B2, B3)
     ledger_checks.py     checks the ledger's numbers, and its rows (B1, B2, B4)
     dispute_checks.py    checks that disputed money is not also refunded or due (P7)

@@ -21,7 +21,10 @@ _INVENTORY_CHECKS: Final = (
         " GROUP BY group_id, order_index, item HAVING SUM(quantity) >"
         " (SELECT COALESCE(SUM(quantity), 0) FROM taking_lines l"
         " WHERE l.group_id = p.group_id AND l.order_index = p.order_index"
-        " AND l.item = p.item)",
+        " AND l.item = p.item)"
+        " + (SELECT COALESCE(SUM(quantity), 0) FROM swap_lines s"
+        " WHERE s.group_id = p.group_id AND s.order_index = p.order_index"
+        " AND s.item = p.item)",
     ),
     (
         "was restocked both in full and in part",
@@ -40,12 +43,31 @@ _INVENTORY_CHECKS: Final = (
         " LEFT JOIN partial_returns r USING (group_id, order_index, refund)"
         " WHERE r.returned_at IS NULL",
     ),
+    (
+        "has lines of a swap that does not exist",
+        "SELECT DISTINCT group_id, order_index FROM swap_lines"
+        " LEFT JOIN stock_swaps s USING (group_id, order_index, swap)"
+        " WHERE s.decision IS NULL",
+    ),
+    (
+        "has lines of an exchange's restock that does not exist",
+        "SELECT DISTINCT group_id, order_index FROM exchange_restock_lines"
+        " LEFT JOIN exchange_restocks r USING (group_id, order_index, cause)"
+        " WHERE r.cause IS NULL",
+    ),
+    (
+        "was swapped or exchanged, but never allocated",
+        "SELECT DISTINCT group_id, order_index FROM"
+        " (SELECT group_id, order_index FROM swap_lines"
+        " UNION SELECT group_id, order_index FROM exchange_restock_lines)"
+        " LEFT JOIN takings t USING (group_id, order_index) WHERE t.total IS NULL",
+    ),
 )
 """Each possible inconsistency of an allocation, with the query that finds it."""
 
 
 def check_inventory(inventory: ReplayedGroup, section: ReportSection) -> None:
-    """Check each order's partial restocks against the stock allocated to it."""
+    """Check each order's restocks and swaps against the stock allocated to it."""
     with section.reading(f"{inventory.name}: its restocks"):
         for problem, sql in _INVENTORY_CHECKS:
             for group, index in inventory.rows(f"{sql} ORDER BY 1, 2"):

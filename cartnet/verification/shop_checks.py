@@ -15,6 +15,8 @@ from cartnet.ops.output import count
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.usernames import directory_key
+from cartnet.shop.orders.swap_history.reads import lines_before
+from cartnet.shop.orders.swap_history.tables import OrderSwapRow
 from cartnet.shop.pricing.order_prices import decode_breakdown, encode_breakdown
 from cartnet.shop.sessions.users import OPERATOR, is_guest
 from cartnet.shop.shards.rules import all_shards
@@ -111,10 +113,15 @@ def check_stock(inventory: ReplayedGroup, section: ReportSection) -> int:
         "SELECT i.item, i.stock, i.removed, i.initial_stock, i.operator_changes,"
         " COALESCE(t.sold, 0) FROM items i LEFT JOIN"
         " (SELECT item, SUM(quantity) AS sold FROM"
-        " (SELECT item, quantity FROM taking_lines l WHERE NOT EXISTS"
+        " (SELECT item, quantity FROM"
+        " (SELECT group_id, order_index, item, quantity FROM taking_lines UNION ALL"
+        " SELECT group_id, order_index, item, quantity FROM swap_lines) l"
+        " WHERE NOT EXISTS"
         " (SELECT 1 FROM returns r WHERE r.group_id = l.group_id"
         " AND r.order_index = l.order_index)"
-        " UNION ALL SELECT item, -quantity FROM partial_return_lines) GROUP BY item) t"
+        " UNION ALL SELECT item, -quantity FROM partial_return_lines"
+        " UNION ALL SELECT item, -quantity FROM exchange_restock_lines)"
+        " GROUP BY item) t"
         " ON t.item = i.item"
         " WHERE i.initial_stock + i.operator_changes - i.stock <> COALESCE(t.sold, 0)"
         " OR i.stock < 0 OR (i.removed AND i.stock) ORDER BY i.item"
@@ -130,7 +137,8 @@ def check_stock(inventory: ReplayedGroup, section: ReportSection) -> int:
                 f"item {item}: {'removed, but ' if removed else ''}its stock is {stock}"
             )
     for (item,) in inventory.rows(
-        "SELECT DISTINCT item FROM taking_lines"
+        "SELECT item FROM"
+        " (SELECT item FROM taking_lines UNION SELECT item FROM swap_lines)"
         " WHERE item NOT IN (SELECT item FROM items) ORDER BY item"
     ):
         problems.append(f"item {item}: it was sold, but is missing from the inventory")
@@ -312,14 +320,15 @@ def _check_allocations(
 def _pairs(
     shard: ReplayedGroup, group: str | None, inventory: ReplayedGroup | None
 ) -> Iterator[tuple[_OrderRecord | None, _OrderRecord | None]]:
-    """Yield each order with its stock allocation. Either one may be None."""
-    orders = _order_records(
+    """Yield each order as it was placed, with its allocation. Either may be None."""
+    present = _order_records(
         shard,
         "SELECT o.log_index, o.total, o.placed_at, o.number, o.shipping, o.tax,"
         " o.breakdown, l.item, l.quantity, l.name, l.price FROM orders o"
         " LEFT JOIN order_lines l ON l.log_index = o.log_index"
         " ORDER BY o.log_index, l.position",
     )
+    orders = _before_swaps(shard, present)
     allocations: Iterator[_OrderRecord] = iter(())
     if inventory is not None:
         allocations = _order_records(
@@ -342,6 +351,23 @@ def _pairs(
         else:
             yield order, allocation
             order, allocation = next(orders, None), next(allocations, None)
+
+
+def _before_swaps(
+    shard: ReplayedGroup, orders: Iterator[_OrderRecord]
+) -> Iterator[_OrderRecord]:
+    """Give swapped orders their first lines and breakdown, which allocations keep."""
+    swaps = Tables(shard.cursor).select(
+        OrderSwapRow, "state = 'done' ORDER BY change DESC"
+    )
+    first_swaps = {swap.order_index: swap for swap in swaps}
+    for order in orders:
+        if (swap := first_swaps.get(order.index)) is None:
+            yield order
+            continue
+        lines = [(ln.item, ln.quantity, ln.name, ln.price) for ln in lines_before(swap)]
+        terms = (*order.terms[:-1], swap.earlier_breakdown)
+        yield replace(order, terms=terms, lines=tuple(lines))
 
 
 def _order_records(

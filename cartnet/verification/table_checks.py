@@ -15,6 +15,7 @@ from cartnet.verification import (
     document_checks,
     ledger_checks,
     money_checks,
+    order_change_checks,
     order_checks,
     restock_checks,
     shop_checks,
@@ -50,6 +51,7 @@ def check(
             summary = f"{count(items, 'item')}, {count(allocations, 'allocation')}"
             report["S7"].summary = summary
         restock_checks.check_inventory(inventory, report["S7"])
+        order_change_checks.check_inventory(inventory, report["S7"])
         money_checks.check_codes(inventory, report["S8"])
         ledger_checks.check(shards, inventory, report)
     if not shards:
@@ -65,8 +67,11 @@ def check(
     order_checks.check(shards, inventory, report["S8"])
     for shard in shards:
         money_checks.check_orders(shard, report["S8"])
+        order_change_checks.check_shard(shard, report["S8"])
         if inventory is not None:
             restock_checks.check_refunds(shard, inventory, report["S8"])
+            order_change_checks.compare_swaps(shard, inventory, report["S8"])
+            order_change_checks.compare_exchanges(shard, inventory, report["S8"])
     report["S8"].summary = (
         f"{count(placed, 'order')} placed and {pending} pending on {shard_names}"
         + ("" if inventory else "; no inventory to compare")
