@@ -16,28 +16,38 @@ from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout.commands import RequestedLine, Restock
+from cartnet.shop.checkout.exchange_restocks import units_left
 from cartnet.shop.checkout.tables import (
     AllocationLineRow,
     AllocationRow,
+    ExchangeRestockRow,
     PartialRestockRow,
     RestockRow,
+    StockSwapRow,
 )
+from cartnet.shop.checkout.units import sum_rows, units_of
 from cartnet.shop.discounts.tables import DiscountRow
 from cartnet.shop.orders import events as order_events
+from cartnet.shop.orders.swap_history.reads import (
+    decode_swaps,
+    done_swaps,
+    first_lines,
+    lines_before,
+)
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds import history
+from cartnet.shop.swaps.commands import RequestedSwap, Swapped, SwappedItem, SwapStock
+from cartnet.shop.swaps.stock import store_decision
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Mapping
 
-    from cartnet.shop.checkout.tables import UnitsRow
+    from cartnet.shop.orders.swap_history.tables import OrderSwapRow
     from cartnet.shop.orders.tables import OrderRow
     from cartnet.shop.refunds.results import RefundedLine
     from cartnet.tools.backup.working_copy import GroupCopy
 
-    Lines = Iterable[AllocationLineRow | RequestedLine | UnitsRow | RefundedLine]
-
-_OF_ORDER: Final = "group_id = ? AND order_index = ?"
+OF_ORDER: Final = "group_id = ? AND order_index = ?"
 
 _UNUSED_REFUND_ID: Final = 0
 """An id that no refund has, because log indexes start at 1."""
@@ -57,13 +67,12 @@ def undo_allocation(inventory: GroupCopy, allocation: AllocationRow) -> None:
     if whole is not None:
         objects.remove(whole)
     else:
-        left = _units(allocation.lines)
-        for restock in objects.select(PartialRestockRow, _OF_ORDER, *order):
-            left -= _units(restock.lines)
+        left = units_left(objects, allocation)
         lines = tuple(RequestedLine(*line) for line in left.items())
         inventory.apply(Restock(*order, _UNUSED_REFUND_ID, lines))
-    for restock in objects.select(PartialRestockRow, _OF_ORDER, *order):
-        objects.remove(restock)
+    for kind in (PartialRestockRow, StockSwapRow, ExchangeRestockRow):
+        for row in objects.select(kind, OF_ORDER, *order):
+            objects.remove(row)
     objects.remove(allocation)
 
 
@@ -80,17 +89,17 @@ def undo_restock(
     allocation = objects.get(AllocationRow, (restock.group_id, restock.order_index))
     assert allocation is not None, "only allocated orders are restocked"
     if isinstance(restock, RestockRow):
-        lines: Lines = allocation.lines
+        units = units_of(allocation)
         lost = "its cancellation"
     else:
-        lines = restock.lines
-        lost = f"the refund of {describe_lines(lines)}"
-        restocked_units = allocation.restocked_units - _units(lines).total()
+        units = sum_rows(restock.lines)
+        lost = f"the refund of {describe_units(units)}"
+        restocked_units = allocation.restocked_units - units.total()
         allocation = replace(allocation, restocked_units=restocked_units)
     objects.remove(restock)
     objects.put(replace(allocation, discount_code=_code_of(allocation.breakdown)))
     return Withdrawal(
-        _units(lines),
+        units,
         f"{describe(allocation)} has lost {lost}: those items are taken from stock"
         " again; check whether the customer was already refunded",
     )
@@ -104,28 +113,63 @@ def reallocate(
     The caller must restock any units that the order's refunds have returned.
     """
     objects = inventory.objects
-    allocation = _allocation_for(shard_id, order)
-    for line in allocation.lines:
-        if view.get(objects, line.item) is None:
-            removed = ItemRow(
-                line.item,
-                line.name,
-                line.price,
-                stock=0,
-                removed=1,
-                revision=inventory.index,
-                initial_stock=0,
-                operator_changes=0,
-            )
-            catalogue.write(objects, None, removed)
+    first = _allocation_for(shard, shard_id, order)
+    for line in first.lines:
+        _ensure_item(inventory, line.item, line.name, line.price)
+    objects.add(first)
+    for swap in done_swaps(shard.objects, order):
+        record_swap(inventory, shard_id, swap)
+    allocation = objects.get(AllocationRow, (shard_id, order.log_index))
+    assert allocation is not None, "it was just added"
     if _is_restocked_in_full(shard, order):
-        objects.add(replace(allocation, discount_code=None))
+        objects.put(replace(allocation, discount_code=None))
         objects.add(RestockRow(shard_id, order.log_index, allocation.taken_at))
         note = f"{describe(allocation)} is cancelled: its items stay in stock"
         return Withdrawal(Counter(), note)
-    objects.add(allocation)
     note = f"{describe(allocation)} is kept: its items are taken from stock again"
-    return Withdrawal(_units(allocation.lines), note)
+    return Withdrawal(units_of(allocation), note)
+
+
+def record_swap(
+    inventory: GroupCopy, shard_id: str, swap: OrderSwapRow
+) -> Counter[str]:
+    """Add a swap that is done to its order's allocation, without any check.
+
+    Return the units that it took from stock, which are negative for the old items. The
+    caller must move them.
+    """
+    prices = {line.item: line.price or 0 for line in lines_before(swap)}
+    items = {}
+    for each in decode_swaps(swap.swaps):
+        _ensure_item(inventory, each.to, each.to_name, prices[each.item])
+        items[each.to] = SwappedItem(each.to, each.to_name)
+    decision = Swapped(tuple(items.values()))
+    return store_decision(inventory.objects, to_command(shard_id, swap), decision)
+
+
+def to_command(shard_id: str, swap: OrderSwapRow) -> SwapStock:
+    """Return the command with which a shard's swap asks the inventory for stock."""
+    requested = tuple(
+        RequestedSwap(each.item, each.quantity, each.to)
+        for each in decode_swaps(swap.swaps)
+    )
+    return SwapStock(shard_id, swap.order_index, swap.swap, requested)
+
+
+def _ensure_item(inventory: GroupCopy, item: str, name: str, price: int) -> None:
+    """Store a sold item as a removed one, if the catalogue has lost it."""
+    if view.get(inventory.objects, item) is None:
+        removed = ItemRow(
+            item,
+            name,
+            price,
+            stock=0,
+            removed=1,
+            revision=inventory.index,
+            initial_stock=0,
+            operator_changes=0,
+        )
+        catalogue.write(inventory.objects, None, removed)
 
 
 def _is_restocked_in_full(shard: GroupCopy, order: OrderRow) -> bool:
@@ -142,9 +186,11 @@ def _is_restocked_in_full(shard: GroupCopy, order: OrderRow) -> bool:
     return False
 
 
-def _allocation_for(shard_id: str, order: OrderRow) -> AllocationRow:
+def _allocation_for(shard: GroupCopy, shard_id: str, order: OrderRow) -> AllocationRow:
+    """Return the allocation with which an order was placed, before any swap."""
     assert order.placed_at is not None, "only placed orders are reallocated"
     assert order.total is not None
+    ordered, breakdown = first_lines(shard.objects, order)
     lines = tuple(
         AllocationLineRow(
             position,
@@ -154,7 +200,7 @@ def _allocation_for(shard_id: str, order: OrderRow) -> AllocationRow:
             line.price or 0,
             line.preorder_date,
         )
-        for position, line in enumerate(order.lines)
+        for position, line in enumerate(ordered)
     )
     return AllocationRow(
         shard_id,
@@ -164,8 +210,8 @@ def _allocation_for(shard_id: str, order: OrderRow) -> AllocationRow:
         order.number,
         order.shipping,
         order.tax,
-        order.breakdown,
-        _code_of(order.breakdown),
+        breakdown,
+        _code_of(breakdown),
         lines=lines,
     )
 
@@ -224,16 +270,16 @@ def _code_of(encoded_breakdown: str | None) -> str | None:
     return None if breakdown is None else breakdown.discount_code
 
 
-def _units(lines: Lines) -> Counter[str]:
-    return Counter({line.item: line.quantity for line in lines})
-
-
 def describe(allocation: AllocationRow) -> str:
     """Name an order for the user, with its number and lines."""
     number = "" if allocation.number is None else f"number {allocation.number}: "
-    lines = describe_lines(allocation.lines)
+    lines = describe_units(units_of(allocation))
     return f"order {allocation.group_id}-{allocation.order_index} ({number}{lines})"
 
 
-def describe_lines(lines: Lines) -> str:
-    return ", ".join(f"{line.quantity} x {line.item}" for line in lines)
+def describe_lines(lines: Iterable[RequestedLine | RefundedLine]) -> str:
+    return describe_units({line.item: line.quantity for line in lines})
+
+
+def describe_units(units: Mapping[str, int]) -> str:
+    return ", ".join(f"{quantity} x {item}" for item, quantity in units.items())

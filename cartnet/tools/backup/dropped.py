@@ -19,7 +19,9 @@ from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout.tables import RestockRow
 from cartnet.shop.orders.events import FIRST_EVENT_KINDS
 from cartnet.shop.orders.responses import decode_entry
-from cartnet.shop.orders.results import HELD, NOTED, RELEASED
+from cartnet.shop.orders.results import HELD, NOTED, RELEASED, SWAPPED
+from cartnet.shop.orders.swap_history.reads import decode_swaps
+from cartnet.shop.orders.swap_history.tables import OrderSwapRow
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.payments.tables import UnmatchedPaymentRow
 from cartnet.shop.refunds import history
@@ -35,7 +37,7 @@ if TYPE_CHECKING:
     from cartnet.ops.backups.archive import BackupReader
 
 S = TypeVar("S", bound=msgspec.Struct)
-R = TypeVar("R", OrderEventRow, RefundRow)
+R = TypeVar("R", OrderEventRow, RefundRow, OrderSwapRow)
 
 _KINDS: Final = {
     "paid": "payment",
@@ -55,6 +57,7 @@ _KINDS: Final = {
     "dispute_lost": "lost dispute",
     "corrected": "address correction",
     "text_corrected": "text correction",
+    SWAPPED: "swap",
     "held": "hold",
     "delayed": "delay notice",
 }
@@ -116,6 +119,8 @@ class _Comparison:
         added = self._added(OrderEventRow, *key, group=shard)
         events = _by_order(row for row in added if row.what not in FIRST_EVENT_KINDS)
         refunds = _by_order(_rows(self._new, RefundRow, shard))
+        swaps = _by_order(_rows(self._new, OrderSwapRow, shard))
+        begun = {row.swap for row in _rows(self._old, OrderSwapRow, shard)}
         for order in _rows(self._new, OrderRow, shard):
             index = order.log_index
             if order.placed_at and index not in placed:
@@ -132,6 +137,7 @@ class _Comparison:
                         f"of {self._name(order.order_id)}",
                         *self._describe_event(order, event),
                         *_describe_refunds(order, refunds.get(index, ()), change),
+                        *_describe_swaps(swaps.get(index, ()), change, begun),
                     ]
                     text = ", ".join(details)
                     yield Loss(kind, text, event.at, order.number, event.number)
@@ -154,7 +160,8 @@ class _Comparison:
             yield "shipment", f"of {name}, handed over"
         if entry.returned:
             units = describe_lines(entry.returned)
-            yield "exchange", f"of {units} from {self._name(original)}, by {name}"
+            text = f"of {units} from {self._name(original)}, by {name}"
+            yield "exchange", f"{text}, restocked" if entry.restock_returned else text
 
     def _describe_event(self, order: OrderRow, event: OrderEventRow) -> Iterator[str]:
         kind = _KINDS.get(event.what)
@@ -213,6 +220,21 @@ def _describe_refunds(
             yield f"{_money(order, row.amount)} {statuses[change]}"
         if change == min(statuses) and (lines := history.credit_of(row).lines):
             yield f"for {describe_lines(lines)}{' (restocked)' if row.restock else ''}"
+
+
+def _describe_swaps(
+    swaps: Iterable[OrderSwapRow], change: int, begun: set[int]
+) -> Iterator[str]:
+    """Describe the units that one change of an order swapped.
+
+    :param begun: the ids of the swaps that the restored backup holds.
+    """
+    for row in swaps:
+        if row.change == change:
+            for each in decode_swaps(row.swaps):
+                yield f"{each.quantity} x {each.item} for {each.to}"
+            if row.swap in begun:
+                yield "in progress: the restore may finish it"
 
 
 def _count_supplied_units(backup: BackupReader) -> dict[str, int | None]:

@@ -1,12 +1,12 @@
-"""Finishes the checkouts and restocks that are in progress in a copy of a shop.
+"""Finishes the checkouts, swaps and restocks that are in progress in a copy of a shop.
 
-On PostgreSQL, checkouts and restocks are single transactions, so nothing there would
-finish a half-done one. Each is completed here with the inventory group's decision, as
-the shard's next leader would do.
+On PostgreSQL, each of them is a single transaction, so nothing there would finish a
+half-done one. Each is completed here with the inventory group's decision, as the
+shard's next leader would do.
 
-The inventory was copied after the shards, so its copy may be newer. Stock allocations
-for orders that no shard has are undone, and so are the restocks of refunds that no
-shard has. Orders whose stock was already returned in full are cancelled.
+The inventory was copied after the shards, so its copy may be newer. The allocations,
+swaps and restocks of refunds and exchanges that no shard has are undone. Orders whose
+stock was already returned in full are cancelled.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ from cartnet.shop.refunds.rules import cancels_by_refund
 from cartnet.shop.refunds.tables import RefundRow
 from cartnet.shop.restores import rules as reviews
 from cartnet.shop.sessions.users import OPERATOR
-from cartnet.tools.backup import allocations
+from cartnet.tools.backup import allocations, order_changes
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
@@ -75,13 +75,18 @@ def settle_orders(
     withdrawals, restock_notes = list(withdrawals), list[str]()
     for shard_id, shard in ids.items():
         _undo_later_allocations(inventory, shard_id, shard.index)
+        # Swaps come first, because they decide which units a restock concerns.
+        withdrawals += order_changes.correct_swaps(shard, shard_id, inventory)
         withdrawals += _undo_lost_restocks(shard, shard_id, inventory)
+        withdrawals += order_changes.correct_exchanges(shard, shard_id, inventory)
         restock_notes += _finish_restocks(shard, shard_id, inventory)
     notes = [allocations.withdraw(inventory, each) for each in withdrawals]
     notes += restock_notes + allocations.recount_codes(inventory)
     # Checkouts come last, so that they find the corrected stock and code counts.
     for shard_id, shard in ids.items():
         _finish_checkouts(shard, shard_id, inventory, terms)
+        # An order cannot be cancelled while its swap is pending.
+        order_changes.finish_swaps(shard, shard_id, inventory)
         notes += _cancel_restocked_orders(shard, shard_id, inventory)
         _resolve_matched_payments(shard, inventory)
     # Delete the rejected allocations. They are stored only to answer retries, and no

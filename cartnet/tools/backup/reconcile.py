@@ -9,6 +9,7 @@ username-to-shard directory are adjusted to match the shards.
 - If a shard lacks a restocked refund, its units are taken from stock again.
 - If a shard lacks a restocked cancellation, the order is cancelled again. An order that
   was paid through Stripe or partly refunded instead takes its units again.
+- A swap, or an exchange's restock, is undone or applied to match the shard.
 - The uses of discount codes are recounted. A lost code keeps only that count.
 
 Stock that is too short for a correction becomes 0.
