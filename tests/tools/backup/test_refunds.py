@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from contextlib import closing
 from pathlib import Path
 from random import Random
@@ -17,71 +17,31 @@ from cartnet.replication.objects import group as groups
 from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.commands import PutDiscount
-from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.payments.commands import RecordUnmatchedPayment
 from cartnet.shop.payments.tables import UnmatchedPaymentRow
-from cartnet.shop.pricing.order_prices import decode_breakdown
-from cartnet.shop.refunds import history
 from cartnet.shop.refunds.commands import UpdateRefund
 from cartnet.shop.refunds.tables import RefundRow
 from cartnet.shop.settings import rules as settings
 from cartnet.tools.backup import backup
-from cartnet.tools.backup.pending_orders import settle_orders, shard_id_of
-from cartnet.tools.backup.reconcile import after_recovery, after_restore
+from cartnet.tools.backup.pending_orders import shard_id_of
+from cartnet.tools.backup.reconcile import after_recovery
 from cartnet.tools.backup.restore import restore
-from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
-from cartnet.verification import table_checks
+from cartnet.tools.backup.working_copy import ShopCopy
 from cartnet.verification.offline import check
-from cartnet.verification.report import CheckReport
-from cartnet.verification.shop_checks import ReplayedGroup
 from tests.replication.storage.doubles import sqlite
 from tests.shop.log_fixture import START
 from tests.tools.backup.history import STOCK, History, stock
+from tests.tools.backup.reconciling import (
+    assert_follows_the_shards,
+    copied,
+    orders,
+    restored,
+    rows,
+    undetectable_losses,
+    uses,
+)
 from tests.verification.offline.cluster_files import topology
-from tests.verification.offline.trade import TERMS, write_trade_files
-
-
-def restored(shop: ShopCopy) -> str:
-    """Reconcile a copy as a restore does, check it, and return the notes on orders."""
-    *notes, review, warning = after_restore(
-        shop, TERMS, now=START, made_at=START, feed_name="new"
-    )
-    assert "do not expire" in review
-    assert "invoiced twice" in warning
-    assert_clean(shop)
-    return "\n".join(notes)
-
-
-def copied(shop: ShopCopy) -> str:
-    """Reconcile a copy as ``cartnet copy`` does, check it, and return the notes."""
-    notes = settle_orders(shop, TERMS)
-    assert_clean(shop, but="S9")  # The test never fills the username directory.
-    return "\n".join(notes)
-
-
-def assert_clean(shop: ShopCopy, but: str = "") -> None:
-    report = CheckReport()
-    replayed = {
-        name: ReplayedGroup(name, copy.cursor, copy.index, complete=True)
-        for name, copy in shop.groups.items()
-    }
-    table_checks.check(shop.topology, replayed, report)
-    for name, section in report.sections.items():
-        assert name == but or section.problems == []
-
-
-def uses(shop: ShopCopy) -> Counter[str]:
-    return +Counter(dict(rows(shop.inventory, "SELECT code, used FROM discounts")))
-
-
-def rows(copy: GroupCopy, query: str) -> list[Any]:
-    return list(copy.cursor.execute(query).fetchall())
-
-
-def orders(shop: ShopCopy) -> Iterator[tuple[GroupCopy, OrderRow]]:
-    for shard in shop.shards:
-        for order in shard.objects.select(OrderRow, "TRUE"):
-            yield shard, order
+from tests.verification.offline.trade import write_trade_files
 
 
 def refunds(shop: ShopCopy) -> set[tuple[Any, ...]]:
@@ -91,47 +51,6 @@ def refunds(shop: ShopCopy) -> set[tuple[Any, ...]]:
         for shard in shop.shards
         for row in rows(shard, query)
     }
-
-
-def undetectable_losses(shop: ShopCopy) -> set[str]:
-    """Return the cancelled orders whose restock only the inventory has lost.
-
-    They look like orders that staff cancelled without restocking.
-    """
-    allocated = rows(
-        shop.inventory,
-        "SELECT group_id || '-' || order_index FROM takings"
-        " EXCEPT SELECT group_id || '-' || order_index FROM returns",
-    )
-    query = (
-        "SELECT order_id FROM orders WHERE status = 'cancelled' AND refunds = 0"
-        " AND log_index NOT IN (SELECT log_index FROM holds)"
-    )
-    finished = [row for shard in shop.shards for row in rows(shard, query)]
-    return {order for (order,) in {*allocated} & {*finished}}
-
-
-def assert_follows_the_shards(shop: ShopCopy, not_restocked: set[str]) -> None:
-    """Assert that stock and code counts are those that the shards' orders imply."""
-    expected_stock, expected_uses = Counter(dict.fromkeys("ABC", STOCK)), Counter[str]()
-    for shard, order in orders(shop):
-        units = Counter({line.item: line.quantity for line in order.lines})
-        for refund in history.rows_of(shard.objects, order):
-            assert refund.restock != "pending"
-            for line in history.credit_of(refund).lines if refund.restock else ():
-                units[line.item] -= line.quantity
-        is_whole = order.status == "cancelled" and not order.refunds
-        if is_whole and order.order_id not in not_restocked:
-            units.clear()
-        expected_stock.subtract(units)
-        breakdown = decode_breakdown(order.breakdown)
-        assert breakdown is not None
-        assert breakdown.shipping_method is not None
-        assert breakdown.shipping_method.id == "express"
-        if breakdown.discount_code and units.total():
-            expected_uses[breakdown.discount_code] += 1
-    assert stock(shop) == expected_stock
-    assert uses(shop) == expected_uses
 
 
 def check_random_cuts(seed: int) -> None:

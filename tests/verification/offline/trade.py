@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from itertools import count
 from pathlib import Path
 from typing import Any, Final
 
@@ -18,13 +19,17 @@ from cartnet.shop.checkout import messages
 from cartnet.shop.checkout.commands import BeginCheckout, FinishRestock, RequestedLine
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.discounts.commands import PutDiscount
-from cartnet.shop.orders.commands import CancelOrder, ConfirmPayment
+from cartnet.shop.orders.commands import CancelOrder, ConfirmPayment, ShipOrder
+from cartnet.shop.orders.results import StaffEntry
 from cartnet.shop.pages.commands import PutPage
 from cartnet.shop.payments.commands import OpenPaymentSession, RecordUnmatchedPayment
-from cartnet.shop.pricing.results import Choice
+from cartnet.shop.pricing.results import Choice, StaffChoice
 from cartnet.shop.refunds.commands import RefundOrder
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.model import PaymentMethod, Settings, ShippingMethod, TaxRate
+from cartnet.shop.staff_orders.machine import BeginFollowUp
+from cartnet.shop.swaps import messages as swaps
+from cartnet.shop.swaps.commands import BeginSwap, RequestedSwap, SwapBegun
 from tests.verification.offline.cluster_files import ClusterFiles
 
 TERMS: Final = ShopConfig().terms
@@ -54,6 +59,7 @@ class Trade:
     def __init__(self, groups: Mapping[str, Callable[[Command], Any]]) -> None:
         self.groups = groups
         self.inventory = groups["it"]
+        self._keys = (f"key{number}" for number in count())
 
     def shard_of(self, order: str) -> Callable[[Command], Any]:
         return self.groups[order.split("-")[2]]
@@ -130,6 +136,53 @@ class Trade:
     def restock(self, begun: RestockBegun) -> None:
         self.return_stock(begun)
         self.finish_restock(begun)
+
+    def begin_swap(self, order: str, item: str, quantity: int, to: str) -> Any:
+        swaps = (RequestedSwap(item, quantity, to),)
+        return self.shard_of(order)(
+            BeginSwap(None, next(self._keys), order, "", swaps, (None,), "boss", True)
+        )
+
+    def move_stock(self, begun: SwapBegun) -> Any:
+        return self.inventory(swaps.stock_command(begun))
+
+    def finish_swap(self, begun: SwapBegun, decision: Any) -> Any:
+        return self.shard_of(begun.order)(swaps.finish_command(begun, decision))
+
+    def swap(self, order: str, item: str, quantity: int, to: str) -> Any:
+        begun = self.begin_swap(order, item, quantity, to)
+        return self.finish_swap(begun, self.move_stock(begun))
+
+    def ship(self, order: str) -> Any:
+        return self.shard_of(order)(ShipOrder(None, None, order, by="boss"))
+
+    def begin_exchange(self, order: str, item: str, quantity: int, to: str) -> Any:
+        """Begin a free exchange that restocks the returned units."""
+        key = next(self._keys)
+        entry = StaffEntry(
+            "boss",
+            handed_over=True,
+            prices={to: 0},
+            copied_from=order,
+            returned=(RequestedLine(item, quantity),),
+            restock_returned=True,
+        )
+        command = BeginFollowUp(
+            session=None,
+            key=key,
+            expected_total=None,
+            decimals=2,
+            choice=Choice(staff=StaffChoice((0,), None, False, "Handed over", False)),
+            username=f"~{key}",
+            lines=(RequestedLine(to, quantity),),
+            entry=entry,
+            arguments="",
+        )
+        return self.shard_of(order)(command)
+
+    def exchange(self, order: str, item: str, quantity: int, to: str) -> Any:
+        begun = self.begin_exchange(order, item, quantity, to)
+        return self.finish(begun, self.allocate(begun))
 
 
 def add_trade(files: ClusterFiles) -> None:
