@@ -19,6 +19,8 @@ from cartnet.shop.catalogue.commands import (
     SetStock,
 )
 from cartnet.shop.checkout.commands import AllocateStock, RequestedLine, Restock
+from cartnet.shop.pricing.results import Choice, ReturnedUnits
+from cartnet.shop.swaps.commands import RequestedSwap, SwapStock
 from tests.shop.catalogue.import_steps import (
     shut_out_older_releases,
     sqlite_steps,
@@ -106,6 +108,28 @@ class StockLedgerTests(SynchronousTestCase):
 
         self.corrupt("DELETE FROM partial_return_lines WHERE refund = 5")
         self.assertIs(self.balance(REBUILT).conserved, False)
+
+    def test_swaps_and_exchanges_are_counted(self) -> None:
+        """They count once, also after their orders are restocked."""
+        self.take(("A", 3))
+        self.take(("A", 2))
+        swaps = (RequestedSwap("A", 2, "C"),)
+        returned = Choice(restock=ReturnedUnits(1, (("C", 1),)))
+        for command in (
+            SwapStock("s1", 1, 5, swaps, any_price=True),
+            SwapStock("s1", 2, 6, swaps, any_price=True),
+            AllocateStock("s1", 7, (RequestedLine("B", 1),), None, 0, choice=returned),
+            Restock("s1", 2, 8, (RequestedLine("C", 1),)),
+            Restock("s1", 1),
+        ):
+            revision = self.balance().revision
+            self.group.do(command)
+            self.assertTrue(self.balance().conserved)
+            self.assertGreater(self.balance().revision, revision)
+
+        self.assertTrue(self.balance(REBUILT).conserved)
+        self.corrupt("DELETE FROM swap_lines WHERE swap = 6")
+        self.assertIs(self.balance(2 * REBUILT).conserved, False)
 
     def test_mismatch_persists_until_corrected(self) -> None:
         """An inconsistent item stays flagged until it is corrected."""

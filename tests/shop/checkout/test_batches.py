@@ -19,7 +19,7 @@ from cartnet.shop.checkout.batches import (
 )
 from cartnet.shop.checkout.calls import BATCH_ORDERS_MAX
 from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
-from cartnet.shop.pricing.results import Choice, StaffChoice
+from cartnet.shop.pricing.results import Choice, ReturnedUnits, StaffChoice
 
 
 class BatcherTests(SynchronousTestCase):
@@ -103,6 +103,16 @@ class BatcherTests(SynchronousTestCase):
             for size in sizes:
                 self.assertEqual([len(each) for each in self.sent()], [size])
                 self.answer()
+
+    def test_restocked_lines_of_exchanges_count_towards_the_bound(self) -> None:
+        returned = tuple((f"i{at}", 1) for at in range(CART_LINES_MAX))
+        choice = Choice(restock=ReturnedUnits(1, returned))
+        lines = (RequestedLine("i", 1),)
+        for index in (2, 3, 4):
+            self.batcher.allocate(AllocateStock("s", index, lines, 1, 0, choice=choice))
+        self.clock.advance(0)
+
+        self.assertEqual(self.sent(), [[2, 3], [4]])
 
     def test_stuck_request_delays_others_only_once(self) -> None:
         self.allocate(1, 2, 3)
