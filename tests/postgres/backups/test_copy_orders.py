@@ -6,9 +6,12 @@ from dataclasses import replace
 
 import pytest
 
+from cartnet.base import versions
 from cartnet.config.shop import ShopConfig, Terms
+from cartnet.shop.catalogue.commands import PutItem
 from tests.postgres.copied_orders import OrderDriver
 from tests.postgres.copied_shop import CopiedShop
+from tests.verification.offline.trade import Trade
 
 HOUR = 3_600
 
@@ -87,3 +90,26 @@ def test_orders_changed_during_the_copy_are_reconciled(handled: OrderDriver) -> 
     assert handled.feed()[0] == ("id-of-s1", 1)
     shop.copy_back()
     shop.files.close()
+
+
+def test_swaps_and_exchanges_survive_a_round_trip(shop: CopiedShop) -> None:
+    """A pending swap is finished once, whether or not its stock had moved."""
+    for group in shop.files.groups.values():
+        group.append(b'{"upgrade":%d}' % versions.NEWEST)
+    trade = Trade({name: group.propose for name, group in shop.files.groups.items()})
+    trade.open_shop()
+    trade.inventory(PutItem(None, None, "M", "Medium", 100, 20))
+    trade.inventory(PutItem(None, None, "L", "Large", 100, 20))
+    waiting, decided, exchanged = [trade.pay(trade.buy({"M": 3})) for _ in range(3)]
+    trade.begin_swap(waiting, "M", 1, "L")
+    trade.move_stock(trade.begin_swap(decided, "M", 2, "L"))
+    trade.ship(exchanged)
+    trade.begin_exchange(exchanged, "M", 1, "L")
+    shop.files.close()
+
+    shop.copy()
+
+    assert shop.sql("SELECT state FROM s1.order_swaps") == [("done",), ("done",)]
+    stock = dict(shop.sql("SELECT item, stock FROM it.items"))
+    assert (stock["M"], stock["L"]) == (20 - 5, 20 - 4)
+    shop.copy_back()
