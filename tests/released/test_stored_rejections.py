@@ -56,6 +56,7 @@ NEWER_CALLS = {
     "catalogue/renaming/rename_rules.py": 2,
     "catalogue/renaming/renames.py": 2,
     "catalogue/size.py": 1,
+    "confirmations/machine.py": 4,
     "discounts/rules.py": 4,
     "discounts/selection.py": 1,
     "order_numbers/machine.py": 1,

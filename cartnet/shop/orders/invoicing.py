@@ -254,10 +254,7 @@ def _new_invoice(
         invoice = replace(invoice, exchange_for=find_exchanged_number(tables, order))
         if view.total == 0 and view.refunds:
             invoice = _without_refunded_units(invoice, view)
-    announced = {each.item: each.preorder_date for each in view.changes or ()}
-    waiting = [line for line in view.lines if line.waiting]
-    latest = [announced.get(line.item, line.preorder_date) for line in waiting]
-    dates = [each for each in latest if each]
+    dates = view.expected_dates()
     is_prepaid = view.payment is not None or order.status == "unpaid"
     if dates and is_prepaid and documents.invoices_in_advance(tables):
         return replace(invoice, expected_on=max(dates))

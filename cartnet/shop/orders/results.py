@@ -466,6 +466,16 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
             (each.at for each in self.changes or () if each.what in kinds), None
         )
 
+    def expected_dates(self) -> list[str]:
+        """Return the latest known date of each pre-ordered item that it waits for."""
+        announced: dict[str | None, str | None] = {}
+        for change in self.changes or ():
+            announced[change.item] = change.preorder_date
+            announced |= {swap.to: None for swap in change.swaps}  # It has a new date.
+        waiting = [line for line in self.lines if line.waiting]
+        dates = [announced.get(line.item) or line.preorder_date for line in waiting]
+        return [each for each in dates if each]
+
     def currency_or(self, default: Currency) -> Currency:
         """Return the order's currency, or ``default`` if it has none recorded."""
         if self.decimals is None:

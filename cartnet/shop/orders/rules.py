@@ -51,6 +51,8 @@ if TYPE_CHECKING:
 RESTOCKS_AT_ONCE_MAX: Final = 256
 """The most orders awaiting restocking that a shard's leader reads in one scan."""
 
+_ADDITION_PAYMENT_SECONDS: Final = 24 * 3600
+"""The least time to pay for an addition, whose buyer must first read a mail."""
 
 INDEX_MAX: Final = 2**63 - 1
 
@@ -341,6 +343,8 @@ def place(
             entry, payment_seconds = replace(entry, paid_by=None), 0
         elif entry.paid_by:
             reference, payment_seconds = entry.reference or entry.paid_by, 0
+        elif entry.ships_with and payment_seconds:
+            payment_seconds = max(payment_seconds, _ADDITION_PAYMENT_SECONDS)
         order = replace(
             order,
             staff_entry=_encode_optional(replace(entry, reference=None)),

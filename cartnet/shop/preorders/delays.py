@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Annotated, Final
 
+from msgspec.structs import replace
+
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.layout import Since
@@ -16,11 +18,17 @@ from cartnet.shop.machines.machine import Part
 from cartnet.shop.orders import contacts, events
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
-from cartnet.shop.orders.results import DELAYED
+from cartnet.shop.orders.results import DELAYED, SWAPPED
+from cartnet.shop.orders.swap_history.reads import (
+    decode_swaps,
+    done_swaps,
+    lines_before,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from cartnet.shop.orders.swap_history.tables import OrderSwapRow
     from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 
 
@@ -43,8 +51,44 @@ class AnnounceDelay(Command, frozen=True, tag="announce_delay"):
     unmailed: Annotated[bool, Since(versions.V13)] = False
 
 
+def find_delays(
+    tables: Tables, order: OrderRow, history: Sequence[OrderEventRow]
+) -> list[OrderEventRow]:
+    """Return the delays that still concern an order, oldest first.
+
+    A swap of pre-ordered items ends their delays. Its mail gives the dates that remain,
+    so the other items' delays then count as having announced the latest of those.
+
+    :param history: The order's events, or at least its delays and swaps.
+    """
+    swaps = iter(done_swaps(tables, order))
+    delays: list[OrderEventRow] = []
+    for event in history:
+        if event.what == DELAYED:
+            delays.append(event)
+        elif event.what == SWAPPED:
+            delays = _after_swap(order, delays, next(swaps))
+    return delays
+
+
+def _after_swap(
+    order: OrderRow, delays: list[OrderEventRow], swap: OrderSwapRow
+) -> list[OrderEventRow]:
+    swaps = decode_swaps(swap.swaps)
+    gained = {each.to for each in swaps}
+    changed = gained | {each.item for each in swaps}
+    lines = (*lines_before(swap), *order.lines)
+    if not any(line.preorder_date for line in lines if line.item in changed):
+        return delays
+    staying = {line.item for line in order.lines} - gained
+    kept = [each for each in delays if each.item in staying]
+    announced = {each.item: each.preorder_date for each in kept}
+    day = max([announced.get(ln.item) or ln.preorder_date or "" for ln in order.lines])
+    return [replace(each, ships_on=day) for each in kept]
+
+
 def promised_day(order: OrderRow) -> str:
-    """Return the shipping day that a pre-order had at the checkout."""
+    """Return the shipping day that a pre-order had at the checkout, or at its swap."""
     return max([line.preorder_date or "" for line in order.lines])
 
 
@@ -83,7 +127,7 @@ def needs_notice(
     and variants that are delayed together cause one event. Another item's date stops
     counting once the customer has been told an earlier one.
 
-    :param delays: The order's events of the kind ``delayed``, oldest first.
+    :param delays: The result of :func:`find_delays`.
     """
     own = next((ln.preorder_date for ln in order.lines if ln.item == item), None)
     others: list[str] = []
@@ -107,7 +151,7 @@ def _announce(tables: Tables, index: int, now: int, command: AnnounceDelay) -> N
     order = orders.by_id(tables, command.order)
     if order is None or not order.waits_for(command.item) or not is_reachable(order):
         return
-    delays = [each for each in events.history(tables, order) if each.what == DELAYED]
+    delays = find_delays(tables, order, events.history(tables, order))
     # A simultaneous announcement for another item may have mailed the same day.
     unmailed = command.unmailed or command.ships_on == told_day(order, delays)
     has_new_day = command.ships_on is not None and not unmailed

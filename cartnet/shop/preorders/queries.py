@@ -11,7 +11,7 @@ from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import padded
 from cartnet.shop.orders import contacts, events
-from cartnet.shop.orders.results import DELAYED
+from cartnet.shop.orders.results import DELAYED, SWAPPED
 from cartnet.shop.orders.tables import (
     HELD_NUMBER,
     PREORDER_HOLDER,
@@ -21,6 +21,7 @@ from cartnet.shop.orders.tables import (
 from cartnet.shop.payments.sessions import is_clearing
 from cartnet.shop.preorders.delays import (
     announced_day,
+    find_delays,
     is_mail_owed,
     is_reachable,
     last_mailed,
@@ -52,7 +53,8 @@ _UNSETTLED: Final = """
 SELECT log_index FROM order_lines WHERE item = ? AND log_index IN (
   SELECT log_index FROM orders WHERE placed_at IS NULL
   UNION ALL SELECT log_index FROM holds WHERE ends_at = 0
-  UNION ALL SELECT order_index FROM refunds WHERE restock = 'pending')"""
+  UNION ALL SELECT order_index FROM refunds WHERE restock = 'pending')
+UNION ALL SELECT order_index FROM order_swaps WHERE state = 'pending'"""
 
 
 class WaitingOrder(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -83,7 +85,7 @@ class WaitingPart(msgspec.Struct, omit_defaults=True):
     """A part of a shard's waiting orders.
 
     :ivar unsettled: The log indexes of the orders whose checkout or restock of the
-        requested item is in progress.
+        requested item is in progress, or that are being swapped.
     :ivar next: The log index after which to continue, or null at the end.
     :ivar unreachable: The ids of the orders that are left out of ``orders`` because
         their customers cannot be told a new date.
@@ -108,7 +110,10 @@ def waits_for_sql(item: str) -> str:
 
 
 def find_unsettled(tables: Tables, item: str) -> list[int]:
-    """Return the log indexes of the orders that are taking or restocking an item."""
+    """Return the log indexes of the orders that are taking or restocking an item.
+
+    Any order with a pending swap counts, because its new items are not in its lines.
+    """
     tables.cursor.execute(_UNSETTLED, (item,))
     return [index for (index,) in tables.cursor.fetchall()]
 
@@ -199,14 +204,18 @@ def find_page(tables: Tables, item: str, after: int) -> WaitingPart:
 
 
 class _Histories:
-    """The refunds and the announced delays of some orders, read in two queries."""
+    """The refunds and the announced delays of some orders, read in few queries."""
 
     def __init__(self, tables: Tables, orders: list[OrderRow]) -> None:
         refunded = [order for order in orders if order.refunds]
         changed = [order for order in orders if order.changes]
-        is_delay = f"what = '{DELAYED}' AND {events.BY_ORDER}"
+        is_relevant = f"what IN ('{DELAYED}', '{SWAPPED}') AND {events.BY_ORDER}"
+        relevant = _select_by_order(tables, OrderEventRow, is_relevant, changed)
         self._refunds = _select_by_order(tables, RefundRow, history.BY_ORDER, refunded)
-        self.delays = _select_by_order(tables, OrderEventRow, is_delay, changed)
+        self.delays = {
+            order.log_index: find_delays(tables, order, relevant[order.log_index])
+            for order in orders
+        }
 
     def describe(self, order: OrderRow, item: str | None) -> Iterator[WaitingOrder]:
         """Yield an entry for each awaited line, or only for that of ``item``."""

@@ -7,6 +7,7 @@ Read in this order::
     steps.py      the things that can happen next
     facts.py      describes what a step has changed, and checks the books
     results.toml  the right result of each pair
+    table.py      checks one pair
 
 ``test_reviews.py`` crosses the same kinds and steps with reviews and consent.
 """

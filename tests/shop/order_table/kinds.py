@@ -61,6 +61,16 @@ def successor(shop):
     return shop.enter(arguments)
 
 
+@kind("swapped")
+def swapped(shop):
+    """Its two bowls were mugs, and were swapped one by one."""
+    order = plain(shop)
+    unit = {"item": "mug", "quantity": 1, "to": "bowl"}
+    for _ in range(2):
+        shop.staff("swap_items", order=order, swaps=[unit])
+    return order
+
+
 def exchange(shop):
     """Exchange one of two shipped mugs for a bowl, and restock it as the page does."""
     original = plain(shop)

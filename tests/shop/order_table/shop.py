@@ -21,6 +21,7 @@ CONSENT = "Send me news."
 ITEMS = {
     "mug": {},
     "bowl": {},
+    "plate": {},
     "vase": {"preorder_date": "2099-03-01"},
     "ring": {"text_field": {"label": "Engraving", "max_length": 20, "required": True}},
 }

@@ -81,6 +81,13 @@ def correct(shop, order):
     shop.staff("correct_order", order=order, **change)
 
 
+@step("swapping", TableShop.make_payable, WAYS)
+def swap(shop, order):
+    """Swap a unit for a plate, which has the same price."""
+    unit = {"item": first_line(shop, order)["item"], "quantity": 1, "to": "plate"}
+    shop.staff("swap_items", order=order, swaps=[unit])
+
+
 @step("refunding", TableShop.make_payable, WAYS)
 def refund(shop, order):
     """Refund each unit by itself, and the shipping with the last one."""

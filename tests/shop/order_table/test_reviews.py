@@ -25,6 +25,7 @@ RESULTS = {
     "counter sale": ("stored", "stored", None),
     "copy": ("not_shipped", "stored", None),
     "successor": ("not_shipped", "stored", None),
+    "swapped": ("not_shipped", "stored", CONSENT),
     "original of an exchange": ("stored", "stored", CONSENT),
     "free order of an exchange": ("free_order", "free_order", None),
 }

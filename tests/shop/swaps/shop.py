@@ -11,6 +11,7 @@ from cartnet.replication.rpc.requests import Request
 from cartnet.shop.swaps.rules import pending
 from tests.shop.accounting import assert_conserved
 from tests.shop.books.bookshop import Bookshop
+from tests.shop.market import Market
 
 SIZES = ("S", "M", "L", "XL")
 STOCK = 20
@@ -29,11 +30,11 @@ def kinds(order):
     return [change["what"] for change in order["changes"]]
 
 
-class ShirtShop(Bookshop):
-    """Also sells shirts in the ``SIZES``, each for 19.99."""
+class SwapSteps(Market):
+    """Makes a shop sell shirts in the ``SIZES``, each for 19.99."""
 
-    def __init__(self, **options):
-        super().__init__(**options)
+    def __init__(self, *args, **options):
+        super().__init__(*args, **options)
         self._keys = count()
         for size in SIZES:
             self.put(size)
@@ -44,9 +45,6 @@ class ShirtShop(Bookshop):
 
     def get(self, order):
         return self.staff("get_order", order=order["id"])
-
-    def paid(self, units=None, **args):
-        return self.pay(self.buy(units=units or {"M": 1}, **args))
 
     def swap(self, order, *swaps, session=None, key=None, **args):
         """Swap some units of an order, by default one M for an L."""
@@ -82,10 +80,18 @@ class ShirtShop(Bookshop):
         self.run(0.2)
         assert self.pending_swaps()
 
-    def resume(self):
-        self.groups["it"].holds = False
-        self.groups["it"].commit()
-        self.run(3)
+    def resume(self, group="it", seconds=3):
+        self.groups[group].holds = False
+        self.groups[group].commit()
+        self.run(seconds)
+
+    def dump(self, group):
+        """Return all rows of a group's tables as text."""
+        (member,) = self.groups[group].members.values()
+        cursor = member.cursor
+        cursor.execute("SELECT name FROM sqlite_master WHERE type = 'table'")
+        tables = [name for (name,) in cursor.fetchall()]
+        return str([cursor.execute(f"SELECT * FROM {t}").fetchall() for t in tables])
 
     def pending_swaps(self):
         return self.groups["s1"].query(pending)
@@ -93,3 +99,10 @@ class ShirtShop(Bookshop):
     def stop(self):
         assert_conserved(self.groups["it"].members["it0"].cursor)
         super().stop()
+
+
+class ShirtShop(SwapSteps, Bookshop):
+    """Sells shirts, mugs and books, to be paid by transfer."""
+
+    def paid(self, units=None, **args):
+        return self.pay(self.buy(units=units or {"M": 1}, **args))
