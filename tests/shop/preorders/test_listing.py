@@ -46,10 +46,13 @@ def all_pages(shop):
     return pages
 
 
-def count_work(shop, action):
-    """Return an action's result, and the hundreds of instructions that SQLite ran."""
+def count_work(shop, action, unit=100):
+    """Return an action's result, and the number of instructions that SQLite ran.
+
+    :param unit: The instructions that count as one. Each statement is rounded to it.
+    """
     connection, ticks = cursor_of(shop).connection, []
-    connection.set_progress_handler(lambda: ticks.append(1), 100)
+    connection.set_progress_handler(lambda: ticks.append(1), unit)
     try:
         return action(), len(ticks)
     finally:
@@ -77,12 +80,12 @@ def test_finished_orders_are_not_read(shop, item):
 
     order = shop.buy(shop.ann, vase=1)
     clone_order(shop, order, 50)
-    before, small = count_work(shop, count)
+    before, small = count_work(shop, count, unit=1)
     for columns in {"delivery": "'shipped'"}, {"status": "'cancelled'"}:
         clone_order(shop, order, 1_000, held_by="NULL", **columns)
-    after, large = count_work(shop, count)
+    after, large = count_work(shop, count, unit=1)
     assert after == before
-    assert large <= small + 5
+    assert large <= small + 100
 
 
 def test_late_or_repeated_page_is_counted_afresh(shop, small_pages):
