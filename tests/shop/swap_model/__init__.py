@@ -1,0 +1,1 @@
+"""Random swaps, additions, exchanges and refunds, against an independent model."""
