@@ -143,7 +143,7 @@ class Amounts:
     def _ids(self, parent: int) -> Iterator[int]:
         """Yield the ids of the product lines, and then those of all other lines.
 
-        A swap changes no id, even if it changes the number of product lines.
+        A swap can change the number of product lines, which must not shift the others.
         """
         order, first = self._order, 0
         if self._sign > 0 and order.at_checkout:

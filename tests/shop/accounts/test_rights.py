@@ -78,6 +78,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "change_app": {"name": "erp", "holds": False},
     "annotate_order": {"order": "s1-1"},
     "resend_confirmation": {"order": "s1-1"},
+    "swap_items": {"order": "s1-1", "swaps": [{"item": "A", "quantity": 1, "to": "B"}]},
     "note_order": {"order": "s1-1", "internal_note": "x"},
     "correct_order": {"order": "s1-1", "vat_id": "DE123456789"},
     "export_guest": {"email": "ann@example.com"},

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import msgspec
 import pytest
 from msgspec.structs import replace
 
 from cartnet.base.stripe_api import PaymentAction
 from cartnet.shop.notifications.mails.mail_texts import customer_mail, owner_mail
-from cartnet.shop.orders.results import Change, ShownLine, StaffEntry, Swap
+from cartnet.shop.orders.results import Change, Order, ShownLine, StaffEntry, Swap
 from cartnet.shop.settings.model import PaymentMethod
+from tests.shop.books.bookshop import Bookshop
 from tests.shop.notifications.samples import ORDER, Document, shop
 
 SHOP = shop()
@@ -36,6 +38,24 @@ def delayed(item, date):
     return Change(
         AT, "bob", "delayed", None, item=item, preorder_date=date, ships_on=date
     )
+
+
+def test_swap_causes_one_mail_and_leaves_the_earlier_ones_as_they_were():
+    market = Bookshop()
+    market.staff("put_item", item="cup", name="Cup", price=1990, stock=1)
+    order = market.pay(market.buy(units={"mug": 1}))
+
+    swaps = [{"item": "mug", "quantity": 1, "to": "cup"}]
+    market.staff("swap_items", key="k", order=order["id"], swaps=swaps)
+    market.run(2)
+
+    events = market.staff("list_order_events")["events"]
+    _, *orders = [msgspec.convert(each["order"], Order) for each in events]
+    confirmation, swap = [customer_mail(SHOP, each).text for each in orders]
+    assert "Cup" not in confirmation
+    assert "You will get 1 \u00d7 Cup instead of 1 \u00d7 Mug." in swap
+    assert "19.90  1 \u00d7 Cup" in swap
+    market.stop()
 
 
 def test_swap_mail_names_both_items_and_has_the_note():

@@ -12,6 +12,7 @@ from twisted.internet.defer import fail
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.config.notifications import CUSTOMERS
 from cartnet.shop.notifications.delivery import DELIVERY_SUSPEND_SECONDS
 from cartnet.shop.orders.statuses import status_of
 from cartnet.shop.webhooks.job import WebhooksJob
@@ -191,6 +192,31 @@ def test_an_order_that_is_handed_over_sends_both_topics(shop):
     shop.run(7)
 
     assert sorted(shop.received) == [("created", 1), ("updated", 1)]
+
+
+def test_swap_is_one_update(shop):
+    shop.staff("put_item", item="cup", name="Cup", price=1990, stock=1)
+    order = shop.buy()
+    shop.run(3)
+    shop.connect("erp", topic="order.updated")
+
+    shop.staff("swap_items", key="k", order=order["id"], swaps=[MUG | {"to": "cup"}])
+    shop.run(3)
+
+    assert shop.received == [("updated", 1)]
+
+
+@pytest.mark.parametrize("shop", [{"receivers": (CUSTOMERS,)}], indirect=True)
+def test_resent_confirmation_is_no_update(shop):
+    order = shop.buy()
+    shop.run(3)
+    shop.connect("erp", topic="order.updated")
+
+    shop.staff("resend_confirmation", key="k", order=order["id"])
+    shop.pay(order)
+    shop.run(3)
+
+    assert (shop.received, shop.statuses) == ([("updated", 1)], ["processing"])
 
 
 def test_unsettled_exchange_is_delivered_as_on_hold(shop):

@@ -91,6 +91,7 @@ BODIES: dict[str, Any] = {
     "refund_order": {"amount": 1},
     "start_invoice_series": {"prefix": "R-", "first": 1},
     "correct_order": {"vat_id": "DE123456789"},
+    "swap_items": {"swaps": [{"item": "A", "quantity": 1, "to": "B"}]},
     "note_order": {"internal_note": "Call first."},
     "export_guest": {"email": "ann@example.com"},
     "erase_guest": {"email": "ann@example.com"},

@@ -403,7 +403,7 @@ def _confirmation(shop: SettingsCache, order: Order) -> _Announcement:
 
 
 def _thanks_unpaid(shop: SettingsCache, order: Order) -> Iterator[str]:
-    """Thank for an order that has been placed without waiting for a payment."""
+    """Thank the customer for an order that was placed without a payment."""
     yield _("Thank you for your order.")
     method = order.payment_method
     if method is not None and method.id == "on_delivery":
