@@ -16,7 +16,7 @@ from cartnet.shop.checkout import messages
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.orders import rules as order_rules
 from cartnet.shop.orders.results import Order
-from cartnet.shop.swaps.commands import SwapBegun
+from cartnet.shop.swaps.commands import SwapBegun, Swapped, SwappedItem
 from cartnet.tools.backup import backup
 from cartnet.tools.backup.dropped import find_losses
 from cartnet.tools.backup.reconcile import after_recovery
@@ -159,6 +159,46 @@ def test_swap_that_the_inventory_lacks_is_applied():
         assert (stock(shop)["A"], stock(shop)["C"]) == (STOCK - 1, 0)
 
 
+def test_refusal_yields_to_a_swap_that_the_shard_has_made():
+    """The inventory was recovered without its refusal, and then decided anew."""
+    history, order = trading()
+    history.inventory(SetStock("C", 0))
+    begun = history.begin_swap(order, "A", 1, "C")
+    history.move_stock(begun)
+    history.inventory(SetStock("C", STOCK))
+    history.finish_swap(begun, Swapped((SwappedItem("C", "Item C"),)))
+
+    with history.copy() as shop:
+        restored(shop)
+        assert sold(shop) == {"A": 2, "C": 1}
+
+
+def test_lost_swap_of_a_restocked_order_moves_no_stock():
+    history, order = trading()
+    before = history.now
+    swap_twice_and_cancel(history, order)
+
+    with history.copy(s1=before) as shop:
+        assert "is cancelled again" in restored(shop)
+        assert (sold(shop), lines(shop, order)) == ({}, {"A": 3})
+
+
+def test_lost_cancellation_takes_the_new_items_again():
+    """A recovered shard lacked the cancellation, and accepted a card payment."""
+    history = History()
+    order = history.buy({"A": 3}, card=True)
+    history.swap(order.id, "A", 2, "C")
+    before = history.now
+    history.restock(history.cancel(order.id))
+
+    with history.copy(s1=before) as shop:
+        carry_on(history, shop)
+        history.pay(order, card=True)
+
+        assert "(number 1: 1 x A, 2 x C) has lost its cancellation" in restored(shop)
+        assert sold(shop) == {"A": 1, "C": 2}
+
+
 @pytest.mark.parametrize("has_order", [False, True])
 def test_new_item_that_the_catalogue_has_lost(has_order):
     history, order = trading()
@@ -265,9 +305,8 @@ class Clerk:
             partial(history.ship, order.id),
             partial(history.cancel, order.id),
         )
-        return random.choices([swap, ship, exchange, refund, cancel], [8, 4, 8, 3, 1])[
-            0
-        ]()
+        actions = 4 * [swap, exchange] + 2 * [ship] + [refund, cancel]
+        return random.choice(actions)()
 
     def _complete(self, begun):
         history = self.history
