@@ -1,7 +1,8 @@
 """Puts allocated units back into stock, in the inventory's state machine.
 
-Each restock is recorded, so a repeated request changes nothing. When all of an order's
-units are restocked here, the order no longer counts as a use of its discount code.
+Each restock is recorded, so a repeated request changes nothing. When refunds or a
+cancellation have restocked all of an order's units, the order no longer counts as a use
+of its discount code.
 """
 
 from __future__ import annotations
