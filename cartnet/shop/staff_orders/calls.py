@@ -102,8 +102,9 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
         all its ordered units are back. Cancelling the exchange does not undo this.
     :ivar ships_with: Makes this order an addition to the unshipped order
         ``copied_from``, whose id it must repeat. Each of the two then has the hold
-        ``ships_with``. It excludes ``replaces``, ``returned`` and ``handed_over``. A
-        ``conflict`` has the reason ``shipped``, ``cancelled`` or ``is_addition``.
+        ``ships_with``. An unpaid addition gets at least a day to pay. The argument
+        excludes ``replaces``, ``returned`` and ``handed_over``. A ``conflict`` has the
+        reason ``shipped``, ``cancelled`` or ``is_addition``.
     """
 
     lines: Logged[

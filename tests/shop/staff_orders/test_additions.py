@@ -61,6 +61,12 @@ def test_addition_is_on_the_shard_of_its_original(shop):
         assert partners(shop, original) == numbers
 
 
+def test_longer_time_to_pay_is_kept(shop, original):
+    addition = add_to(shop, original)
+
+    assert addition["pay_by"] - addition["placed_at"] == 14 * 24 * 3600
+
+
 def test_additions_name_only_the_original(shop, original):
     additions = [add_to(shop, original) for _ in range(2)]
 

@@ -35,6 +35,19 @@ def test_buyer_pays_without_a_session(shop):
     assert (paid["status"], paid["payment"]["provider"]) == ("placed", "stripe")
 
 
+@pytest.mark.standard
+def test_buyer_of_an_addition_has_a_day_to_pay(shop):
+    first = enter(shop, ORDER)
+    assert first["pay_by"] - first["placed_at"] < 12 * 3600
+    addition = enter(shop, ORDER, copied_from=first["id"], ships_with=first["id"])
+
+    shop.account.pay(shop.ask("start_payment", **link(shop, addition))["url"])
+    shop.deliver()
+
+    assert addition["pay_by"] - addition["placed_at"] == 24 * 3600
+    assert shop.get(addition["id"])["status"] == "placed"
+
+
 @pytest.mark.parametrize(
     ("shop", "changes"),
     [(True, {"contact": None}), (True, {"notify": False}), (False, {})],
