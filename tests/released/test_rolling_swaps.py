@@ -46,6 +46,7 @@ def test_replicas_wait_for_the_last_host(tmp_path):
     groups = {"lb": 3, "s1": 3, "s2": 3, "it": 3}
     with temporary_cluster(tmp_path / "cluster", groups, extra=OPERATOR) as cluster:
         staff, swap = begin_upgrade(cluster)
+        assert stock(cluster, staff) == [8, 10]  # This waits for the first balancer.
         with (
             LineClient(cluster.balancers[0]) as line,
             pytest.raises(ErrorResponse, match="still being upgraded"),

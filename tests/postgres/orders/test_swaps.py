@@ -64,8 +64,8 @@ class SwapTests(DatabaseTestCase):
         for order in (await self.other.staff("find_orders"))["orders"]:
             if order["status"] != "cancelled":
                 ordered.update(quantities(order))
-            for refund in order.get("refunds", ()):
-                ordered.subtract(quantities(refund) if refund["restock"] else {})
+                for refund in order.get("refunds", ()):
+                    ordered.subtract(quantities(refund))
         for item in "A", "L":
             stock = (await self.other.staff("get_item", item=item))["stock"]
             self.assertEqual(stock, STOCK - ordered[item], item)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base.limits import ORDER_SWAPS_MAX
+from cartnet.base.limits import ORDER_CHANGES_MAX, ORDER_SWAPS_MAX
 from tests.shop.refusals import code_of, error_of, reason_of
 from tests.shop.staff_orders.entries import token
 from tests.shop.swaps.shop import kinds, quantities, units
@@ -239,3 +239,12 @@ def test_only_successful_swaps_count_towards_the_limit(shop):
         shop.swap(order)
 
     assert code_of(shop.swap, order) == "too_large"
+
+
+def test_an_order_at_its_limit_of_changes_is_not_swapped(shop):
+    order = shop.buy(units={"M": 1})
+    for number in range(ORDER_CHANGES_MAX):
+        shop.staff("note_order", order=order["id"], internal_note=f"Note {number}")
+
+    assert code_of(shop.swap, order) == "too_large"
+    assert shop.sold() == {"M": 1}

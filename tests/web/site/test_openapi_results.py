@@ -217,6 +217,8 @@ def fulfil_order(call: Client, shop: Bookshop) -> None:
     call("annotate_order", id=order, internal_note="Called.")
     call("issue_invoice", id=order)
     call("confirm_payment", id=order, amount=placed["total"], reference="r1")
+    call("put_item", item="cup", name="Cup", price=1990, stock=1)
+    call("swap_items", id=order, swaps=[{"item": "mug", "quantity": 1, "to": "cup"}])
     call("hold_order", id=order)
     call("release_order", id=order)
     call("export_shipments")
