@@ -242,9 +242,9 @@ def test_only_successful_swaps_count_towards_the_limit(shop):
 
 
 def test_an_order_at_its_limit_of_changes_is_not_swapped(shop):
-    order = shop.buy(units={"M": 1})
-    for number in range(ORDER_CHANGES_MAX):
-        shop.staff("note_order", order=order["id"], internal_note=f"Note {number}")
+    order = shop.paid()
+    for _ in range(ORDER_CHANGES_MAX - len(order["changes"])):
+        shop.staff("mark_order", order=order["id"], delivery="packed", note="Again")
 
     assert code_of(shop.swap, order) == "too_large"
     assert shop.sold() == {"M": 1}
