@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from importlib import import_module
-from pkgutil import iter_modules
+from pkgutil import walk_packages
 from typing import Final
 
 from cartnet.verification.simulator import checks, product_reviews
@@ -34,7 +34,7 @@ runs check them."""
 def find_invariants() -> dict[str, str]:
     """Return the text of each invariant by its codes, such as ``I2, I6``."""
     found = dict(read_passage(product_reviews).entries("invariant"))
-    for module in iter_modules(checks.__path__, f"{checks.__name__}."):
+    for module in walk_packages(checks.__path__, f"{checks.__name__}."):
         found |= read_passage(import_module(module.name)).entries("invariant")
     return found
 

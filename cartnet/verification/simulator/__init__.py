@@ -74,7 +74,8 @@ Random simulations leave this code to unit tests and system tests:
 - invoices at shipment, PDF files, languages, time zones, and the storefront's settings;
 - reading uploaded files, processing and replicating pictures, scheduled backups,
   rehearsals and TLS;
-- copies by staff who lack the ``payments`` permission;
+- copies and swaps by staff who lack the ``payments`` permission, new texts in swaps,
+  and the warnings about additions;
 - required or overlong texts, ``set_cart_texts``, arrivals that ``change_items`` refuses
   as too small, and pre-orders amid import jobs;
 - lost shards, which only scripted runs simulate, and the review after a restore;
@@ -87,6 +88,6 @@ Random simulations leave this code to unit tests and system tests:
   ``change_items``, text search and damaged search indexes;
 - repairing a ledger that has lost entries;
 - refunds from Stripe's dashboard, idempotency keys that Stripe forgets, refund webhooks
-  that never arrive, refunds that are not owed, and the deadline of a bank transfer or a
-  direct debit.
+  that never arrive, refunds that are not owed, and the deadline of a bank transfer, a
+  direct debit or an addition.
 """

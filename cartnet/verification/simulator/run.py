@@ -19,6 +19,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
+from twisted.internet.defer import succeed
 from twisted.python.failure import Failure
 from twisted.python.monkey import MonkeyPatcher
 
@@ -30,6 +31,7 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.replica.inbound_connection import ACTIVE_SECONDS
 from cartnet.shop.api.leader_tasks import CLOCK_SKEW_CHECK_SECONDS
+from cartnet.shop.confirmations.routes import ConfirmationRoutes
 from cartnet.shop.payments.stripe.job import STRIPE_RETRY_SECONDS_MAX
 from cartnet.shop.shards.probe import SILENT_SECONDS
 from cartnet.verification.simulator.checks import (
@@ -238,6 +240,8 @@ class Simulation:
         gc.collect()  # Do not blame this run for an earlier run's unhandled errors.
         patches = MonkeyPatcher()
         self._shrink_limits(patches, current_module)
+        # No simulated shop mails its customers, but staff may ask it to.
+        patches.addPatch(ConfirmationRoutes, "_require_mail", lambda *_: succeed(None))
         if self.withdrawals is not None:
             self.withdrawals.add_to(patches)
         if self.reviews is not None:
@@ -410,6 +414,12 @@ class Simulation:
             "S8 O4 pending orders finish without a retry",
             CONVERGENCE_SECONDS_MAX,
             partial(convergence.pending_orders, self.cluster),
+            healed,
+        )
+        self._wait_until(
+            "O12 pending swaps finish without a retry",
+            CONVERGENCE_SECONDS_MAX,
+            partial(convergence.pending_swaps, self.cluster),
             healed,
         )
         self.workload.resolve_unknown()

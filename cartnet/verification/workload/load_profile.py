@@ -33,7 +33,7 @@ class LoadProfile:
     :ivar visit_stripe: opens the URL of a payment page. Without it, the owner offers no
         card payments.
     :ivar books: whether an accountant starts series of invoice numbers and issues
-        invoices, and clerks enter, correct and copy orders.
+        invoices, and clerks enter, correct, copy and change orders.
     :ivar reviews: whether guests consent to marketing and review products. It needs
         ``settings``.
     :ivar withdrawal: whether the owner offers the withdrawal form.

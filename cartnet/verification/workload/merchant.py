@@ -10,6 +10,7 @@ from cartnet.verification.workload.caller import REPEAT_PROBABILITY, WorkloadCli
 from cartnet.verification.workload.operator import NAME
 from cartnet.verification.workload.orders import (
     ORDER_CALLS,
+    comparable_fields,
     immutable_fields,
     is_by_card,
 )
@@ -211,7 +212,7 @@ class Merchant(WorkloadClient):
         args = {"order": order["id"], **args}
         done = await self.call(user, call, args, key=self.new_key(), session=session)
         if done.outcome == "ok":
-            after, before = immutable_fields(done.response), immutable_fields(order)
+            after, before = comparable_fields(done.response, order)
             if user != NAME:
                 # A balancer rewrites the order for a provider. That of release 0.8.0
                 # drops the tax class, which it does not know.

@@ -24,7 +24,7 @@ from cartnet.verification.workload.linearizable import (
     Step,
     TimedStep,
 )
-from cartnet.verification.workload.orders import ORDER_CALLS
+from cartnet.verification.workload.orders import ORDER_CALLS, count_swaps
 from cartnet.verification.workload.scope import INITIAL_STOCK, Stock
 
 if TYPE_CHECKING:
@@ -160,12 +160,12 @@ def _cart_steps(operation: Operation) -> Iterator[TimedStep]:
     elif operation.call == "get_cart" and outcome == "ok":
         yield timed(_read_cart_step(operation.response))
     elif operation.call == "checkout":
-        if outcome == "ok":
+        if outcome == "ok" and not count_swaps(operation.response):
             ordered = tuple(
                 (line["item"], line["quantity"]) for line in operation.response["lines"]
             )
             yield timed(partial(_apply_checkout, ordered, args.get("version")))
-        elif outcome == "unknown":
+        elif outcome != "refused":  # No response shows the lines that were ordered.
             yield timed(partial(_apply_checkout, None, args.get("version")))
         elif operation.error is not None and operation.error.code == "empty_cart":
             yield timed(lambda cart: None if cart[1] else cart)
@@ -267,7 +267,7 @@ def _inventory_steps(operation: Operation) -> Iterator[TimedStep]:
         if outcome == "ok":
             yield timed(_read_inventory_step(operation))
     elif call in ORDER_CALLS:
-        if outcome == "ok":
+        if outcome == "ok" and not count_swaps(operation.response):
             yield timed(sale_step(operation.response, args))
         elif outcome == "refused" and operation.error is not None:
             yield from map(timed, _rejected_checkout_steps(operation.error, args))
@@ -406,7 +406,7 @@ def sale_step(order: Any, args: Mapping[str, Any]) -> Step:
 
 
 def restock_step(lines: Iterable[tuple[str, int]]) -> Step:
-    """Return a step that restocks an order's lines, skipping removed items."""
+    """Return a step that adds units to the stock, skipping removed items."""
     quantities = dict(lines)
 
     def step(stock: Any) -> Any:

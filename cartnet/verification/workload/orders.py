@@ -21,8 +21,8 @@ IMMUTABLE_FIELDS: Final = (
     "shipping",
     "tax",
 )
-"""The fields of an order that never change. The user is left out because older releases
-do not return it.
+"""The fields of an order that never change, unless a swap changes the lines. The user
+is left out because older releases do not return it.
 """
 
 ORDER_CALLS: Final = ("checkout", "create_order")
@@ -38,16 +38,30 @@ def immutable_fields(order: dict[str, Any]) -> dict[str, Any]:
     return {**fields, "lines": lines}
 
 
+def count_swaps(order: dict[str, Any]) -> int:
+    return _count_changes(order, "swapped")
+
+
+def comparable_fields(*orders: dict[str, Any]) -> list[dict[str, Any]]:
+    """Return the fields in which copies of an order must agree, for each copy."""
+    is_swapped = len({*map(count_swaps, orders)}) > 1
+    ignored: dict[str, Any] = {"lines": []} if is_swapped else {}
+    return [immutable_fields(order) | ignored for order in orders]
+
+
 def is_same_order(one: dict[str, Any], other: dict[str, Any]) -> bool:
     """Return whether two copies of an order agree in their immutable fields."""
-    is_corrected = _count_corrections(one) != _count_corrections(other)
-    return immutable_fields(one) == immutable_fields(other) and (
+    is_corrected = _count_changes(one, "corrected") != _count_changes(
+        other, "corrected"
+    )
+    fields, other_fields = comparable_fields(one, other)
+    return fields == other_fields and (
         is_corrected or one.get("contact") == other.get("contact")
     )
 
 
-def _count_corrections(order: dict[str, Any]) -> int:
-    return sum(change["what"] == "corrected" for change in order.get("changes", ()))
+def _count_changes(order: dict[str, Any], kind: str) -> int:
+    return sum(change["what"] == kind for change in order.get("changes", ()))
 
 
 def is_by_card(order: dict[str, Any]) -> bool:
@@ -102,7 +116,7 @@ def _check_user(operations: list[Operation], tally: Tally) -> None:
             continue
         for order in _placed(each):
             tally.require(
-                "O1 O2 an order's lines and amounts never change",
+                "O1 O2 amounts never change, and only swaps change an order's lines",
                 is_same_order(placed.setdefault(order["id"], order), order),
                 each,
                 ", but it was ",

@@ -13,6 +13,7 @@ from cartnet.verification.workload.clerks.clerk import Clerk
 from cartnet.verification.workload.clerks.copier import Copier
 from cartnet.verification.workload.clerks.maker import Maker
 from cartnet.verification.workload.clerks.shipper import Shipper
+from cartnet.verification.workload.clerks.swapper import Swapper
 from cartnet.verification.workload.device import Device
 from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.importer import Importer
@@ -66,7 +67,7 @@ class Workload:
     subscribers and a client that sends test writes. Options in the run's profile add
     more clients: ``terms`` adds a merchant and an order feed reader, ``settings`` an
     owner, ``offers`` a marketer, ``imports`` an importer and a subscriber to single
-    items, ``reviews`` a reviewer, and ``books`` an accountant and up to four clerks.
+    items, ``reviews`` a reviewer, and ``books`` an accountant and up to five clerks.
 
     :ivar hosts: the names of the clients' hosts.
     :ivar scope: the accounts and items that the clients may use.
@@ -130,7 +131,7 @@ class Workload:
             self._accountant = Accountant(context, profile)
             # An importer's limits assume that the items' size does not change.
             makers = () if profile.imports else (Maker,)
-            for kind in (Clerk, Copier, *makers, Shipper):
+            for kind in (Clerk, Copier, *makers, Shipper, Swapper):
                 context = self._context(self._register_host(kind.role))
                 self._clerks.append(kind(context, profile))
         self._reviewer: Reviewer | None = None

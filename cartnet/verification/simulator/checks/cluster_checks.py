@@ -38,6 +38,7 @@ from cartnet.verification.simulator.checks.effect_times import EffectTimes
 from cartnet.verification.simulator.checks.files import FileChecker
 from cartnet.verification.simulator.checks.inventory_model import InventoryModel
 from cartnet.verification.simulator.checks.log_model import Outcome
+from cartnet.verification.simulator.checks.order_changes import checks as order_changes
 from cartnet.verification.simulator.checks.replay import replay
 from cartnet.verification.simulator.checks.requests import RequestChecker
 from cartnet.verification.simulator.checks.shard_model import ShardModel
@@ -180,6 +181,7 @@ class ClusterChecks:
                 return f"{group.name} committed {last}, but its files are at {states}"
         for missing in (
             convergence.pending_orders,
+            convergence.pending_swaps,
             convergence.pending_restocks,
             convergence.unpublished_events,
         ):
@@ -266,6 +268,7 @@ class ClusterChecks:
             self._check_allocations(model, inventory)
             if model.version >= versions.V11:
                 preorders.check_lines(model, inventory, replayed[name], self._tally)
+        order_changes.check_stock(shards.values(), inventory, self._tally)
         money.check_totals(workload.history, self._tally)
         self._check_end_state(replayed)
         unacknowledged = operations.check(
@@ -278,12 +281,19 @@ class ClusterChecks:
         order_history.check_cancellations(
             workload.history, inventory, self._effect_times, self._tally
         )
-        restocks = order_history.restock_steps(inventory, self._effect_times)
+        order_changes.check_calls(
+            workload.history,
+            shards.values(),
+            inventory,
+            self._effect_times,
+            self._tally,
+        )
+        changes = order_history.stock_change_steps(inventory, self._effect_times)
         has_sales = any(e.call == "put_sale" for e in workload.history.operations)
         models.check(
             workload.history,
             self._tally,
-            [*unacknowledged, *restocks],
+            [*unacknowledged, *changes],
             small_items=None if self._limits is None else self._limits.small_items,
             has_sales=has_sales,
         )
@@ -366,7 +376,7 @@ class ClusterChecks:
             allocation = inventory.allocations.get((group_id, int(digits)))
             require(
                 "S8 O4 I5 every placed order matches its allocation",
-                order.purchase is None or allocation == order.purchase,
+                order.purchase is None or allocation == order.purchase_after(0),
                 "order ",
                 number,
                 ": ",

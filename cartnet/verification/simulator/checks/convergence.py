@@ -27,12 +27,13 @@ _DEADLINES: Final = (
     "SELECT ends_at - ? * COALESCE(is_open, 0) FROM holds JOIN orders USING (log_index)"
     " LEFT JOIN payment_sessions USING (log_index)"
     " WHERE COALESCE(breakdown, '') NOT LIKE '%bank_transfer%'"
+    " AND COALESCE(staff_entry, '') NOT LIKE '%ships_with%'"
     " AND log_index NOT IN"
     " (SELECT order_index FROM order_events WHERE what = 'clearing')"
 )
 """Selects the payment deadlines that a simulation waits for. It leaves out bank
-transfers and direct debits, which may take days. The parameter is the grace period of
-an open Stripe session.
+transfers, direct debits and additions, which may take days. The parameter is the grace
+period of an open Stripe session.
 """
 
 
@@ -43,6 +44,12 @@ def pending_orders(cluster: SimulatedCluster) -> str | None:
         "pending orders",
         "SELECT COUNT(*) FROM orders WHERE placed_at IS NULL",
     )
+
+
+def pending_swaps(cluster: SimulatedCluster) -> str | None:
+    """Describe a shard that has a pending swap, if any."""
+    sql = "SELECT COUNT(*) FROM order_swaps WHERE state = 'pending'"
+    return _describe_first_nonzero(cluster, "pending swaps", sql)
 
 
 def pending_restocks(cluster: SimulatedCluster) -> str | None:

@@ -35,6 +35,7 @@ def check_totals(
     """Compare each order that was entered from a complete draft with its original."""
     drafts = []
     exempt = _find_cancelled_exchanges(history)
+    swapped = {each.order for each in model.swaps.values() if each.units}
     for each in history.operations:
         if each.outcome != "ok":
             continue
@@ -42,7 +43,8 @@ def check_totals(
             drafts.append(each.response["arguments"].items())
         if each.call == "create_order" and any(d <= each.args.items() for d in drafts):
             old, new = map(_to_key, (each.args["copied_from"], each.response["id"]))
-            is_exempt = each.args["copied_from"] in exempt
+            # The tax terms of a swapped order are those of its first items.
+            is_exempt = each.args["copied_from"] in exempt or old in swapped
             if model.tax_terms[old] == model.tax_terms[new] and not is_exempt:
                 original, copy = model.allocations[old], model.allocations[new]
                 tally.require(

@@ -22,12 +22,17 @@ from cartnet.verification.price_model import Amounts, Json, price_order, round_h
 from cartnet.verification.simulator.checks.import_model import ImportModel
 from cartnet.verification.simulator.checks.log_model import LogModel
 from cartnet.verification.simulator.checks.offers_model import OffersModel
+from cartnet.verification.simulator.checks.order_changes import stock as swap_rules
+from cartnet.verification.simulator.checks.order_changes.stock import StockSwapModel
 from cartnet.verification.simulator.checks.order_model import Purchase
 from cartnet.verification.workload import scope
 from cartnet.verification.workload.models import adjusted, imported, single_changes
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+
     from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
+    from cartnet.verification.simulator.checks.order_changes.model import Verdict
     from cartnet.verification.workload.item_reads import Table
 
 INITIAL_TABLE: Final = {
@@ -52,10 +57,14 @@ class TokenModel(NamedTuple):
     ends_at: int
 
 
-class RestockModel(NamedTuple):
-    """The log index at which a cancellation or a refund put lines back into stock."""
+class StockChange(NamedTuple):
+    """A change of stock that no response shows: a restock or a swap.
+
+    :ivar lines: the units added to each item's stock. Taken units are negative.
+    """
 
     log_index: int
+    order: OrderKey
     lines: list[tuple[str, int]]
 
 
@@ -83,13 +92,19 @@ class InventoryModel(LogModel):
     :ivar checkouts: the checkouts that the last entry priced under saved settings.
     :ivar sold_items: the items that the last entry sold.
     :ivar sold: the units of each item allocated to orders and not restocked.
-    :ivar allocations: the stock allocated to each order.
+    :ivar allocations: the stock allocated to each order at its checkout.
+    :ivar units: the units of each order after its swaps.
+    :ivar swaps: the decisions on swaps, by shard id and swap id.
+    :ivar verdicts: the verdict on the last entry, if it decided on a swap.
+    :ivar stock_changes: all restocks and swaps, oldest first.
     :ivar tax_terms: a value for each order, which is equal for two with the same items
         and address if no setting or tax rate changed between them.
     :ivar preorder_dates: the date that was promised, by order and item.
-    :ivar restocks: the restocks, by order and refund. The refund is None for the
-        restock of a whole order.
-    :ivar restocked_units: the units of each order that are back in stock.
+    :ivar restocks: the log index of each restock, by order and refund. The refund is
+        None for the restock of a whole order.
+    :ivar restocked_units: the units of each order that its refunds or its cancellation
+        have restocked.
+    :ivar exchanged_units: the units of each order that its exchanges have restocked.
     :ivar settings: the saved settings; empty while the configuration file applies.
     :ivar code_uses: the discount code that each order currently counts towards.
     :ivar single_uses: the code and address of those uses that cannot be repeated.
@@ -115,7 +130,12 @@ class InventoryModel(LogModel):
         self.allocations: dict[OrderKey, Purchase] = {}
         self.preorder_dates: dict[tuple[OrderKey, str], str] = {}
         self.tax_terms: dict[OrderKey, object] = {}
-        self.restocks: dict[tuple[OrderKey, int | None], RestockModel] = {}
+        self.restocks: dict[tuple[OrderKey, int | None], int] = {}
+        self.units: dict[OrderKey, Counter[str]] = {}
+        self.swaps: dict[tuple[str, int], StockSwapModel] = {}
+        self.verdicts: list[Verdict] = []
+        self.stock_changes: list[StockChange] = []
+        self.exchanged_units: dict[OrderKey, Counter[str]] = defaultdict(Counter)
         self.restocked_units: dict[OrderKey, Counter[str]] = defaultdict(Counter)
         self.settings: dict[str, Any] = {}
         self.offers = OffersModel()
@@ -164,6 +184,7 @@ class InventoryModel(LogModel):
         command = self.read(payload)
         kind, self.sales, self.batch = command.pop("do"), [], set()
         self.sold_items, self.checkouts, self.imports.event = [], [], None
+        self.verdicts = []
         if self.version >= versions.V9 and not self._records_prices:
             self._records_prices = True
             self.offers.forget_edits(self.date)
@@ -198,15 +219,17 @@ class InventoryModel(LogModel):
                 result = self.outcome.result
                 is_decided = not isinstance(result, CommandRejected)
                 decision = msgspec.to_builtins(result) if is_decided else None
-                self._allocate(decision, **command)
+                self._allocate(index, decision, **command)
             case "take_batch":
                 decisions = msgspec.to_builtins(self.outcome.result)["decisions"]
                 self.batch = {each["type"] for each in decisions if each is not None}
                 for take, decision in zip(command["takes"], decisions, strict=True):
                     del take["do"]
-                    self._allocate(decision, **take)
+                    self._allocate(index, decision, **take)
             case "take_back":
                 self._restock(index, **command)
+            case "swap_stock":
+                self._swap(index, command)
             case (
                 "save_settings"
                 | "put_discount"
@@ -424,6 +447,7 @@ class InventoryModel(LogModel):
 
     def _allocate(
         self,
+        at: int,
         decision: dict[str, Any] | None,
         group_id: str,
         index: int,
@@ -460,8 +484,8 @@ class InventoryModel(LogModel):
             self._refused.add(order)
             return
         cart = [(self.offers.on_sale(item, self.date), n) for item, n in requested]
-        for at, price in enumerate(chosen.get("prices", ())):
-            cart[at] = price_model.at_staff_price(cart[at][0], price), cart[at][1]
+        for n, price in enumerate(chosen.get("prices", ())):
+            cart[n] = price_model.at_staff_price(cart[n][0], price), cart[n][1]
         priced = [(item["id"], count, item["price"]) for item, count in cart]
         if self.settings:
             assert decision is not None
@@ -481,7 +505,7 @@ class InventoryModel(LogModel):
             is_first = (name, chosen["email"]) not in self.single_uses.values()
             if code.get("once_per_customer") and chosen["email"] and is_first:
                 self.single_uses[order] = name, chosen["email"]
-        self.allocations[order] = purchase
+        self.allocations[order], self.units[order] = purchase, Counter(dict(requested))
         self.tax_terms[order] = (
             (self._settings_version, self.offers.tax_batch, chosen["postcode"]),
             (tax, self.version >= versions.V8),
@@ -495,6 +519,9 @@ class InventoryModel(LogModel):
             date = self.offers.items[item].get("preorder_date")
             if date and not chosen.get("handed_over"):
                 self.preorder_dates[order, item] = date
+        if "restock" in chosen:
+            original, returned = chosen["restock"]
+            self._put_back(at, (group_id, original), self.exchanged_units, returned)
 
     def _choices(self, order: OrderKey, choice: Json) -> Json:
         """Return the choices of a customer or of staff, with the buyer's details."""
@@ -553,7 +580,7 @@ class InventoryModel(LogModel):
         if code := _applied_code(choice):
             decision["earlier_uses"] = [*self.code_uses.values()].count(code)
         self.sales.append(decision)
-        return Purchase.from_decision(decision)._replace(lines=lines)
+        return Purchase.from_json(decision)._replace(lines=lines)
 
     def _restock(
         self,
@@ -566,18 +593,53 @@ class InventoryModel(LogModel):
         order = group_id, index
         if order not in self.allocations or (order, refund) in self.restocks:
             return
-        ordered = {item: count for item, count, _ in self.allocations[order].lines}
+        ordered = self.units[order]
         units = {ln["item"]: ln["quantity"] for ln in lines} if lines else ordered
-        self.restocks[order, refund] = RestockModel(at, [*units.items()])
-        self.restocked_units[order].update(units)
+        self.restocks[order, refund] = at
+        self._put_back(at, order, self.restocked_units, units.items())
         if self.restocked_units[order] == ordered:
             self.code_uses.pop(order, None)
             self.single_uses.pop(order, None)
-        for item, count in units.items():
+
+    def _put_back(
+        self,
+        at: int,
+        order: OrderKey,
+        counts: dict[OrderKey, Counter[str]],
+        lines: Iterable[tuple[str, int]],
+    ) -> None:
+        """Add lines to an order's ``counts``, and restock those that are not back."""
+
+        def count_back() -> Counter[str]:
+            returned = self.restocked_units[order] + self.exchanged_units[order]
+            return returned & self.units[order]
+
+        before = count_back()
+        counts[order].update(dict(lines))
+        self._change_stock(at, order, count_back() - before)
+
+    def _swap(self, at: int, command: Json) -> None:
+        if (swap := (command["group_id"], command["swap"])) in self.swaps:
+            return
+        decision = msgspec.json.decode(msgspec.json.encode(self.outcome.result))
+        self.verdicts = [swap_rules.judge(self, command, decision)]
+        order, units, dates = (command["group_id"], command["index"]), {}, {}
+        if self.verdicts[0].refusal is None:
+            units = swap_rules.count_net_units(command["swaps"])
+            self.units[order] += Counter(units)
+            self._change_stock(at, order, {item: -n for item, n in units.items()})
+            for each in command["swaps"]:
+                if date := self.offers.items.get(each["to"], {}).get("preorder_date"):
+                    dates[each["to"]] = date
+        self.swaps[swap] = StockSwapModel(at, order, decision, units, dates)
+
+    def _change_stock(self, at: int, order: OrderKey, added: Mapping[str, int]) -> None:
+        self.stock_changes.append(StockChange(at, order, [*added.items()]))
+        for item, count in added.items():
             self.sold[item] -= count
             if item in self.table:
                 price, stock = self.table[item]
-                self.table[item] = price, min(stock + count, STOCK_MAX)
+                self.table[item] = price, min(adjusted(stock, count), STOCK_MAX)
 
 
 def _applied_code(choice: Json) -> str:

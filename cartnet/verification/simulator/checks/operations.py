@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING, Any
 from cartnet.verification.simulator.checks.order_model import Purchase
 from cartnet.verification.workload import models
 from cartnet.verification.workload.linearizable import TimedStep
-from cartnet.verification.workload.orders import ORDER_CALLS, check_total
+from cartnet.verification.workload.orders import ORDER_CALLS, check_total, count_swaps
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -43,8 +43,8 @@ def check(
 ) -> list[TimedStep]:
     """Check that acknowledged operations are in the logs and rejected ones are not.
 
-    :return: a step for the inventory's linearizability check for each order that was
-        allocated without its customer getting a response.
+    :return: a step for the inventory's linearizability check for each allocation that
+        no response shows, because the response was lost or came after a swap.
     :raises GuaranteeViolation: a check failed.
     """
     used = {key for model in shards.values() for key in model.keys}
@@ -55,7 +55,7 @@ def check(
     begun = {
         name: o for model in shards.values() for name, o in model.orders.begun.items()
     }
-    acknowledged = set()
+    acknowledged, steps = set(), []
     for operation in history.operations:
         if operation.call == "list_orders" and operation.outcome == "ok":
             _check_list(operation, tally, begun)
@@ -80,7 +80,12 @@ def check(
         if operation.call in ORDER_CALLS and operation.outcome == "ok":
             _check_order(operation, tally, orders)
             acknowledged.add(operation.response["id"])
-    return _unacknowledged_orders(history, tally, orders, acknowledged, inventory)
+            if count_swaps(operation.response):
+                first = orders[operation.response["id"]].earlier_purchases[0]
+                steps.append(_sale_step(operation, first, str(operation)))
+    return steps + _unacknowledged_orders(
+        history, tally, orders, acknowledged, inventory
+    )
 
 
 def _check_account(
@@ -118,7 +123,7 @@ def _check_order(
         "O1 O2 an acknowledged order exists and matches its response",
         order is not None
         and order.request == (operation.user, operation.key)
-        and order.purchase == _purchase(response),
+        and _is_shown(order, response),
         operation,
         ", but ",
         order,
@@ -126,11 +131,13 @@ def _check_order(
     check_total(operation, response["total"], tally)
 
 
-def _purchase(order: dict[str, Any]) -> Purchase:
-    """Extract the lines and amounts from an order in a response."""
-    lines = [(line["item"], line["quantity"], line["price"]) for line in order["lines"]]
-    terms = [order.get(name) for name in ("number", "shipping", "tax")]
-    return Purchase(order["total"], lines, *terms)
+def _is_shown(model: OrderModel, order: dict[str, Any]) -> bool:
+    """Return whether a response has the lines and amounts that fit its history."""
+    if order["status"] != "pending":
+        return Purchase.from_json(order) == model.purchase_after(count_swaps(order))
+    first = model.purchase_after(0)
+    ordered = [line[:2] for line in first.lines] if first else model.lines
+    return [(line["item"], line["quantity"]) for line in order["lines"]] == ordered
 
 
 def _check_list(
@@ -138,13 +145,11 @@ def _check_list(
 ) -> None:
     for order in operation.response["orders"]:
         model = begun.get(order["id"])
-        lines = [(e["item"], e["quantity"], e["price"]) for e in order["lines"]]
         tally.require(
             "O1 O2 listed orders match the log",
             model is not None
             and model.user == operation.user
-            and [line[:2] for line in lines] == model.lines
-            and (order["status"] == "pending" or _purchase(order) == model.purchase),
+            and _is_shown(model, order),
             operation,
             ", but ",
             order["id"],
@@ -174,7 +179,8 @@ def _unacknowledged_orders(
     steps = []
     for number, order in orders.items():
         group_id, _, index = number.rpartition("-")
-        purchase = order.purchase or inventory.allocations.get((group_id, int(index)))
+        allocation = inventory.allocations.get((group_id, int(index)))
+        purchase = order.purchase_after(0) or allocation
         if number in acknowledged or purchase is None:
             continue
         operation = unknown.pop(order.request, None)
@@ -188,12 +194,14 @@ def _unacknowledged_orders(
         )
         assert operation is not None
         check_total(operation, purchase.total, tally)
-        lines = [
-            {"item": item, "quantity": count, "price": price}
-            for item, count, price in purchase.lines
-        ]
-        step = models.sale_step({"lines": lines}, operation.args)
-        steps.append(
-            TimedStep(step, operation.invoked, None, f"unacknowledged order {number}")
-        )
+        steps.append(_sale_step(operation, purchase, f"unacknowledged order {number}"))
     return steps
+
+
+def _sale_step(operation: Operation, purchase: Purchase, text: str) -> TimedStep:
+    lines = [
+        {"item": item, "quantity": count, "price": price}
+        for item, count, price in purchase.lines
+    ]
+    step = models.sale_step({"lines": lines}, operation.args)
+    return TimedStep(step, operation.invoked, operation.returned, text)

@@ -5,8 +5,8 @@ For the manual:
 :invariant I3: Stock is reserved only for unpaid orders, and only cancelled or refunded
     items can be waiting to go back into stock.
 :invariant I4, I5: The units that a checkout allocates either end up in a placed order
-    or go back into stock. Only a cancellation or a refund restocks them, once and for
-    good.
+    or go back into stock. Only a cancellation, a refund, a swap or an exchange with
+    ``restock_returned`` restocks them, once and for good.
 :invariant I7: An unpaid order is cancelled once its payment deadline has passed, as
     measured by the latest timestamp in the Raft log. The cancellation never comes
     before the deadline, and comes at most 2 s after it if the group has a leader. An
@@ -20,6 +20,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from cartnet.verification.simulator.checks.order_model import Purchase
 from cartnet.verification.workload import models
 from cartnet.verification.workload.linearizable import TimedStep
 
@@ -77,14 +78,14 @@ def check_restocks(model: ShardModel, inventory: InventoryModel, tally: Tally) -
         )
 
 
-def restock_steps(
+def stock_change_steps(
     inventory: InventoryModel, effect_times: EffectTimes
 ) -> Iterator[TimedStep]:
-    """Yield each restock as a step in the inventory's linearizability check."""
-    for (order, _), (at, lines) in inventory.restocks.items():
+    """Yield each restock and swap as a step for the inventory's linearizability."""
+    for at, order, lines in inventory.stock_changes:
         began, ended = effect_times.interval(at)
         yield TimedStep(
-            models.restock_step(lines), began, ended, f"{order} was restocked"
+            models.restock_step(lines), began, ended, f"{order} returned {lines}"
         )
 
 
@@ -100,7 +101,7 @@ def check_cancellations(
             continue
         group_id, _, index = operation.args["order"].rpartition("-")
         restock = inventory.restocks.get(((group_id, int(index)), None))
-        ended = None if restock is None else effect_times.interval(restock.log_index)[1]
+        ended = None if restock is None else effect_times.interval(restock)[1]
         tally.require(
             "S7 an order is restocked before its cancellation is acknowledged",
             restock is None
@@ -122,6 +123,12 @@ def check_feed(
     for offset, order in reader.events.items():
         group_id, number = inventory.feed[offset - 1]
         event = models_by_id[group_id].orders.events[number - 1]
+        model = models_by_id[group_id].orders.begun[event.order]
+        tally.require(
+            "P13 F3 each event in the order feed has the lines of its time",
+            Purchase.from_json(order) == model.purchase_after(event.swaps),
+            *(order, " at ", offset, ", not ", model),
+        )
         received = [order[name] for name in ("id", "status", "delivery")]
         tally.require(
             "F3 each event in the order feed matches its shard's event",

@@ -44,11 +44,11 @@ class Purchase(NamedTuple):
     tax: int | None = None
 
     @classmethod
-    def from_decision(cls, decision: dict[str, Any]) -> Purchase:
-        """Build a purchase from the inventory group's stock allocation."""
-        lines = [(ln["item"], ln["quantity"], ln["price"]) for ln in decision["lines"]]
-        terms = [decision.get(name) for name in ("number", "shipping", "tax")]
-        return cls(decision["total"], lines, *terms)
+    def from_json(cls, order: dict[str, Any]) -> Purchase:
+        """Build a purchase from a stock allocation, or from an order in a response."""
+        lines = [(ln["item"], ln["quantity"], ln["price"]) for ln in order["lines"]]
+        terms = [order.get(name) for name in ("number", "shipping", "tax")]
+        return cls(order["total"], lines, *terms)
 
 
 @dataclass
@@ -79,7 +79,9 @@ class OrderModel:
 
     :ivar contact: the customer's details as JSON, if there are any.
     :ivar entry: the terms on which staff entered it; empty if a customer ordered it.
-    :ivar purchase: the allocated lines and amounts; None while the order is pending.
+    :ivar purchase: the present lines and amounts; None while the order is pending.
+    :ivar earlier_purchases: the lines and amounts before each of its swaps.
+    :ivar pending_swap: the id of the swap for which its other changes wait.
     :ivar status: ``pending``, ``unpaid``, ``placed`` or ``cancelled``.
     :ivar parcels: the tracking number of each parcel, oldest first.
     :ivar held_until: the time, by the replicated clock, until which stock is held for
@@ -95,8 +97,10 @@ class OrderModel:
     :ivar is_reduced: whether staff gave it a discount without a code.
     :ivar refunded: the lines of all its refunds.
     :ivar texts: the units that get each personal text, by item.
+    :ivar preorder_dates: the date that each pre-ordered item had when it was ordered.
     :ivar known_dates: for each pre-ordered item, the dates that need no announcement.
         Its own date comes first.
+    :ivar mailed_delays: the items about whose delay the customer has had a mail.
     :ivar told_day: the shipping day that the customer was last given.
     :ivar flag: the kind of open withdrawal that the job last reported for it, if any.
     """
@@ -107,6 +111,8 @@ class OrderModel:
     contact: str | None = None
     entry: dict[str, Any] = field(default_factory=dict)
     purchase: Purchase | None = None
+    earlier_purchases: list[Purchase] = field(default_factory=list)
+    pending_swap: int | None = None
     status: str = "pending"
     delivery: str | None = None
     parcels: list[str] = field(default_factory=list)
@@ -125,13 +131,40 @@ class OrderModel:
     currency: str | None = None
     refunded: list[dict[str, Any]] = field(default_factory=list)
     texts: dict[str, Counter[str]] = field(default_factory=dict)
+    preorder_dates: dict[str, str] = field(default_factory=dict)
     known_dates: dict[str, list[str]] = field(default_factory=dict)
+    mailed_delays: set[str] = field(default_factory=set)
     told_day: str | None = None
     flag: str | None = None
 
     def unrefunded_units(self, item: str) -> int:
         gone: int = sum(ln["quantity"] for ln in self.refunded if ln["item"] == item)
         return dict(self.lines)[item] - gone
+
+    def promise(self, dates: dict[str, str]) -> None:
+        """Tell the customer the dates of all pre-ordered items."""
+        self.preorder_dates = dates
+        self.known_dates = {item: [date] for item, date in dates.items()}
+        self.told_day = max(dates.values(), default=None)
+
+    def purchase_after(self, swaps: int) -> Purchase | None:
+        """Return its lines and amounts after so many swaps, if it has had them."""
+        purchases = [*self.earlier_purchases, self.purchase]
+        return purchases[swaps] if swaps < len(purchases) else None
+
+    @property
+    def is_busy(self) -> bool:
+        """Whether its checkout or a swap is pending, so that changes have to wait."""
+        return self.purchase is None or self.pending_swap is not None
+
+    @property
+    def has_email(self) -> bool:
+        return bool(json.loads(self.contact or "{}").get("email"))
+
+    @property
+    def ships_with(self) -> str:
+        """The id of the order to which it is an addition; else empty."""
+        return self.entry["copied_from"] if self.entry.get("ships_with") else ""
 
     @property
     def follows(self) -> str:
@@ -157,7 +190,10 @@ class OrderModel:
 
 
 class OrderEventModel(NamedTuple):
-    """One order event, with the order's state after it."""
+    """One order event, with the order's state after it.
+
+    :ivar swaps: the number of the order's swaps up to this event.
+    """
 
     order: str
     at: int
@@ -167,6 +203,7 @@ class OrderEventModel(NamedTuple):
     status: str
     delivery: str | None
     tracking: str | None
+    swaps: int
 
 
 class Shipment(NamedTuple):
@@ -294,7 +331,7 @@ class ShardOrdersModel:
         order.status = "placed" if ends_at is None else "unpaid"
         order.held_until = ends_at
         if has_events:
-            self._record(name, date, order.status, None, None)
+            self.record(name, date, order.status, None, None)
         else:
             self.before_events.append(name)
 
@@ -314,7 +351,8 @@ class ShardOrdersModel:
         order = self.known.get(command["order"])
         if order is None or not (is_staff or order.user == by):
             return True
-        if order.purchase is None:
+        # A payment does not wait for a swap, or the order could expire although paid.
+        if order.purchase is None or (order.is_busy and kind != "confirm_payment"):
             return False
         if kind == "correct_order" and order.is_erased:
             return True
@@ -363,13 +401,13 @@ class ShardOrdersModel:
         if kind in (*DEADLINE_COMMANDS, *REFUND_COMMANDS):
             events = "SELECT at, what, by, note FROM order_events WHERE number > ?"
             for event in cursor.execute(events, (len(self.events),)).fetchall():
-                self._record(name, *event)
+                self.record(name, *event)
 
     def ship(self, command: dict[str, Any], date: int, *, is_refused: bool) -> None:
         """Follow the outcome of ``ship_order``, and note whether it was justified."""
         name, by, tracking = command["order"], command["by"], command.get("tracking")
         order = self.known.get(name)
-        if order is None or order.purchase is None:
+        if order is None or order.is_busy:
             return
         may_be_refused = (
             order.has_refunds
@@ -387,9 +425,9 @@ class ShardOrdersModel:
             order.parcels = [*order.parcels, command["tracking"]]
         if command.get("complete", True) and order.delivery != "shipped":
             order.delivery, order.holders = "shipped", []
-            self._record(name, date, "shipped", by, None)
+            self.record(name, date, "shipped", by, None)
         elif is_new:
-            self._record(name, date, "tracked", by, None)
+            self.record(name, date, "tracked", by, None)
 
     def _find_holds(self, order: OrderModel, by: str) -> list[str]:
         """Return the kinds of hold that certainly keep a caller from shipping."""
@@ -418,12 +456,12 @@ class ShardOrdersModel:
         order.flag = flag
         sql = "SELECT at, what, note FROM order_events WHERE number = ?"
         for at, what, note in cursor.execute(sql, (len(self.events) + 1,)).fetchall():
-            self._record(name, at, what, None, note)
+            self.record(name, at, what, None, note)
 
     def expire(self, name: str, time: int, date: int) -> None:
         """Cancel an unpaid order if ``time`` has reached its payment deadline."""
         order = self.known.get(name)
-        if order is None or order.status != "unpaid":
+        if order is None or order.status != "unpaid" or order.is_busy:
             return
         assert order.held_until is not None, "an unpaid order must have a stock hold"
         if time >= order.held_until:
@@ -444,18 +482,18 @@ class ShardOrdersModel:
         """Record one event for each date that a waiting customer does not know."""
         model = self.known[order]
         is_waiting = f"preorder:{item}" in model.holders
-        has_email = bool(json.loads(model.contact or "{}").get("email"))
-        may_record = is_waiting and has_email and model.changes < APP_CHANGES_MAX
+        may_record = is_waiting and model.has_email and model.changes < APP_CHANGES_MAX
         is_mailed = not unmailed and ships_on != model.told_day
         has_new_day = is_mailed and ships_on is not None
         if may_record and (has_new_day or preorder_date not in model.known_dates[item]):
             if is_mailed:
                 model.told_day = ships_on or preorder_date
+                model.mailed_delays.add(item)
             for name, (own, *others) in model.known_dates.items():
                 earlier = [each for each in others if each < preorder_date]
                 kept = [] if name == item else [own, *earlier]
                 model.known_dates[name] = [*kept, preorder_date]
-            self._record(order, date, "delayed", staff, note)
+            self.record(order, date, "delayed", staff, note)
 
     def finish_restock(self, name: str) -> None:
         """Clear a cancelled order's stock hold, once its items are back in stock."""
@@ -478,7 +516,7 @@ class ShardOrdersModel:
         if (same and note is None) or order.changes >= ORDER_CHANGES_MAX:
             return
         order.delivery, order.parcels = delivery, parcels
-        self._record(command["order"], date, command["delivery"], by, note)
+        self.record(command["order"], date, command["delivery"], by, note)
 
     def _hold(
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
@@ -486,7 +524,7 @@ class ShardOrdersModel:
         is_open = order.status != "cancelled" and order.delivery in (None, "packed")
         if is_open and by not in order.holders and order.changes < APP_CHANGES_MAX:
             order.holders.append(by)
-            self._record(command["order"], date, "held", by, None)
+            self.record(command["order"], date, "held", by, None)
 
     def _release(
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
@@ -497,7 +535,7 @@ class ShardOrdersModel:
         if ended:
             order.holders = [each for each in order.holders if each not in ended]
             note = None if ended == [by] else ", ".join(ended)
-            self._record(command["order"], date, "released", by, note)
+            self.record(command["order"], date, "released", by, note)
 
     def _correct(
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
@@ -515,14 +553,14 @@ class ShardOrdersModel:
         if new != old or texts:
             order.texts = {**order.texts, **texts}
             kind = "corrected" if new != old else "text_corrected"
-            self._record(command["order"], date, kind, by, None)
+            self.record(command["order"], date, kind, by, None)
 
     def _add_note(
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
     ) -> None:
         if order.staff_notes < STAFF_NOTES_MAX and order.changes < ORDER_CHANGES_MAX:
             order.staff_notes += 1
-            self._record(command["order"], date, "noted", by, None)
+            self.record(command["order"], date, "noted", by, None)
 
     def _cancel_if_allowed(
         self,
@@ -559,7 +597,7 @@ class ShardOrdersModel:
             order.delivery = "returned"
         if order.payment is not None:
             order.payment.due = True
-        self._record(name, date, "cancelled", by, reason)
+        self.record(name, date, "cancelled", by, reason)
 
     def _pay(
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
@@ -576,7 +614,7 @@ class ShardOrdersModel:
         kind = "settled" if order.status == "placed" else "paid"
         if order.status == "unpaid":
             order.status, order.held_until = "placed", None
-        self._record(command["order"], date, kind, by, reference)
+        self.record(command["order"], date, kind, by, reference)
         provider = command.get("provider")
         paid = PaymentModel(
             reference, amount, len(self.events), is_late, provider, typed_by=by
@@ -594,7 +632,7 @@ class ShardOrdersModel:
         is_whole = command.get("refund") in (None, "cancellation")
         if is_whole and order.payment is not None and order.payment.due:
             order.payment.due = False
-            self._record(command["order"], date, "refunded", by, command.get("note"))
+            self.record(command["order"], date, "refunded", by, command.get("note"))
 
     def _move_payment(
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
@@ -605,11 +643,12 @@ class ShardOrdersModel:
             return
         if payment and payment.due and not (payment.provider or order.has_refunds):
             payment.due = False
-            self._record(command["order"], date, "refund_moved", by, str(command["to"]))
+            self.record(command["order"], date, "refund_moved", by, str(command["to"]))
 
-    def _record(
+    def record(
         self, name: str, date: int, kind: str, by: str | None, note: str | None
     ) -> None:
+        """Record an event, with the order's present state."""
         order = self.known[name]
         if kind in ("clearing", "payment_failed"):
             order.is_clearing = kind == "clearing"
@@ -624,6 +663,7 @@ class ShardOrdersModel:
                 order.status,
                 order.delivery,
                 order.tracking,
+                len(order.earlier_purchases),
             )
         )
 

@@ -81,7 +81,10 @@ def check_lines(
         order, key = model.orders.known[name], (model.group_id or "", index)
         texts = {each["text"]: each["quantity"] for each in json.loads(stored or "[]")}
         sent: dict[str, int] = {} if order.is_erased else order.texts.get(item, {})
-        expected = inventory.preorder_dates.get((key, item)), sent
+        promised = inventory.preorder_dates.get((key, item))
+        if order.earlier_purchases:  # Invariant I8 covers the dates that swaps give.
+            promised = order.preorder_dates.get(item)
+        expected = promised, sent
         tally.require(
             "P11 a line keeps its date and its texts",
             (date, texts) == expected,

@@ -9,7 +9,9 @@ from typing import Any
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.verification.simulator.checks.inventory_model import DAY_SECONDS
 from cartnet.verification.simulator.checks.log_model import LogModel
+from cartnet.verification.simulator.checks.order_changes.model import OrderChangesModel
 from cartnet.verification.simulator.checks.order_model import (
     OrderModel,
     Purchase,
@@ -40,6 +42,7 @@ class ShardModel(LogModel):
     :ivar keys: the call for which each (user or staff member, idempotency key) was
         used.
     :ivar orders: the shard's orders and their events.
+    :ivar changes: the swaps of those orders, and the verdicts on changes to them.
     """
 
     def __init__(self) -> None:
@@ -49,6 +52,7 @@ class ShardModel(LogModel):
         self.carts: dict[str, CartModel] = {}
         self.keys: dict[tuple[str, str], str] = {}
         self.orders = ShardOrdersModel()
+        self.changes = OrderChangesModel(self.orders)
         self._sessions: dict[str, str] = {}
         self._created_at: dict[str, int] = {}
         self._epoch = 0
@@ -56,6 +60,7 @@ class ShardModel(LogModel):
     def apply(self, index: int, payload: bytes) -> None:
         command = self.read(payload)
         kind = command.pop("do")
+        self.changes.verdicts.clear()
         match kind:
             case "note_ahead" | "record_currency" | "revoke_resets":
                 pass
@@ -90,8 +95,16 @@ class ShardModel(LogModel):
                     self._sessions[command["session"]] = user
             case "close_session":
                 self._sessions.pop(command["session"], None)
-            case "begin_staff_order" | "begin_follow_up":
+            case "begin_staff_order" | "begin_follow_up" | "begin_addition":
                 self._begin_staff_order(index, command)
+            case "begin_swap":
+                if self._use_key("swap_items", command):
+                    self.changes.begin_swap(index, command, self.outcome.result)
+            case "finish_swap":
+                self.changes.finish_swap(self.date, **command)
+            case "resend_confirmation":
+                if self._use_key(kind, command):
+                    self.changes.resend(self.date, command, self.outcome.result)
             case "erase_guest_order":
                 if getattr(self.outcome.result, "erased", 0):
                     self._erase(self.orders.known[command["order"]])
@@ -120,6 +133,20 @@ class ShardModel(LogModel):
                 self._apply_order_command(kind, command)
             case _:
                 self._apply_once(index, kind, command)
+
+    def _use_key(self, call: str, command: dict[str, Any]) -> bool:
+        """Use the key of a change to an order, unless it is used or the change waits.
+
+        :return: whether the command must be applied.
+        """
+        key, order = (
+            (command["by"], command["key"]),
+            self.orders.known.get(command["order"]),
+        )
+        if key in self.keys or order is None or order.is_busy:
+            return False
+        self.keys[key] = call
+        return True
 
     def _erase(self, order: OrderModel) -> None:
         order.is_erased = True
@@ -206,6 +233,9 @@ class ShardModel(LogModel):
 
     def _begin_staff_order(self, index: int, command: dict[str, Any]) -> None:
         user, key, entry = command["username"], command["key"], command["entry"]
+        original = self.orders.known.get(entry.get("copied_from"))
+        if entry.get("ships_with") and not (original and original.purchase):
+            return  # The original's checkout is pending, or was rejected.
         if self.group_id is not None and (entry["by"], key) not in self.keys:
             self.keys[entry["by"], key] = "create_order"
             lines = [(line["item"], line["quantity"]) for line in command["lines"]]
@@ -214,7 +244,11 @@ class ShardModel(LogModel):
                 units = {e["text"]: e["quantity"] for e in json.loads(stored)}
                 order.texts[item] = Counter(units)
             order.is_reduced = "staff_discount" in command["choice"]
-            if not order.follows or self.orders.may_follow(order, command):
+            if order.ships_with:
+                may_begin = self.changes.may_add(command, self.outcome.result)
+            else:
+                may_begin = not order.follows or self.orders.may_follow(order, command)
+            if may_begin:
                 self.orders.begin(f"{self.group_id}-{index}", order)
 
     def _finish_checkout(
@@ -227,10 +261,9 @@ class ShardModel(LogModel):
         cart.pending = None
         purchase = None
         if decision["type"] == "taken":
-            purchase = Purchase.from_decision(decision)
+            purchase = Purchase.from_json(decision)
             awaited = [ln for ln in decision["lines"] if "preorder_date" in ln]
-            model.known_dates = {ln["item"]: [ln["preorder_date"]] for ln in awaited}
-            model.told_day = max([ln["preorder_date"] for ln in awaited], default=None)
+            model.promise({ln["item"]: ln["preorder_date"] for ln in awaited})
             model.holders = [f"preorder:{item}" for item in model.known_dates]
             cart.lines.clear()
             cart.texts.clear()
@@ -242,6 +275,8 @@ class ShardModel(LogModel):
                 model.has_saved_settings = True
                 model.currency = breakdown.get("currency")
                 payment_seconds = breakdown.get("payment_seconds", 0)
+            if model.ships_with and payment_seconds:
+                payment_seconds = max(payment_seconds, DAY_SECONDS)
         self.orders.finish(
             order,
             purchase,

@@ -10,9 +10,9 @@ For the manual:
 :invariant I1: Stock is never negative.
 :invariant I2, I6: At every log index, initial stock plus the operator's stock
     adjustments equals remaining stock plus units sold.
-:invariant O2: An order's lines and amounts never change. An order is paid at most once.
-    If a paid order is cancelled, the shop records a refund as due until the refund is
-    made.
+:invariant O2: An order's amounts never change, and only a swap changes its lines. An
+    order is paid at most once. If a paid order is cancelled, the shop records a refund
+    as due until the refund is made.
 :invariant C9: A once-per-customer code is in use by at most one order of each email
     address, apart from successors that inherit it.
 """
@@ -33,6 +33,7 @@ from cartnet.verification.simulator.checks import (
 )
 from cartnet.verification.simulator.checks.directory_model import DirectoryModel
 from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+from cartnet.verification.simulator.checks.order_changes import checks as order_changes
 from cartnet.verification.simulator.checks.shard_model import ShardModel
 from cartnet.verification.workload.orders import ERASED_USER
 
@@ -65,6 +66,7 @@ def check_entry(model: GroupModel, cursor: Any, index: int, tally: Tally) -> Non
             model.check_map(cursor, index, tally)
         case InventoryModel():
             _check_accounts(model, cursor, index, tally)
+            order_changes.check_verdicts(model.verdicts, tally)
             _check_items(model, cursor, index, tally)
             catalogue.check_entry(model, cursor, index, tally)
             for sale in model.sales:
@@ -75,6 +77,8 @@ def check_entry(model: GroupModel, cursor: Any, index: int, tally: Tally) -> Non
             tally.reached["a batch of allocations"] += bool(model.batch)
             tally.reached["a batch with different decisions"] += len(model.batch) > 1
         case ShardModel():
+            if versions.ORDER_CHANGES.is_available(model.version):
+                order_changes.check_entry(model, cursor, index, tally)
             if model.version >= versions.V11:
                 copies.check_entry(model, cursor, index, tally)
                 preorders.check_entry(model, cursor, index, tally)
@@ -233,13 +237,17 @@ def _sold(model: InventoryModel) -> dict[str, int]:
 
 
 def check_allocations(model: InventoryModel, cursor: Any, tally: Tally) -> None:
-    """Check that allocations that were not restocked add up to the units sold."""
+    """Check that allocations and swaps, less restocks, add up to the units sold."""
     taken: Counter[str] = Counter()
     for item, quantity in cursor.execute(
-        "SELECT item, quantity FROM taking_lines l WHERE NOT EXISTS"
+        "SELECT item, quantity FROM"
+        " (SELECT group_id, order_index, item, quantity FROM taking_lines UNION ALL"
+        " SELECT group_id, order_index, item, quantity FROM swap_lines) l"
+        " WHERE NOT EXISTS"
         " (SELECT 1 FROM returns r WHERE r.group_id = l.group_id"
         " AND r.order_index = l.order_index)"
         " UNION ALL SELECT item, -quantity FROM partial_return_lines"
+        " UNION ALL SELECT item, -quantity FROM exchange_restock_lines"
     ):
         taken[item] += quantity
     tally.require(
@@ -371,7 +379,7 @@ def check_events(model: ShardModel, cursor: Any, tally: Tally) -> None:
         " FROM order_events ORDER BY number"
     ).fetchall()
     expected = [
-        (number, _index(event.order), *event[1:5], _status(event.status), *event[6:])
+        (number, _index(event.order), *event[1:5], _status(event.status), *event[6:8])
         for number, event in enumerate(model.orders.events, 1)
     ]
     tally.require(

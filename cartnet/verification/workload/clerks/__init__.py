@@ -6,4 +6,5 @@ Read in this order::
     copier.py   copies, replaces and exchanges orders
     maker.py    offers and releases pre-orders
     shipper.py  ships amid withdrawals, refunds and exchanges
+    swapper.py  swaps items, adds to orders, and resends confirmations
 """

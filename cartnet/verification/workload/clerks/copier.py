@@ -59,7 +59,11 @@ class Copier(Clerk):
         quote = await self.call(NAME, "quote_exchange", args)
         if quote.outcome != "ok":
             return
-        if entered := await self._enter(quote.response["arguments"]):
+        restocks = self.random.choice(({}, {"restock_returned": True}))
+        if entered := await self._enter(quote.response["arguments"] | restocks):
+            self.tally.reached["an exchange restocked its returned units"] += bool(
+                restocks
+            )
             self.tally.reached["an exchange was even"] += quote.response["is_even"]
             if quote.response["is_even"] and self.random.random() < 0.3:
                 await self._cancel_original(order, entered)

@@ -10,6 +10,7 @@ from typing_extensions import override
 from cartnet.base.timeouts import gather
 from cartnet.verification.workload.clerks.clerk import Clerk
 from cartnet.verification.workload.operator import NAME
+from cartnet.verification.workload.orders import count_swaps
 
 if TYPE_CHECKING:
     from cartnet.verification.workload.caller import ClientContext
@@ -108,6 +109,8 @@ class Maker(Clerk):
         read = await self.call(NAME, "get_order", {"order": order["id"]})
         if listed and read.response and _awaited_date(read.response):
             is_partial = bool(listed["missing_shards"]) or "next" in listed
+            # Between two swaps, the order may not have waited.
+            is_partial |= count_swaps(read.response) > count_swaps(order) + 1
             self.tally.require(
                 "P11 every waiting order is listed",
                 is_partial or any(e["id"] == order["id"] for e in listed["orders"]),

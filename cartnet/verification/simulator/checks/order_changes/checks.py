@@ -1,0 +1,115 @@
+"""Checks that shards, inventory and callers agree about each change to an order.
+
+For the manual:
+
+:invariant O12: A swap changes only an order's goods, and does so once for each
+    idempotency key. A swap, an addition or a resent confirmation is refused exactly if
+    one of its documented reasons applies. No swap stays pending for ever.
+:invariant I8: A swap takes its new units from stock and returns its old ones in one
+    log entry, once. The order changes if and only if the stock does.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from cartnet.verification.simulator.checks.order_changes.stock import count_net_units
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from cartnet.verification.simulator.checks.effect_times import EffectTimes
+    from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+    from cartnet.verification.simulator.checks.order_changes.model import Verdict
+    from cartnet.verification.simulator.checks.shard_model import ShardModel
+    from cartnet.verification.workload.findings import Tally
+    from cartnet.verification.workload.history import OperationHistory
+
+
+def check_verdicts(verdicts: Iterable[Verdict], tally: Tally) -> None:
+    """Check that changes were refused exactly if the model has a reason."""
+    for each in verdicts:
+        if each.refusal is None:
+            check = "O12 no change to an order is accepted against a reason"
+            tally.require(check, not each.reasons, each)
+            tally.reached[f"{each.call} was accepted"] += 1
+        else:
+            check = "O12 a change to an order is refused only for a reason that applies"
+            tally.require(check, each.refusal in each.reasons | each.doubts, each)
+            tally.reached[f"{each.call} was refused with {each.refusal}"] += 1
+
+
+def check_entry(model: ShardModel, cursor: Any, index: int, tally: Tally) -> None:
+    """Check a shard's swaps after the log entry at ``index``."""
+    check_verdicts(model.changes.verdicts, tally)
+    found = dict(cursor.execute("SELECT swap, state FROM order_swaps"))
+    expected = {swap: each.state for swap, each in model.changes.swaps.items()}
+    tally.require(
+        "P13 O12 each swap begins and ends once, at every index",
+        found == expected,
+        *("after ", index, ": ", found, " != ", expected),
+    )
+
+
+def check_stock(
+    shards: Iterable[ShardModel], inventory: InventoryModel, tally: Tally
+) -> None:
+    """Compare the shards' swaps with the inventory's. Some may still be pending."""
+    begun = {
+        (shard.group_id, swap): each
+        for shard in shards
+        for swap, each in shard.changes.swaps.items()
+    }
+    unknown = inventory.swaps.keys() - begun.keys()
+    tally.require("P13 I8 stock is swapped only for an order", not unknown, unknown)
+    for (group_id, swap), each in begun.items():
+        if each.decision is None:
+            continue
+        stock = inventory.swaps.get((group_id or "", swap))
+        units = count_net_units(each.command["swaps"]) if each.state == "done" else {}
+        dates = {
+            item["item"]: item["preorder_date"]
+            for item in each.decision.get("items", ())
+            if "preorder_date" in item
+        }
+        tally.require(
+            "P13 I8 an order changes exactly as its stock did",
+            stock is not None
+            and "{}-{}".format(*stock.order) == each.command["order"]
+            and (stock.decision, stock.units) == (each.decision, units)
+            and stock.preorder_dates == dates,
+            *(each, ", but the inventory has ", stock),
+        )
+
+
+def check_calls(
+    history: OperationHistory,
+    shards: Iterable[ShardModel],
+    inventory: InventoryModel,
+    effect_times: EffectTimes,
+    tally: Tally,
+) -> None:
+    """Check that a swap was acknowledged only once it was done, and else is not."""
+    done = {
+        each.command["key"]: inventory.swaps[shard.group_id or "", swap]
+        for shard in shards
+        for swap, each in shard.changes.swaps.items()
+        if each.state == "done"
+    }
+    for call in history.operations:
+        if call.call != "swap_items" or call.is_repeat or call.outcome == "unknown":
+            continue
+        stock = done.get(call.key)
+        tally.require(
+            "O12 S10 exactly the acknowledged swaps are done",
+            (stock is not None) == (call.outcome == "ok"),
+            *(call, ", but the inventory has ", stock),
+        )
+        if stock is not None:
+            _, applied = effect_times.interval(stock.log_index)
+            tally.require(
+                "S7 I8 stock is swapped before the swap is acknowledged",
+                applied is not None and applied < (call.returned or 0),
+                *(call, ", but the stock was swapped at ", applied),
+            )
+            tally.reached["a swap was retried"] += call.attempts > 1
