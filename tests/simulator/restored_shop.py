@@ -66,13 +66,18 @@ class RestoredShop:
         self._pay(paid)
         cluster.kill(*cluster.replicas)
         cluster.run_for(2 * PAYMENT_SECONDS)
-        for name in (name for group in groups for name in group.names):
-            if name not in survivors:
-                cluster.world.hosts[name].disk.wipe()
-        self._rebuild(survivors, is_restore=loss == "restore")
-        cluster.start()
-        self._log_in()
+        self._restart_from(survivors, is_restore=loss == "restore")
         self._review(paid, unpaid)
+
+    def _restart_from(self, survivors: list[str], *, is_restore: bool) -> None:
+        """Start the stopped cluster with only one file of each survivor's group."""
+        for survivor in survivors:
+            for name in self.cluster.topology.group_of(survivor).names:
+                if name != survivor:
+                    self.cluster.world.hosts[name].disk.wipe()
+        self._rebuild(survivors, is_restore=is_restore)
+        self.cluster.start()
+        self._log_in()
 
     def _review(self, paid: str, unpaid: str) -> None:
         later = self._order()

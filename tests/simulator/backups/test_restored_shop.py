@@ -1,8 +1,9 @@
-"""A restored shop waits for its owner, although its leaders keep crashing."""
+"""A restored shop waits for its owner and settles its swaps, amid crashing leaders."""
 
 from __future__ import annotations
 
 from tests.simulator.restored_shop import LOSSES, RestoredShop
+from tests.simulator.restored_swaps import RestoredSwaps
 
 
 def test_every_loss_and_both_endings() -> None:
@@ -12,5 +13,20 @@ def test_every_loss_and_both_endings() -> None:
         shop.play()
         missing -= shop.tally.reached.keys()
         if not missing:
+            break
+    assert not missing
+
+
+def test_stock_adds_up_whichever_group_has_more_of_the_swaps() -> None:
+    missing = {
+        "only the inventory had a swap",
+        "only the shard had a swap",
+        "a swap was pending",
+    }
+    for seed in range(1, 60):
+        shop = RestoredSwaps(seed)
+        shop.play()
+        missing -= {*+shop.tally.reached}
+        if not missing and seed >= 8:
             break
     assert not missing

@@ -16,6 +16,7 @@ product has no switch for it. Read in this order::
     books.py        mutants of invoices, credit notes and their ledger
     staff_orders.py  mutants of staff orders, once-only codes and the orders' index
     copies.py       mutants of copies, successors, exchanges and staff's discounts
+    swaps.py        mutants of swaps, and of the units that exchanges restock
     preorders.py    mutants of pre-orders and personal texts
     withdrawals.py  mutants of the acknowledgement of withdrawals
     product_reviews.py  mutants of product reviews and the requests for them
@@ -29,6 +30,7 @@ product has no switch for it. Read in this order::
     stripe_scripts.py  the same, for debits and disputes
     staff_scripts.py  the same, for staff orders
     copy_scripts.py  the same, for copies, successors and exchanges
+    swap_scripts.py  the same, for swaps
     hold_scripts.py  the same, for shipping holds
     plans.py        each mutant's fault profile, expected checks and search budget
     search.py       runs a profile with one seed after another until a mutant is caught

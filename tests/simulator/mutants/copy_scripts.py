@@ -33,12 +33,12 @@ def enter_and_cancel(
     return ask(run, "get_order_copy", order=order)["arguments"]
 
 
-def kill_leader_after(run: ScriptedRun, command: str) -> str:
-    """Kill the shard's leader when it next commits such a command. Return its name."""
-    log = run.checks.committed_logs["s1"].committed
+def kill_leader_after(run: ScriptedRun, command: str, victim: str = "s1") -> str:
+    """Kill a group's leader when such a command is next committed. Return its name."""
+    log = run.checks.committed_logs["it" if command == "swap_stock" else "s1"].committed
     last, tag = max(log), f'"do":"{command}"'.encode()
     run.wait(command, lambda: any(tag in log[at][1] for at in log if at > last))
-    leader = run.cluster.leader("s1")
+    leader = run.cluster.leader(victim)
     run.cluster.kill(leader)
     return leader
 

@@ -22,6 +22,7 @@ from tests.simulator.mutants import (
     shard_scripts,
     staff_scripts,
     stripe_scripts,
+    swap_scripts,
 )
 from tests.simulator.profiles import DEFAULTS, Profile, random_faults, scripted
 from tests.simulator.restored_shop import RestoreProfile
@@ -192,6 +193,9 @@ PROFILES: dict[str, Profile] = {
         staff_scripts.leave_preorder_waiting, books=True, **MARKET
     ),
     "two exchanges": scripted(copy_scripts.exchange_twice, **MARKET),
+    "interrupted swap": scripted(swap_scripts.swap_amid_failover, users=0),
+    "cancelled swap": scripted(swap_scripts.cancel_after_swap, **MARKET),
+    "cancelled original": scripted(swap_scripts.cancel_after_exchange, **MARKET),
     "refunded goods": scripted(
         hold_scripts.refund_before_shipping, settings=True, terms=HOLD, **MARKET
     ),
@@ -474,4 +478,8 @@ PLANS = {
     "M540": Plan("reviewer", "C10"),
     "M541": Plan("reviewer", "O10"),
     "M542": Plan("reviewer", "O11"),
+    "M560": Plan("interrupted swap", "S7"),
+    "M561": Plan("cancelled swap", "S7"),
+    "M562": Plan("accountant", "S7"),
+    "M563": Plan("cancelled original", "S7"),
 }

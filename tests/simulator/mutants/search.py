@@ -28,6 +28,7 @@ from tests.simulator.mutants import (
     shop,
     staff_orders,
     storage,
+    swaps,
     upgrades,
     withdrawals,
 )
@@ -41,6 +42,7 @@ DEFINED_IN = (
     members,
     shards,
     storage,
+    swaps,
     shop,
     catalogue,
     orders,
