@@ -14,7 +14,7 @@ IMPORT = re.compile(r'\b(?:from |import |import\(\s*)"(\.[^"]+)"')
 
 OPERATOR_LAYERS = (
     (".",),
-    ("new_order",),
+    ("new_order", "order_changes"),
     ("accounts", "apps", "books", "settings"),
     ("orders", "sales", "setup"),
     ("product_reviews", "products"),

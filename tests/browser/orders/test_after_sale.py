@@ -14,7 +14,7 @@ from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browsers
 from tests.browser.german_shop import card, confirm, open_refund_dialog
 from tests.browser.keyboard import press
-from tests.browser.operator_page import choose_files, dialog, stored
+from tests.browser.operator_page import choose_files, dialog, open_page, stored
 from tests.browser.order_pages import click_action, fetch_order, order_action
 from tests.browser.shops import BERLIN, GERMANY, set_up
 from tests.browser.storefront.steps import mail_with
@@ -261,8 +261,7 @@ def test_a_colleague_does_not_restock_exchanged_units_again(visit, shop):
     refund.get_by_label("Red cap").fill("1")  # This is the cap that was not exchanged.
     expect(refund.get_by_label("Restock")).to_be_checked()
     refund.get_by_label("Red cap").fill("2")
-    expect(refund.get_by_label("Restock")).not_to_be_checked()
-    expect(refund).to_contain_text(f"in an exchange (order {exchange['number']})")
+    expect(refund.get_by_label("Restock")).to_be_checked()
     check_accessibility(ben)
 
     shop.operator.call("cancel_order", {"order": exchange["id"]})
@@ -270,9 +269,28 @@ def test_a_colleague_does_not_restock_exchanged_units_again(visit, shop):
     again = quote_even(ben)
     expect(again.get_by_label("Restock")).not_to_be_checked()
     confirm(again, "Cancel")
+    refund = open_refund_dialog(ben, original)
+    refund.get_by_label("Red cap").fill("1")  # This is probably the exchanged cap.
+    expect(refund.get_by_label("Restock")).not_to_be_checked()
+    expect(refund).to_contain_text(f"in an exchange (order {exchange['number']})")
+    confirm(refund, "Cancel")
     click_action(ben, "Mark as returned")
-    expect(returning.get_by_label("Restock")).not_to_be_checked()
-    expect(returning).to_contain_text("may be in stock already")
+    expect(returning.get_by_label("Restock")).to_be_checked()
+    confirm(returning, "Mark as returned")
+    eventually(lambda: stocks(shop) == (20, 20), "each cap is back once")
+
+
+def test_a_program_does_not_restock_the_dialogs_exchange_again(visit, shop):
+    original = ship(shop)
+    page = visit(original)
+    confirm(quote_even(page), "Create free order")
+    shown_exchange(page, shop, original)
+    shop.operator.call("cancel_order", {"order": original["id"]})
+
+    eventually(lambda: stocks(shop) == (20, 19), "each red cap is back once")
+    page = visit(original)
+    expect(related(page)).to_contain_text("exchanged in")
+    expect(page.get_by_text("Check the stock of")).to_have_count(0)
 
 
 def test_two_colleagues_cannot_exchange_the_same_units(browsers, visit, shop):
@@ -290,8 +308,7 @@ def test_two_colleagues_cannot_exchange_the_same_units(browsers, visit, shop):
 
 
 @pytest.mark.parametrize("has_arrived", [True, False])
-@pytest.mark.parametrize("path", ["orders", "inventory"])
-def test_an_interrupted_exchange_happens_once(browsers, visit, shop, path, has_arrived):
+def test_an_interrupted_exchange_happens_once(browsers, visit, shop, has_arrived):
     browsers.allow_error("ERR_FAILED")
     original = ship(shop)
     page = visit(original)
@@ -301,12 +318,12 @@ def test_an_interrupted_exchange_happens_once(browsers, visit, shop, path, has_a
             assert route.fetch().ok
         route.abort()
 
-    page.route(f"**/api/v1/{path}", lose, times=1)
+    page.route("**/api/v1/orders", lose, times=1)
     confirm(quote_even(page), "Create free order")
     unfinished = dialog(page, "The exchange is not finished")
     confirm(unfinished, "Later")
     click_action(page, "Exchange")
-    expect(unfinished).to_contain_text("not known" if path == "orders" else "in stock")
+    expect(unfinished).to_contain_text("not known")
     page.reload()
     confirm(unfinished, "Try again")
 
@@ -317,16 +334,26 @@ def test_an_interrupted_exchange_happens_once(browsers, visit, shop, path, has_a
     expect(unfinished).to_have_count(0)
 
 
-def test_a_refused_restocking_is_reported(browsers, visit, shop):
-    browsers.allow_error("404")
+def test_an_older_pages_unfinished_exchange_warns_about_the_stock(browsers, shop):
     original = ship(shop)
-    page = visit(original)
-    modal = quote_even(page)
-    shop.operator.call("remove_item", {"item": "RED"})
-    confirm(modal, "Create free order")
+    free = exchange_by_api(shop, original)
+    request = {
+        "body": {},
+        "created": free,
+        "restock": True,
+        "units": "2 \u00d7 Red cap",
+    }
+    request["sentAt"] = time.time() * 1000
+    page = open_page(browsers, shop, "orders")
+    page.evaluate(
+        "([name, request]) => sessionStorage.setItem(name, JSON.stringify(request))",
+        [f"cartnet.new-order.operator exchange {original['id']}", request],
+    )
+    page.goto(f"/operator#orders/{original['id']}")
+    confirm(dialog(page, "The exchange is not finished"), "Try again")
 
-    warning = dialog(page, "were not restocked")
-    expect(warning).to_contain_text("There is no item RED")
+    warning = dialog(page, "may not be back in stock")
+    expect(warning).to_contain_text("Check the stock of 2 \u00d7 Red cap")
     check_accessibility(page)
     confirm(warning, "View the new order")
     shown_exchange(page, shop, original)
@@ -350,17 +377,15 @@ def test_a_sold_out_exchange_can_be_repeated(browsers, visit, shop):
     assert stored(shop, "RED")["track_stock"] is False
 
 
-def test_exchanging_and_restocking_need_their_permissions(visit, shop):
+def test_exchanging_needs_payments_but_not_the_catalogue(visit, shop):
     original = sell_at_counter(shop)
     packer = visit(original, ["orders"])
     expect(order_action(packer, "Exchange")).to_have_count(0)
     page = visit(original, ["orders", "payments"])
-    modal = quote_even(page)
-    expect(modal).to_contain_text("Ask someone with the Products permission")
-    confirm(modal, "Create free order")
+    confirm(quote_even(page), "Create free order")
 
     assert shown_exchange(page, shop, original)["staff_entry"]["handed_over"]
-    assert stocks(shop) == (18, 19)
+    assert stocks(shop) == (19, 19)
 
 
 def test_an_uneven_exchange_leads_to_a_refund_and_a_new_order(visit, shop):
@@ -814,7 +839,7 @@ def test_a_text_is_corrected_and_then_exchanged(visit, shop, smtp):
 def test_an_unpaid_delivery_explains_an_uneven_exchange_in_advance(visit, shop):
     order = copy_order(shop, place(shop), payment_method="on_delivery")
     page = visit(order)
-    expect(card(page, "Payment")).to_contain_text("Copy to new order")
+    expect(card(page, "Payment")).to_contain_text("Edit order")
     shop.operator.call("ship_order", {"order": order["id"]})
     page.reload()
 

@@ -130,13 +130,6 @@ CASES = [
         CHECK,
         "Original disputed: check before you ship",
     ),
-    Case(
-        "ships_with",
-        "warning",
-        ["To pack", "Ships together"],
-        CHECK,
-        "Ships together: check before you ship",
-    ),
     Case("later_kind", "blocked", ["On hold", "Held back"], ON_HOLD),
     Case(
         "later_kind",
@@ -189,7 +182,8 @@ def test_every_kind_has_texts_and_a_case():
     with_texts = re.findall(r"(?m)^  (\w+): ", texts)
     kinds = {kind.name for kind in KINDS}
     assert set(with_texts) == {*kinds, "unchecked"}
-    assert {case.kind for case in CASES} == {*kinds, "later_kind", "older_shard"}
+    with_cases = kinds - {"ships_with"}  # It needs a second order: test_edit_order.py.
+    assert {case.kind for case in CASES} == {*with_cases, "later_kind", "older_shard"}
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: f"{case.kind}-{case.level}")

@@ -19,6 +19,7 @@ import { Replicas } from "./cluster/replicas.js";
 import { Timeline } from "./cluster/timeline.js";
 import { ImportPage } from "./imports/import.js";
 import { NewOrder } from "./new_order/new_order.js";
+import { editSteps } from "./order_changes/edit_dialog.js";
 import { OrderDetail } from "./orders/order_detail.js";
 import { Orders } from "./orders/orders.js";
 import { RestoreReview } from "./orders/restore_review.js";
@@ -137,6 +138,7 @@ export class Views {
           account: this.account,
           backUrl: this.topLevel.orders.url,
           retitle: onTitle,
+          editSteps,
         }),
       items: () => new ProductPage(socket, { id, shop, account: this.account, retitle: onTitle }),
       "add-item": () =>

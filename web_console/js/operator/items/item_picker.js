@@ -3,7 +3,8 @@
 
 import { THUMBNAIL_WIDTHS } from "../../../generated/constants.js";
 import { h, icon } from "../../lib/dom.js";
-import { formatInteger, formatIsoDate } from "../../lib/format.js";
+import { formatInteger, formatIsoDate, formatMoney } from "../../lib/format.js";
+import { combobox } from "../widgets/combobox.js";
 import { findItems, isTracked, pictureUrl } from "./item_api.js";
 import { variantName } from "./item_values.js";
 
@@ -55,4 +56,28 @@ export function describeItem(
     ),
     h("div", { class: "wrap-anywhere" }, h("bdi", {}, variantName(item)), note),
   );
+}
+
+/**
+ * Create a dialog's field that finds an item by its name, or by a typed or scanned code.
+ * @param {string} label @param {boolean} withHidden @param {(item: Api.Product) => void} pick
+ */
+export function itemSearch(label, withHidden, pick) {
+  const search = combobox(label, {
+    placeholder: "Name, SKU or barcode",
+    search: (text) => findByText(text, withHidden),
+    describe: (item) => [describeItem(item, stockSuffix(item)), formatMoney(item.price)],
+    pick,
+    enter: async (text) => {
+      search.showValue("");
+      search.show();
+      const match = await matchCode(text, withHidden).catch(() => null);
+      if (match?.item) pick(match.item);
+      else if (match?.all.length) search.show(match.all);
+      else search.showError(match ? "Nothing was found." : "The search failed. Try again.");
+    },
+  });
+  // Enter picks a product, and must not submit the dialog.
+  search.element.onkeydown = (/** @type {KeyboardEvent} */ { key }) => key !== "Enter";
+  return search;
 }

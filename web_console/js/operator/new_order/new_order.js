@@ -1,5 +1,6 @@
 // @ts-check
-// The page on which staff enter an order, from nothing, for an earlier buyer, or as a copy.
+// The page on which staff enter an order, from nothing, for an earlier buyer, as a copy, or as an
+// addition.
 
 import { announce } from "../../lib/announce.js";
 import { ApiError } from "../../lib/api.js";
@@ -24,7 +25,10 @@ import { Scanner } from "./scanner.js";
 /** @type {{ order: Api.Order, paidBy: string, notify: boolean } | null} A sale for the next form. */
 let lastSale = null;
 
-/** The view for `#new-order`, which takes `?buyer=EMAIL` or `?copy=ORDER_ID[&lines=JSON]`. */
+/**
+ * The view for `#new-order`, which takes `?buyer=EMAIL`, `?copy=ORDER_ID[&lines=JSON]` or
+ * `?add=ORDER_ID[&lines=JSON]`.
+ */
 export class NewOrder {
   title = "New order";
   backLink = backLink("Orders", "#orders");
@@ -60,6 +64,7 @@ export class NewOrder {
       const request = readRequest(form.user);
       if (request) form.lock(request);
       else if (query.has("copy")) await form.copy.load(query);
+      else if (query.has("add")) await form.addition.load(query);
       else if (query.has("buyer")) await form.buyer.showBuyer(query.get("buyer") ?? "");
       this.#show(form, sale);
     }, showReadErrorIn(this.element));
@@ -84,7 +89,8 @@ export class NewOrder {
     form.update();
     const { name, element } = form.copy;
     setText(this.badges, name ? `A copy of ${name}` : "");
-    setChildren(this.element, sale && saleNotice(sale.order), name && element, form.element);
+    const notices = [name && element, form.addition.original && form.addition.element];
+    setChildren(this.element, sale && saleNotice(sale.order), notices, form.element);
     this.#scanner.listen(this.element.isConnected);
     if (!name) form.lines.search.input.focus();
   }

@@ -16,7 +16,7 @@ import { formatList } from "../widgets/words.js";
  * @typedef {import("./new_order_buyer.js").BuyerData & {
  *   lines: Api.OrderLineArgs[], handed_over?: boolean, shipping_method?: string,
  *   shipping_price?: number, discount_code?: string, paid?: Api.PaidArgs, copied_from?: string,
- *   replaces?: boolean }} CopyArguments
+ *   replaces?: boolean, payment_method?: string }} CopyArguments
  */
 
 /** A form's link to the order that it copies, and the notices about that order. */
@@ -47,7 +47,7 @@ export class OrderCopy {
     const ids = given.lines.map((line) => line.item);
     const items = await getItems(ids, lines.context.seesHidden);
     // An exchange has other products, so it can only repeat a copy that has one of them.
-    const plain = copy.copies.filter(({ returned }) => !returned);
+    const plain = copy.copies.filter((each) => !each.returned && !each.ships_with);
     const earlier = other ? await filterByItems(plain, ids) : plain;
     const missing = other ? [] : [...copy.missing];
     for (const { item, quantity, price, discount, texts } of given.lines) {
@@ -162,7 +162,7 @@ function copiesNotice(/** @type {Api.ListedCopy[]} */ copies) {
 }
 
 /** Parse the lines that a link gives as JSON. */
-function parseLines(/** @type {string} */ text) {
+export function parseLines(/** @type {string} */ text) {
   try {
     /** @type {any[]} */
     const lines = JSON.parse(text);

@@ -11,6 +11,7 @@ import { includedTaxes } from "../orders/order_detail.js";
 import { errorNotice } from "../widgets/error_notice.js";
 import { fieldRow } from "../widgets/fields.js";
 import { showFieldError } from "../widgets/form_dialog.js";
+import { OrderAddition } from "./new_order_addition.js";
 import { buyerFields } from "./new_order_buyer.js";
 import { confirmPrices, invoiceNotice } from "./new_order_checks.js";
 import { OrderCopy } from "./new_order_copy.js";
@@ -33,6 +34,7 @@ export class OrderForm {
   invoiceWarning = h("p", { class: "badge warn" });
   difference = h("p", { role: "status" });
   copy = new OrderCopy(this);
+  addition = new OrderAddition(this);
   problem = h("div", { role: "alert" });
   button = h("button", { class: "button primary", onclick: () => this.#submit() });
 
@@ -114,6 +116,7 @@ export class OrderForm {
       isFree: quote?.total === 0,
       isMailed: this.#read().notify,
     });
+    if (this.addition.original) terms.handedOver.element.hidden = true;
     this.delivery.hidden = terms.handedOver.value;
     this.buyer.address.hidden = terms.isPickup;
     const row = (/** @type {unknown[]} */ [label, amount], style = "muted") =>
@@ -185,6 +188,8 @@ export class OrderForm {
     const { field: path, reason } = error.details;
     if (this.copy.link.replaces && NOT_REPLACEABLE.test(reason))
       return setChildren(this.problem, this.copy.refusal(error.message));
+    const refusal = this.addition.refusal(error);
+    if (refusal) return setChildren(this.problem, refusal);
     const name = { address: "address.line1", "address.name": "contact.name" }[String(path)] ?? path;
     const isNamed = (/** @type {{ name: string }} */ each) => each.name === name;
     const field = this.#fields.find(isNamed) ?? this.buyer.fields.findLast(isNamed);
@@ -209,7 +214,12 @@ export class OrderForm {
     invalid?.input.focus();
     if (!invalid && !quote) await this.update(true);
     if (invalid || !quote || !(await confirmPrices(lines, this.terms))) return null;
-    const body = { ...this.#read(), ...this.copy.link, expected_total: quote.total };
+    const body = {
+      ...this.#read(),
+      ...this.copy.link,
+      ...this.addition.link,
+      expected_total: quote.total,
+    };
     // Texts change no amount, so quotes go without them.
     for (const line of body.lines) {
       const entered = lines.rows.get(line.item)?.texts.texts;

@@ -52,9 +52,10 @@ export class OrderTerms {
    * Fill in arguments of `create_order`.
    * @param {import("./new_order_copy.js").CopyArguments} copied
    */
-  show({ handed_over, shipping_method, shipping_price, discount_code, paid }) {
+  show({ handed_over, shipping_method, shipping_price, discount_code, paid, payment_method }) {
     this.handedOver.showValue(this.mayCharge && handed_over);
     this.wanted = shipping_method ?? undefined;
+    this.#wantedPayment = payment_method;
     this.price.showValue(shipping_price);
     this.code.showValue(discount_code);
     this.#isPrepaid = Boolean(paid);

@@ -6,10 +6,9 @@ import { ApiError, api } from "../../lib/api.js";
 import { openDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
 import { formatInteger, formatMoney, isolateText } from "../../lib/format.js";
-import { describeItem, findByText, matchCode, stockSuffix } from "../items/item_picker.js";
+import { itemSearch, stockSuffix } from "../items/item_picker.js";
 import { variantName } from "../items/item_values.js";
 import { createTextLabels, LineTexts, textList } from "../personal_text/line_texts.js";
-import { combobox } from "../widgets/combobox.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { areValid, integerField, SelectField } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog } from "../widgets/form_dialog.js";
@@ -196,30 +195,12 @@ function summarise(order, quote, returned, wanted) {
  * @param {UnitList} list @param {ReturnedTexts | null} returnedTexts @param {Context} context
  */
 function productSearch(list, returnedTexts, { account }) {
-  const all = account.hasPermission("catalogue");
   const pick = (/** @type {Api.Product} */ item) => {
     const field = list.add({ item: item.id, name: variantName(item) }, stockSuffix(item));
     field.showValue((field.value ?? 0) + 1);
     if (item.text_field) list.askForTexts(item, returnedTexts);
   };
-  const search = combobox("Add a product", {
-    placeholder: "Name, SKU or barcode",
-    search: (text) => findByText(text, all),
-    describe: (item) => [describeItem(item, stockSuffix(item)), formatMoney(item.price)],
-    pick,
-    enter: async (text) => {
-      search.showValue("");
-      search.show();
-      const match = await matchCode(text, all).catch(() => null);
-      if (match?.item) pick(match.item);
-      else if (match?.all.length) search.show(match.all);
-      else search.showError(match ? "Nothing was found." : "The search failed. Try again.");
-    },
-  });
-  const { element } = search;
-  // Enter picks a product, and must not submit the dialog.
-  element.onkeydown = (/** @type {KeyboardEvent} */ { key }) => key !== "Enter";
-  return element;
+  return itemSearch("Add a product", account.hasPermission("catalogue"), pick).element;
 }
 
 /** @param {Api.Order} order @param {FreeOrder} free @param {unknown} notice @param {Context} context */
@@ -229,7 +210,6 @@ function confirmEven(order, free, notice, { shop, account }) {
   const undone = exchangesOf(order).filter((each) => each.status === "cancelled");
   const restock = new RestockField("Restock the returned items", order, undone);
   restock.suggestFor(free.returned);
-  restock.element.hidden = !account.hasPermission("catalogue");
   const notify = new CheckboxField("notify", "Email the order to the customer", { checked: true });
   notify.element.hidden = true;
   canEmailCustomers({ shop, account }).then((canEmail) => {
@@ -241,10 +221,7 @@ function confirmEven(order, free, notice, { shop, account }) {
   openFormDialog({
     title: "This is an even exchange",
     notice,
-    description: [
-      "Both cost the same today, so the customer gets a free order, and no refund.",
-      restock.element.hidden && " Ask someone with the Products permission to restock the returns.",
-    ],
+    description: "Both cost the same today, so the customer gets a free order, and no refund.",
     fields: [deliveryField(free, shop), restock, notify],
     confirmLabel: "Create free order",
     send: async ({ delivery, restock, notify }, { key }) => {
@@ -252,7 +229,8 @@ function confirmEven(order, free, notice, { shop, account }) {
         delivery === true
           ? { handed_over: true, shipping_method: undefined, shipping_price: undefined }
           : { handed_over: false, shipping_method: delivery, shipping_price: 0 };
-      request = { body: { ...free, ...shipping, notify }, key, sentAt: Date.now(), restock, units };
+      const body = { ...free, ...shipping, notify, restock_returned: restock || undefined };
+      request = { body, key, sentAt: Date.now(), units };
       try {
         await sendExchange(name, request);
         return true;

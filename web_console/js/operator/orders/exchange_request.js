@@ -1,5 +1,5 @@
 // @ts-check
-// Creates an exchange's free order and restocks the returned units, each at most once.
+// Creates an exchange's free order at most once, even if the tab is reloaded.
 
 import { ApiError, api } from "../../lib/api.js";
 import { toast } from "../../lib/toast.js";
@@ -9,11 +9,11 @@ import { readRequest, storeRequest } from "./new_order_request.js";
 import { orderName } from "./order_labels.js";
 
 /**
- * An exchange in progress. `units` describes the returned units, and `refusal` says why they were
- * not restocked.
- * @typedef {{ body: { returned: Api.RequestedLine[], notify: boolean }, key: string,
- *   sentAt: number, restock?: boolean, units?: string, created?: Api.Order,
- *   refusal?: string }} ExchangeRequest
+ * An exchange in progress. `units` describes the returned units. Only a request that release 0.12.0
+ * or an earlier one has stored can have `restock`: its page restocked with a second call.
+ * @typedef {{ body: { returned: Api.RequestedLine[], notify: boolean, restock_returned?: boolean },
+ *   key: string, sentAt: number, units?: string, created?: Api.Order,
+ *   restock?: boolean }} ExchangeRequest
  */
 
 /** Return the name under which a tab stores an unfinished exchange. */
@@ -25,26 +25,17 @@ export function requestName(
 }
 
 /**
- * Send the calls that `request` still needs, and keep it until their outcomes are known.
+ * Send a request, and keep it until its outcome is known.
  * @param {string} name
- * @param {ExchangeRequest} request which gains `created` and `refusal`
+ * @param {ExchangeRequest} request which gains `created`
  */
 export async function sendExchange(name, request) {
   storeRequest(name, request);
   try {
     request.created ??= await api("POST", "/orders", request);
-    storeRequest(name, request);
-    const items = request.body.returned.map(({ item, quantity }) => ({
-      ids: [item],
-      quantity_change: quantity,
-    }));
-    const key = `${request.key}-stock`;
-    if (request.restock) await api("PATCH", "/inventory", { body: { items }, key });
   } catch (error) {
-    if (!(error instanceof ApiError) || mayRetry(error)) throw error;
-    storeRequest(name, null);
-    if (!request.created) throw error;
-    request.refusal = error.message;
+    if (error instanceof ApiError && !mayRetry(error)) storeRequest(name, null);
+    throw error;
   }
   storeRequest(name, null);
 }
@@ -61,10 +52,7 @@ export function resumeExchange(
 ) {
   request ??= readRequest(name);
   if (!request) return false;
-  const { created, units } = request;
-  const text = created
-    ? `Order ${orderName(created)} was created, but ${units} may not be back in stock.`
-    : `It is not known yet whether ${units} was exchanged.`;
+  const text = `It is not known yet whether ${request.units} was exchanged.`;
   openFormDialog({
     title: "The exchange is not finished",
     notice: warningNotice(text, "Trying again is safe: nothing is ordered or restocked twice."),
@@ -76,18 +64,18 @@ export function resumeExchange(
   return true;
 }
 
-/** Go to the new order, after a warning if the returned units were not restocked. */
-export function showExchange(/** @type {ExchangeRequest} */ { created, restock, refusal, units }) {
+/** Go to the new order, after a warning if the returned units may not have been restocked. */
+export function showExchange(/** @type {ExchangeRequest} */ { body, created, restock, units }) {
   if (!created) throw new Error("The exchange has not been sent.");
   const text = `Order ${orderName(created)} created.`;
   const open = () => location.assign(`#orders/${encodeURIComponent(created.id)}`);
-  if (!refusal) {
-    toast(restock ? `${text} ${units} restocked.` : text);
+  if (!restock) {
+    toast(body.restock_returned ? `${text} ${units} restocked.` : text);
     return open();
   }
   openFormDialog({
-    title: "The returned items were not restocked",
-    notice: warningNotice(`${text} Add ${units} to the stock under Products.`, refusal),
+    title: "The returned items may not be back in stock",
+    notice: warningNotice(text, `Check the stock of ${units} under Products.`),
     confirmLabel: "View the new order",
     cancelLabel: "Close",
     send: () => {},

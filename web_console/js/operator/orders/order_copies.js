@@ -1,16 +1,17 @@
 // @ts-check
 // An order's copies: their links, and what they mean for cancelling, refunding and restocking it.
-// A copy may replace a cancelled order. One that is given for returned units is an exchange.
+// A copy may replace a cancelled order. One that is given for returned units is an exchange, and one
+// that ships with its original is an addition.
 
 import { h, icon, setChildren, setText } from "../../lib/dom.js";
-import { isolateText, plural } from "../../lib/format.js";
+import { formatMoney, isolateText, plural } from "../../lib/format.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
 import { todoRow } from "../widgets/todo.js";
 import { findOrders } from "./order_api.js";
 import { exchangesOf, listOrders, orderName } from "./order_labels.js";
-import { Refundable } from "./refund_amounts.js";
+import { extraAmountOf, Refundable } from "./refund_amounts.js";
 
 const PROBLEMS_LISTED_MAX = 20;
 const SPLIT_ADVICE =
@@ -41,12 +42,14 @@ export function copiesNotice(order, original) {
   const rows = (order.copies ?? []).map((copy) => {
     const link = [orderLink(copy), copy.status !== "placed" && ` (${copy.status})`];
     if (copy.returned) return [`${listUnits(copy.returned, order.lines)} exchanged in `, link];
+    if (copy.ships_with) return ["Items were added in ", link];
     return [copy.replaces ? "Replaced by " : "Copied to ", link];
   });
-  const { copied_from: id, replaces, returned } = order.staff_entry ?? {};
+  const { copied_from: id, replaces, returned, ships_with: isAddition } = order.staff_entry ?? {};
   if (id) {
     const link = original ? orderLink(original) : orderLink({ id }, "an earlier order");
     if (returned) rows.unshift([`Exchange for ${listUnits(returned, original?.lines)} of `, link]);
+    else if (isAddition) rows.unshift(["Addition to ", link]);
     else rows.unshift([replaces ? "Replaces " : "Copy of ", link]);
   }
   const items = rows.map((row) => h("li", {}, row));
@@ -131,6 +134,29 @@ export function exchangeNotices(order, original = { id: order.staff_entry?.copie
   return [warningNotice(title, text, view(original)), ...notices];
 }
 
+/** Create the notices about money outside an order's lines, for the dialog that refunds them. */
+export function otherMoneyNotices(/** @type {Api.Order} */ order) {
+  const extra = (order.refunds ?? []).reduce((sum, refund) => sum + extraAmountOf(refund), 0);
+  const additions = (order.copies ?? []).filter(
+    (copy) => copy.ships_with && copy.status !== "cancelled",
+  );
+  return [
+    extra > 0 &&
+      warningNotice(
+        `An extra amount of ${formatMoney(extra, order)} was refunded earlier`,
+        "Items are still refunded at the price that was paid. If that amount was for them, keep " +
+          "it back as a return fee.",
+      ),
+    additions.map((copy) =>
+      warningNotice(
+        `Items were added in ${relatedOrderName(copy)}`,
+        "That order has its own payment, so refund its items there.",
+        orderLink(copy, `View ${relatedOrderName(copy)}`),
+      ),
+    ),
+  ];
+}
+
 /** The to-do row that links to the exchanges with a problem. */
 export class UnsettledExchanges {
   element = h("div", { hidden: true });
@@ -162,10 +188,10 @@ function countUnits(/** @type {Api.RequestedLine[]} */ units, /** @type {string}
 
 /**
  * Create a warning if a refund or cancellation may have restocked units that came back in an
- * exchange. Programs restock by default, and the shop does not record whether the exchange did.
+ * exchange. Programs restock by default, and may have restocked the exchange's units by hand.
  */
 export function doubleRestockNotice(/** @type {Api.Order} */ order) {
-  const exchanges = exchangesOf(order);
+  const exchanges = exchangesOf(order).filter((each) => !each.restock_returned);
   const returned = exchanges.flatMap((each) => each.returned ?? []);
   // After a cancelled exchange, it is probably the same units that are refunded.
   const wasCancelled = exchanges.some(({ status }) => status === "cancelled");
@@ -211,9 +237,7 @@ export class RestockField extends CheckboxField {
       this.#isTouched = true;
     });
     /** @type {Api.RequestedLine[]} */
-    this.unrefunded = new Refundable(order).lines
-      .map(({ item, left }) => ({ item, quantity: left }))
-      .filter(({ quantity }) => quantity > 0);
+    this.unrefunded = new Refundable(order).units;
     this.suggestFor(this.unrefunded);
   }
 
@@ -229,6 +253,18 @@ export class RestockField extends CheckboxField {
     if (!this.#isTouched) this.showValue(!reason);
   }
 
+  /**
+   * Return whether the server keeps exchanged units of an item from being restocked again. It only
+   * knows of exchanges with `restock_returned`, and only stops once all ordered units are back.
+   * @param {string} item @param {number} quantity the units to restock now
+   */
+  #isCapped(item, quantity) {
+    const isAll = quantity >= countUnits(this.unrefunded, item);
+    return this.exchanges
+      .filter(({ returned = [] }) => countUnits(returned, item) > 0)
+      .every((each) => each.restock_returned && (each.status !== "cancelled" || isAll));
+  }
+
   #reasonNotToRestock(/** @type {Api.RequestedLine[]} */ units) {
     const { order, exchanges } = this;
     const returned = exchanges.flatMap((each) => each.returned ?? []);
@@ -237,7 +273,7 @@ export class RestockField extends CheckboxField {
     const includesReturned = units.some(({ item, quantity }) => {
       const exchanged = countUnits(returned, item);
       const kept = countUnits(this.unrefunded, item) - exchanged;
-      return exchanged > 0 && (wasCancelled || quantity > kept);
+      return !this.#isCapped(item, quantity) && (wasCancelled || quantity > kept);
     });
     if (includesReturned) {
       const items = listUnits(returned, order.lines);

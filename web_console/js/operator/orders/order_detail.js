@@ -54,24 +54,28 @@ import {
 } from "./order_labels.js";
 import { describeWaiting, paymentNotices } from "./order_payment_notices.js";
 import { mainSteps, problemSteps, refundSteps } from "./order_steps.js";
-import { Refundable } from "./refund_amounts.js";
+import { extraAmountOf, Refundable } from "./refund_amounts.js";
 import { holdWarning } from "./shipping_dialog.js";
-import { holdsOf } from "./shipping_holds.js";
+import { holdsOf, problemHolds } from "./shipping_holds.js";
 import { UndeliveredMail } from "./undelivered_mail.js";
 
 const REFRESH_MS = 5_000;
 const LINK_STYLE = "link-button small";
 
-/** The view of one order. It calls `retitle()` once its title is known. */
+/**
+ * The view of one order. It calls `retitle()` once its title is known. `editSteps(order)` returns
+ * the steps that change the order's items.
+ */
 export class OrderDetail {
   title = "Order";
   #shownSignature = "";
   #earlierWithdrawals = new Map(); // The panels of the purchase's earlier orders, by id.
+  #thumbnails = new Map(); // By item.
   #timer = 0;
   #submission = new Submission();
 
-  constructor(id, { shop, slips, account, backUrl, retitle }) {
-    Object.assign(this, { id, shop, slips, account, retitle });
+  constructor(id, { shop, slips, account, backUrl, retitle, editSteps }) {
+    Object.assign(this, { id, shop, slips, account, retitle, editSteps });
     this.backLink = h("a", { class: "back-link", href: backUrl }, icon("back"), "Orders");
     this.problem = h("div", { role: "alert" });
     this.badges = h("div", { class: "row-s order-badges" });
@@ -143,7 +147,7 @@ export class OrderDetail {
 
   /** Load the order's own withdrawals, and those of the earlier orders that its holds name. */
   async #loadWithdrawals(order) {
-    for (const { order: id } of holdsOf(order)) {
+    for (const { order: id } of problemHolds(order)) {
       if (!id || id === this.id || this.#earlierWithdrawals.has(id)) continue;
       const panel = orderWithdrawals(this.shop, id);
       this.withdrawals.element.after(panel.element);
@@ -293,11 +297,12 @@ export class OrderDetail {
         h("td", { class: "num" }, formatMoney(amount, order)),
       );
     const textButtons = this.#stepButtons(textSteps(order));
-    this.thumbnails ??= lines.map(({ item }) => thumbnail(item, this.account));
+    for (const { item } of lines)
+      if (!this.#thumbnails.has(item)) this.#thumbnails.set(item, thumbnail(item, this.account));
     const textLabels = createTextLabels(lines, this.account);
     const waiting = describeWaiting(order, this.shop);
     const unitCount = lines.reduce((all, { quantity }) => all + quantity, 0);
-    return card(
+    const element = card(
       "lines",
       plural(unitCount, "item"),
       waiting && h("p", { class: "notice order-waiting" }, icon("info"), waiting),
@@ -329,7 +334,7 @@ export class OrderDetail {
                 h(
                   "div",
                   { class: "item-what" },
-                  this.thumbnails[index],
+                  this.#thumbnails.get(item),
                   h(
                     "div",
                     {},
@@ -365,6 +370,8 @@ export class OrderDetail {
       ),
       textButtons && h("div", { class: "card-pad" }, textButtons),
     );
+    element.firstChild.append(this.#stepButtons(this.editSteps(order)) ?? "");
+    return element;
   }
 
   #refunds(order) {
@@ -553,8 +560,8 @@ export class OrderDetail {
           h(
             "p",
             { class: "muted small" },
-            "Nothing can be refunded before it is paid. To leave out or swap an item, cancel the " +
-              "order, and then choose “Copy to new order” under “More”.",
+            "Nothing can be refunded before it is paid. To leave out or swap an item, click " +
+              "“Edit order”.",
           ),
       ),
     );
@@ -622,10 +629,11 @@ function describeWait(reason) {
 }
 
 /** List the parts of a refund, for example "2 × Tea (restocked) · Shipping". */
-function describeRefund(order, { amount, lines, shipping, fee = 0, restock }) {
+function describeRefund(order, refund) {
+  const { amount, lines, shipping, fee = 0, restock } = refund;
   if (lines.length === 0 && shipping === 0)
     return amount === order.total ? "The whole payment" : "Part of the payment";
-  const extra = lines.reduce((rest, line) => rest - line.amount, amount + fee - shipping);
+  const extra = extraAmountOf(refund);
   const restocked = { true: " (restocked)", false: " (not restocked)" }[restock] ?? "";
   return [
     lines.length > 0 && listUnits(lines, order.lines) + restocked,

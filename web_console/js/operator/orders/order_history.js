@@ -81,14 +81,20 @@ export function historyList(order, shop, original) {
 
 /**
  * Return a change's note, in words if it only names an order, a pre-order or a kind of hold.
+ * A swap's note follows the swapped items.
  * @param {Api.Order} order @param {Api.Change} change
  */
-function describeNote(order, { what, note, by }) {
+function describeNote(order, { what, note, by, swaps }) {
+  if (swaps) return [...swaps.map(describeSwap), note].filter(Boolean).join("\n");
   if (what === "refund_moved") return `To order ${note}`;
   const isAutomaticHold = !by && (what === "held" || what === "released");
   if (isAutomaticHold && note && Object.hasOwn(HOLD_TEXTS, note)) return HOLD_TEXTS[note].label;
   const line = what === "released" && awaitedLine(order, note);
   return line ? `Pre-order of ${line.name}` : note;
+}
+
+function describeSwap(/** @type {Api.Swap} */ { quantity, name, to_name: toName }) {
+  return `${quantity} × ${isolateText(toName)} instead of ${isolateText(name)}`;
 }
 
 /** List the choices with which staff entered an order, one on each line. */
@@ -104,7 +110,7 @@ function describeEntry(/** @type {Api.Order} */ order, /** @type {Api.Order=} */
   const changed = order.lines.filter(
     ({ item }) => listsPrices && Object.hasOwn(prices, item) && !isKept(item),
   );
-  const isShippingKept = original && shipping === (original.shipping ?? 0);
+  const isShippingKept = original && !entry.ships_with && shipping === (original.shipping ?? 0);
   const isDiscounted = discount > 0 && !order.discount_code && discount !== original?.discount;
   const lines = [
     entry.paid_by && `Paid: ${PAID_BY[entry.paid_by]}`,

@@ -2,7 +2,7 @@
 
 import { GUEST_PREFIX } from "../../../generated/constants.js";
 import { h } from "../../lib/dom.js";
-import { distinctHolds, holdsOf, textsOf } from "./shipping_holds.js";
+import { distinctHolds, holdsOf, partnersOf, textsOf } from "./shipping_holds.js";
 
 const PREORDER_HOLDER = "preorder:";
 const ORDERS_NAMED_MAX = 20;
@@ -117,9 +117,11 @@ export function describeChange(before, after) {
   if (after.refunds?.length > (before.refunds?.length ?? 0)) return "has a new refund";
   if (exchangesOf(after).length > exchangesOf(before).length) return "has a new exchange";
   if (after.exchange_problem && !before.exchange_problem) return "is now an unsettled exchange";
-  const key = ({ kind, level, by }) => JSON.stringify([kind, level, by]);
+  const key = ({ kind, level, by, order }) => JSON.stringify([kind, level, by, order]);
   const added = holdsOf(after).find((hold) => !holdsOf(before).map(key).includes(key(hold)));
   if (added) return `is now marked “${textsOf(added).label}”`;
+  const units = ({ lines }) => JSON.stringify(lines.map(({ item, quantity }) => [item, quantity]));
+  if (units(after) !== units(before)) return "has other items now";
   const texts = ({ lines }) => JSON.stringify(lines.map((line) => line.texts));
   if (texts(after) !== texts(before)) return "has a new personal text";
   if (owesRefund(after) === owesRefund(before)) return null;
@@ -147,6 +149,7 @@ export function statusBadges(order) {
   const isShipped = order.delivery === "shipped";
   const isOpen = order.status === "placed" && !isShipped;
   const holders = holdsOf(order).filter(({ by }) => by);
+  const partners = partnersOf(order);
   return [
     badge(...statusLabel(order)),
     holders.length > 0 && order.status === "unpaid" ? badge(...holdLabel(holders)) : null,
@@ -156,6 +159,7 @@ export function statusBadges(order) {
     refundBadge(order),
     order.exchange_problem ? badge("Unsettled exchange", "bad") : null,
     ...otherHolds(order).map((hold) => badge(textsOf(hold).label, "bad")),
+    partners.length > 0 ? badge(`Pack with ${listOrders(partners)}`, "warn") : null,
   ];
 }
 
@@ -304,6 +308,8 @@ export const CHANGE_LABELS = {
   tracked: "Tracking number added",
   corrected: "Details corrected",
   text_corrected: "Personal text corrected",
+  swapped: "Items swapped",
+  confirmation_resent: "Confirmation sent again",
   extended: "Payment deadline extended",
   settled: "Paid",
   unpaid: "Awaiting payment",

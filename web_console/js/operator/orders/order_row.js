@@ -21,9 +21,11 @@ function packingBadges({ lines, staff_entry: entry, exchange_problem: problem })
 /** The row of one order. `onselect(order, selected)` is called when its checkbox changes. */
 export class OrderRow {
   #shownSignature = "";
+  #shownItems = "";
 
   constructor(order, { shop, account, withdrawals }, onselect) {
     this.shop = shop;
+    this.account = account;
     this.withdrawals = withdrawals;
     this.checkbox = h("input", {
       type: "checkbox",
@@ -35,9 +37,7 @@ export class OrderRow {
     this.customer = h("span", { class: "wrap-anywhere", dir: "auto" });
     this.summary = h("span", { class: "order-what" });
     this.total = h("span", {});
-    const thumbnails = order.lines
-      .slice(0, THUMBNAILS_MAX)
-      .map(({ item }) => thumbnail(item, account));
+    this.items = h("div", { class: "item-what" });
     const cell = (name, ...children) => h("td", { role: "cell", class: `order-${name}` }, children);
     this.element = h(
       "tr",
@@ -46,7 +46,7 @@ export class OrderRow {
       h("th", { scope: "row", role: "rowheader", class: "order-number" }, this.link),
       cell("when", this.shop.formatDateTime(order.placed_at)),
       cell("who", this.customer),
-      cell("items", h("div", { class: "item-what" }, thumbnails, this.summary)),
+      cell("items", this.items),
       cell("method", h("bdi", { class: "wrap-anywhere" }, order.shipping_method?.name)),
       cell("total", this.total),
       cell("state", this.state),
@@ -63,6 +63,7 @@ export class OrderRow {
     this.#shownSignature = signature;
     const { contact, lines, total, user } = order;
     setText(this.customer, contact?.name ?? displayName(user));
+    this.#drawThumbnails(lines.slice(0, THUMBNAILS_MAX).map(({ item }) => item));
     const unitCount = lines.reduce((all, { quantity }) => all + quantity, 0);
     setText(
       this.summary,
@@ -76,6 +77,14 @@ export class OrderRow {
     setText(this.total, formatMoney(total, order));
     const withdrawal = needsBadge && h("span", { class: "badge bad" }, "Withdrawal");
     setChildren(this.state, statusBadges(order), withdrawal, packingBadges(order));
+  }
+
+  /** Show the pictures of some items. They are fetched again only if a swap has changed them. */
+  #drawThumbnails(ids) {
+    if (JSON.stringify(ids) === this.#shownItems) return;
+    this.#shownItems = JSON.stringify(ids);
+    const thumbnails = ids.map((id) => thumbnail(id, this.account));
+    setChildren(this.items, thumbnails, this.summary);
   }
 
   select(selected) {

@@ -9,8 +9,8 @@ import { icon } from "../widgets/icons.js";
 import { attempt, attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { orderName } from "./order_labels.js";
 import { setDelivery } from "./order_steps.js";
-import { loadWithdrawalWarnings, openShippingDialog } from "./shipping_dialog.js";
-import { holdsOf, mayShip } from "./shipping_holds.js";
+import { loadWithdrawalWarnings, openShippingDialog, partnerWarning } from "./shipping_dialog.js";
+import { mayShip, problemHolds } from "./shipping_holds.js";
 
 /** The selection. `element` is the action bar above the list, and `errors` lists failed orders. */
 export class OrderSelection {
@@ -132,8 +132,9 @@ export class OrderSelection {
       );
     };
     const title = `Pack ${plural(orders.length, "order")}?`;
-    if (orders.flatMap(holdsOf).length === 0) done(await send());
-    else openShippingDialog(orders, { title, confirmLabel: "Mark as packed", send, done });
+    const notice = partnerWarning(orders);
+    if (!notice && orders.flatMap(problemHolds).length === 0) done(await send());
+    else openShippingDialog(orders, { title, notice, confirmLabel: "Mark as packed", send, done });
   }
 
   /**
@@ -159,7 +160,7 @@ export class OrderSelection {
     if (!notice) return;
     openShippingDialog(orders, {
       title: `Ship ${plural(orders.length, "packed order")}?`,
-      notice,
+      notice: [partnerWarning(orders), notice],
       description:
         "Customers will see that their order has shipped, and get an email if email is set up. " +
         "You can add a tracking number on each order's page.",

@@ -16,6 +16,7 @@ import { warningNotice } from "../widgets/error_notice.js";
 import { integerField } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
+import { capitalise } from "../widgets/words.js";
 import { openExchangeDialog } from "./exchange_dialog.js";
 import { findOrders, getOrder, updateOrder } from "./order_api.js";
 import {
@@ -35,14 +36,16 @@ import {
   isPickup,
   isPreorderHold,
   isToBePaid,
+  listOrders,
   mayNotBeOwed,
   orderName,
   owesRefund,
 } from "./order_labels.js";
+import { loadPartners, PartnerChoices } from "./order_partners.js";
 import { Refundable } from "./refund_amounts.js";
 import { openRefundDialog, refundRoute } from "./refund_dialog.js";
 import { loadWithdrawalWarnings, openShippingDialog } from "./shipping_dialog.js";
-import { holdsOf, mayShip } from "./shipping_holds.js";
+import { holdsOf, mayShip, problemHolds } from "./shipping_holds.js";
 import { openAnotherPaymentDialog } from "./unmatched_payments.js";
 
 const DAY_SECONDS = 24 * 3600;
@@ -71,7 +74,7 @@ const PAYMENT_STEPS = [
 export function mainSteps(order, account) {
   const [arrival, ...laterArrivals] = account.hasPermission("catalogue") ? arrivalSteps(order) : [];
   const awaited = bindSteps([...awaitedSteps(order), arrival], order, account);
-  const isHeld = ["packed", "shipped"].includes(awaited[0]?.name) && holdsOf(order).length > 0;
+  const isHeld = ["packed", "shipped"].includes(awaited[0]?.name) && problemHolds(order).length > 0;
   const needsChecking = isHeld || isDisputed(order) || doubtfulMatchNumber(order);
   if (awaited.length > 0 && !needsChecking) awaited[0].className = "primary";
   const others = bindSteps([...laterArrivals, ...otherSteps(order)], order, account).filter(
@@ -185,8 +188,8 @@ export function setDelivery(order, delivery, options) {
   return updateOrder(order, "mark", { delivery }, options);
 }
 
-const PACK = packStep("Mark as packed", "marked as packed");
-const READY = packStep("Mark as ready to collect", "is ready to collect");
+const PACK = packStep("Mark as packed", "packed");
+const READY = packStep("Mark as ready to collect", "ready to collect");
 const UNPACK = ["open", "Mark as unpacked", "", unpack];
 const SHIP = ["shipped", "Mark as shipped …", "", ship];
 const COLLECTED = ["shipped", "Mark as collected …", "", markCollected];
@@ -255,12 +258,14 @@ function releaseStep(held, holder) {
 }
 
 /** Create the step that packs an order. It can be undone, so it asks only if there is a hold. */
-function packStep(label, outcome) {
+function packStep(label, status) {
   const pack = async (order, done, options) => {
-    const send = (_, submission) => setDelivery(order, "packed", submission);
-    const form = { confirmLabel: label, send, done: onSuccess(order, outcome, done) };
-    if (holdsOf(order).length === 0) form.done(await send(null, options));
-    else openShippingDialog([order], { title: `Pack order ${orderName(order)}?`, ...form });
+    if (holdsOf(order).length === 0) {
+      onSuccess(order, `marked as ${status}`, done)(await setDelivery(order, "packed", options));
+    } else {
+      const form = { title: `Pack order ${orderName(order)}?`, confirmLabel: label };
+      await confirmDelivery(order, "packed", status, form, done);
+    }
   };
   return ["packed", label, "", pack];
 }
@@ -270,56 +275,75 @@ async function unpack(order, done, options) {
 }
 
 function ship(order, done) {
-  return confirmShipping(order, {
+  const form = {
     title: `Ship order ${orderName(order)}`,
-    ...trackingForm(order),
+    fields: trackingFields(order),
     confirmLabel: "Mark as shipped",
-    done: onSuccess(order, "marked as shipped", done),
-  });
+  };
+  return confirmDelivery(order, "shipped", "shipped", form, done);
 }
 
 function markCollected(order, done) {
-  return confirmShipping(order, {
+  const form = {
     title: `Mark order ${orderName(order)} as collected?`,
     fields: noteFields("Shown on the order's page."),
     confirmLabel: "Mark as collected",
-    send: (notes, options) =>
-      updateOrder(order, "mark", { delivery: "shipped", ...notes }, options),
-    done: onSuccess(order, "marked as collected", done),
-  });
+  };
+  return confirmDelivery(order, "shipped", "collected", form, done);
 }
 
-/** Open the shipping dialog, unless the user leaves the page while its warnings are loading. */
-async function confirmShipping(order, form) {
+/**
+ * Open the dialog that sets the delivery status of an order and its partners, unless the user
+ * leaves the page while its warnings are loading. `status` is the name of that status.
+ */
+async function confirmDelivery(order, delivery, status, { fields = [], ...form }, done) {
   const { hash } = location;
-  const notice = await loadWithdrawalWarnings([order]);
-  if (location.hash === hash) openShippingDialog([order], { ...form, notice });
+  const [withdrawals, partners] = await Promise.all([
+    delivery === "shipped" && loadWithdrawalWarnings([order]),
+    loadPartners(order),
+  ]);
+  if (location.hash !== hash) return;
+  const choices = new PartnerChoices(order, partners, delivery, status);
+  const hasTracking = fields.some(({ name }) => name === "tracking");
+  const dialog = {
+    ...form,
+    notice: [withdrawals, choices.warnings],
+    fields: [...choices.fields, ...fields],
+    send: (values, options) => choices.mark(hasTracking ? withTracking(values) : values, options),
+    done: (updated) => {
+      toast(`${capitalise(listOrders(choices.marked))} marked as ${status}.`);
+      done(updated);
+    },
+  };
+  openShippingDialog([order], dialog);
 }
 
 function editTracking(order, done) {
   openFormDialog({
     title: `Tracking for order ${orderName(order)}`,
-    ...trackingForm(order),
+    fields: trackingFields(order),
     confirmLabel: "Save",
+    send: (values, options) =>
+      updateOrder(order, "mark", { delivery: "shipped", ...withTracking(values) }, options),
     done: onSuccess(order, "updated", done),
   });
 }
 
-/** Return the `fields` and the `send` of a dialog that stores a shipped order's tracking number. */
-function trackingForm(order) {
-  return {
-    fields: [
-      new TextField("tracking", "Tracking number", {
-        hint: "Optional. Visible to the customer.",
-        value: order.tracking ?? "",
-        maxlength: CONTACT_CHARACTERS_MAX,
-        spellcheck: "false",
-      }),
-      ...noteFields("Shown on the order's page, and in the shipping email."),
-    ],
-    send: ({ tracking = "", ...notes }, options) =>
-      updateOrder(order, "mark", { delivery: "shipped", tracking, ...notes }, options),
-  };
+function trackingFields(order) {
+  return [
+    new TextField("tracking", "Tracking number", {
+      hint: "Optional. Visible to the customer.",
+      value: order.tracking ?? "",
+      maxlength: CONTACT_CHARACTERS_MAX,
+      spellcheck: "false",
+    }),
+    ...noteFields("Shown on the order's page, and in the shipping email."),
+  ];
+}
+
+/** Return a form's values with an empty text for a missing number, which removes a stored one. */
+function withTracking(values) {
+  return { ...values, tracking: values.tracking ?? "" };
 }
 
 function refundUnits(order, done, { units, original }) {
@@ -611,10 +635,12 @@ function notOwedStep({ id, amount }) {
 }
 
 function noteFields(hint) {
-  return [
-    new TextField("note", "Message to the customer", { hint, maxlength: NOTE_CHARACTERS_MAX }),
-    internalNoteField(),
-  ];
+  return [messageField(hint), internalNoteField()];
+}
+
+/** Create the field for a step's message to the customer. */
+export function messageField(hint) {
+  return new TextField("note", "Message to the customer", { hint, maxlength: NOTE_CHARACTERS_MAX });
 }
 
 function internalNoteField() {

@@ -3,14 +3,14 @@
 
 import { h, setChildren } from "../../lib/dom.js";
 import { formatInteger, formatMoney } from "../../lib/format.js";
-import { gettext, interpolate, loadLanguage, locale, pgettext } from "../../lib/i18n.js";
+import { gettext, interpolate, loadLanguage, locale, ngettext, pgettext } from "../../lib/i18n.js";
 import { customerAddress, formatDay, labelledValues } from "../../lib/invoice.js";
 import { getItems } from "../items/item_api.js";
 import { markLineBreaks, textList } from "../personal_text/line_texts.js";
 import { attempt } from "../widgets/requests.js";
 import { awaitsPaymentOnDelivery, isGuest, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
-import { stampOf } from "./shipping_holds.js";
+import { partnersOf, stampOf } from "./shipping_holds.js";
 
 // A text with more lines is printed as one paragraph, so that the slip stays on one sheet.
 const TEXT_LINES_MAX = 12;
@@ -28,6 +28,18 @@ function warningStamp(order, lines) {
   // A shipped order has no holds, even if nothing is left of it.
   const label = stampOf(order) ?? (lines.length === 0 && gettext("Refunded: do not ship"));
   return label && h("p", { class: "slip-stamp" }, label);
+}
+
+/** Create the large instruction to pack an order with others, if it has partners. */
+function partnerStamp(order) {
+  const numbers = partnersOf(order).map(orderName);
+  if (numbers.length === 0) return null;
+  const text = ngettext(
+    "Pack with order %(numbers)s",
+    "Pack with orders %(numbers)s",
+    numbers.length,
+  );
+  return h("p", { class: "slip-stamp" }, interpolate(text, { numbers: numbers.join(", ") }));
 }
 
 /** The print-only container. If it has any slips, printing the page prints them instead. */
@@ -101,6 +113,7 @@ export class PackingSlips {
         h("p", {}, gettext("Packing slip")),
       ),
       warningStamp(order, lines),
+      partnerStamp(order),
       h(
         "div",
         { class: "slip-head" },

@@ -21,6 +21,13 @@ export class Refundable {
     this.remainder = Math.max(0, this.amount - sum(refunds, "fee"));
   }
 
+  /** The units that are left, each as `{ item, quantity }`. */
+  get units() {
+    return this.lines
+      .map(({ item, left }) => ({ item, quantity: left }))
+      .filter(({ quantity }) => quantity > 0);
+  }
+
   /**
    * Return the amount of a refund, which is capped at `remainder`.
    *
@@ -35,6 +42,11 @@ export class Refundable {
     });
     return Math.min(amount, this.remainder);
   }
+}
+
+/** Return the part of a refund that is for neither units nor shipping. */
+export function extraAmountOf(/** @type {Api.Refund} */ { amount, lines, shipping, fee = 0 }) {
+  return Math.max(0, amount + fee - shipping - sum(lines, "amount"));
 }
 
 /** Return the share of `count` units in `whole`, with halves rounded up. BigInt keeps it exact. */

@@ -6,7 +6,7 @@ import { parseAmount, parseInteger } from "../../lib/input.js";
 import { fieldRow } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { updateOrder } from "./order_api.js";
-import { exchangeNotices, RestockField } from "./order_copies.js";
+import { exchangeNotices, otherMoneyNotices, RestockField } from "./order_copies.js";
 import { orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 
@@ -38,7 +38,7 @@ export function openRefundDialog(order, notes, done, { units = [], original }) {
   const form = new RefundForm(order, units);
   openFormDialog({
     title: `Refund order ${orderName(order)}`,
-    notice: exchangeNotices(order, original),
+    notice: [exchangeNotices(order, original), otherMoneyNotices(order)],
     fields: [...form.fields, ...notes],
     content: [form.element, notes.map(({ element }) => element), form.summary],
     confirmLabel: "Refund",

@@ -16,8 +16,9 @@ import { UploadPreview } from "../widgets/upload_preview.js";
 import { findNewestOrders } from "./order_api.js";
 import { csvFormatFields } from "./order_export.js";
 import { FILTERS, isPickup, listOrders, orderName } from "./order_labels.js";
-import { holdWarnings, loadWithdrawalWarnings } from "./shipping_dialog.js";
-import { distinctHolds, holdsOf, textsOf } from "./shipping_holds.js";
+import { haveSameDestination, loadPartners } from "./order_partners.js";
+import { holdWarnings, loadWithdrawalWarnings, partnerWarning } from "./shipping_dialog.js";
+import { distinctHolds, holdsOf, problemHolds, textsOf } from "./shipping_holds.js";
 
 const ORDERS_CHECKED_MAX = 1000;
 
@@ -35,7 +36,7 @@ const OUTCOMES = {
 function includeWarningsField(checked = false) {
   return new CheckboxField("includesWarnings", "Include orders with warnings", {
     checked,
-    hint: "Their customer has withdrawn, or they may have been shipped before a restore.",
+    hint: "For example, their customer has withdrawn, or an addition to them is not paid yet.",
   });
 }
 
@@ -45,21 +46,37 @@ function includeWarningsField(checked = false) {
  */
 function excludingHold(order, includesWarnings) {
   // Anyone can send an unverified withdrawal, so it must not keep an order from being shipped.
-  return order.shipping_holds?.find(
+  return (order.shipping_holds ? problemHolds(order) : []).find(
     ({ kind, level, verified }) =>
       level !== "warning" || (!includesWarnings && (kind !== "withdrawal" || verified)),
   );
 }
 
+/** Fetch the orders that would share a row of the address file with one of `orders`, by its id. */
+async function loadRowPartners(/** @type {Api.Order[]} */ orders) {
+  /** @type {Map<string, Api.Order[]>} */
+  const partners = new Map();
+  for (const order of orders) {
+    const all = await loadPartners(order);
+    partners.set(
+      order.id,
+      all.filter((each) => haveSameDestination(order, each)),
+    );
+  }
+  return partners;
+}
+
 /**
  * Create the notices about the orders that the address file leaves out, and those that it lists.
  * @param {Api.Order[]} orders @param {boolean} includesWarnings
+ * @param {(order: Api.Order) => boolean} waitsForPartner
  */
-function addressNotices(orders, includesWarnings) {
+function addressNotices(orders, includesWarnings, waitsForPartner) {
   const reasonLeftOut = (/** @type {Api.Order} */ order) => {
     const hold = excludingHold(order, includesWarnings);
     if (hold) return textsOf(hold).label;
     if (isPickup(order)) return "Pickup";
+    if (!includesWarnings && waitsForPartner(order)) return "Waits for an order in the same parcel";
     return order.address || order.contact?.address ? null : "No address";
   };
   const leftOut = orders.filter(reasonLeftOut);
@@ -110,11 +127,16 @@ export async function prepareAddressDialog(selected, method) {
   ];
   const { separator, decimal } = csvFormatFields("labels");
   const include = includeWarningsField();
-  const hasWarning = orders.some((order) => excludingHold(order, false)?.level === "warning");
+  const partners = await loadRowPartners(orders);
+  const waitsForPartner = (/** @type {Api.Order} */ { id }) =>
+    (partners.get(id) ?? []).some((partner) => excludingHold(partner, false));
+  const hasWarning = orders.some(
+    (order) => excludingHold(order, false)?.level === "warning" || waitsForPartner(order),
+  );
   include.element.hidden = !(hasWarning || isPartial);
   const notice = h("div", { class: "stack-s", role: "status" });
   const drawNotices = () => {
-    setChildren(notice, addressNotices(orders, include.value), warnings);
+    setChildren(notice, addressNotices(orders, include.value, waitsForPartner), warnings);
     notice.hidden = !notice.hasChildNodes();
   };
   include.input.onchange = drawNotices;
@@ -188,7 +210,11 @@ export class TrackingUpload {
         this.file.preview.focus();
       });
     const shipped = ordersToShip(report);
-    const warnings = shipped.length > 0 && [holdWarnings(shipped), await loadWithdrawalWarnings()];
+    const warnings = shipped.length > 0 && [
+      holdWarnings(shipped),
+      partnerWarning(shipped),
+      await loadWithdrawalWarnings(),
+    ];
     const ship = () => this.#send(content, { ...query, check: "false" });
     const summary = report.orders
       ? "Nothing has changed yet. Check the recipients, because shipping notifies the customers."
@@ -209,7 +235,11 @@ export class TrackingUpload {
 function ordersToShip(/** @type {Api.ShipmentReport} */ { rows }) {
   const shipping = rows.filter(({ outcome }) => outcome === "ship");
   const byId = new Map(shipping.map((row) => [row.order_id, row]));
-  return [...byId.values()].map(({ order, shipping_holds }) => ({ id: order, shipping_holds }));
+  return [...byId.values()].map(({ order, order_id: id, shipping_holds }) => ({
+    id: id ?? order,
+    number: Number(order) || null,
+    shipping_holds,
+  }));
 }
 
 function skippedNotice(/** @type {Api.ShipmentReport} */ { skipped_warnings: count }) {

@@ -6,7 +6,7 @@ import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
 import { listOrders } from "./order_labels.js";
-import { distinctHolds, holdsOf, textsOf } from "./shipping_holds.js";
+import { distinctHolds, holdsOf, partnersOf, textsOf } from "./shipping_holds.js";
 
 /** @typedef {import("./shipping_holds.js").Hold} Hold */
 /** @typedef {import("./shipping_holds.js").HeldOrder & Parameters<typeof listOrders>[0][0]} Order */
@@ -39,6 +39,19 @@ export function holdWarnings(orders) {
   return [...groups]
     .sort(([one], [other]) => one.localeCompare(other))
     .map(([, group]) => holdWarning(...group));
+}
+
+/**
+ * Create a warning if any of the orders is to be packed with an order that is not among them.
+ * @param {Order[]} orders
+ */
+export function partnerWarning(orders) {
+  const sentences = orders.flatMap((order) => {
+    const missing = partnersOf(order).filter(({ id }) => !orders.some((each) => each.id === id));
+    return missing.length > 0 ? `Pack ${listOrders([order])} with ${listOrders(missing)}.` : [];
+  });
+  const title = "An order that belongs in the same parcel is not included";
+  return sentences.length > 0 && warningNotice(title, sentences.join(" "));
 }
 
 /**

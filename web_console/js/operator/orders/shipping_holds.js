@@ -3,7 +3,10 @@
 
 import { gettext } from "../../lib/i18n.js";
 
-/** @typedef {{ kind: string, level: string, by?: string | null, order?: string | null, verified?: boolean }} Hold */
+/**
+ * @typedef {{ kind: string, level: string, by?: string | null, order?: string | null,
+ *   number?: number | null, verified?: boolean }} Hold
+ */
 /** @typedef {{ shipping_holds?: Hold[] | null, delivery?: string | null }} HeldOrder */
 
 /**
@@ -12,7 +15,8 @@ import { gettext } from "../../lib/i18n.js";
  * @typedef {object} Texts
  * @property {string} label
  * @property {(orders: string) => string} [explain] takes a text such as "orders 6, 7". A
- *   blocked order needs none, because no dialog offers to ship it.
+ *   blocked order needs none, because no dialog offers to ship it. Nor does `ships_with`, which
+ *   is shown by naming the partners.
  * @property {() => string} [stamp] replaces the general stamp on a packing slip
  * @property {boolean} [hasOwnBadge] whether the order's status or payment shows the hold already
  */
@@ -84,10 +88,7 @@ export const HOLD_TEXTS = {
     label: "Original disputed",
     explain: (orders) => `The payment for the items that ${orders} would replace is disputed.`,
   },
-  ships_with: {
-    label: "Ships together",
-    explain: (orders) => `Another order belongs in the same parcel as ${orders}.`,
-  },
+  ships_with: { label: "Ships together" },
   unchecked: {
     label: "Holds not checked",
     explain: (orders) =>
@@ -103,9 +104,21 @@ export function holdsOf(/** @type {HeldOrder} */ { shipping_holds: holds, delive
   return holds ?? (delivery === "shipped" ? [] : [UNCHECKED]);
 }
 
-/** Return the first of an order's holds of each kind. */
+/** Return the holds that speak against shipping an order, and do not just name its partners. */
+export function problemHolds(/** @type {HeldOrder} */ order) {
+  return holdsOf(order).filter(({ kind }) => kind !== "ships_with");
+}
+
+/** Return the ids and numbers of an order's partners, which are packed into the same parcel. */
+export function partnersOf(/** @type {HeldOrder} */ order) {
+  return holdsOf(order).flatMap(({ kind, order: id, number = null }) =>
+    kind === "ships_with" && id ? [{ id, number }] : [],
+  );
+}
+
+/** Return the first of an order's `problemHolds` of each kind. */
 export function distinctHolds(/** @type {HeldOrder} */ order) {
-  const holds = holdsOf(order);
+  const holds = problemHolds(order);
   return holds.filter((hold) => hold === holds.find(({ kind }) => kind === hold.kind));
 }
 
@@ -125,7 +138,7 @@ export function textsOf(/** @type {Hold} */ { kind, level }) {
 
 /** Return the stamp for an order's packing slip in the current language, if it has a hold. */
 export function stampOf(/** @type {HeldOrder} */ order) {
-  const [hold] = holdsOf(order);
+  const [hold] = problemHolds(order);
   if (!hold) return null;
   if (hold.level === "warning") return gettext("Check before shipping");
   const { stamp } = order.delivery === "returned" ? HOLD_TEXTS.returned : textsOf(hold);

@@ -161,6 +161,8 @@ export function showFieldError(field, { message, details }) {
  * @param {string} [options.cancelLabel]
  * @param {(values: any, attempt: { key: string, isRetry: boolean }) => unknown} options.send
  *   `isRetry` means that an earlier attempt with the same idempotency key may have succeeded
+ * @param {(error: import("../../lib/api.js").ApiError) => boolean} [options.showRefusal] returns
+ *   whether it has shown an error in the form's content, so that the dialog need not
  * @param {(response: any) => void} options.done called after the dialog has closed
  */
 export function openFormDialog({
@@ -173,6 +175,7 @@ export function openFormDialog({
   danger = false,
   cancelLabel = "Cancel",
   send,
+  showRefusal = () => false,
   done,
 }) {
   const id = `ask-${nextId()}`;
@@ -211,6 +214,7 @@ export function openFormDialog({
     };
     await submission.run(confirmButton, sendAndClose, (error) => {
       idempotency.recordFailure(error);
+      if (showRefusal(error)) return;
       const field = visible.find(({ name }) => name === error.details.field);
       if (field?.showError) {
         showFieldError(field, error);

@@ -1,7 +1,7 @@
 // The labels that customers see for an order's status and history.
 
 import { h } from "../../lib/dom.js";
-import { formatInteger, formatIsoDate } from "../../lib/format.js";
+import { formatInteger, formatIsoDate, isolateText } from "../../lib/format.js";
 import { gettext, interpolate, ngettext, pgettext } from "../../lib/i18n.js";
 import { isMovedToCart } from "./unpaid_order.js";
 
@@ -22,6 +22,8 @@ const CHANGE_LABELS = {
   settled: pgettext("order status", "Paid"),
   tracked: gettext("Tracking number added"),
   extended: gettext("Payment deadline extended"),
+  swapped: gettext("Items swapped"),
+  confirmation_resent: gettext("Confirmation sent again"),
   clearing: gettext("Payment processing"),
   payment_failed: gettext("Payment failed"),
   refunding: gettext("Refund pending"),
@@ -95,6 +97,14 @@ export function movedPaymentText({ changes = [] }) {
   return number && interpolate(gettext("Payment used for order %(number)s"), { number });
 }
 
+function swapText({ quantity, name, to_name: toName }) {
+  return interpolate(gettext("%(quantity)s × %(new)s instead of %(old)s"), {
+    quantity: formatInteger(quantity),
+    new: isolateText(toName),
+    old: isolateText(name),
+  });
+}
+
 /** Return an order's history, oldest first, as `{ at, label, note }` entries. */
 export function orderHistory(order) {
   const placement = { at: order.placed_at, label: pgettext("order status", "Ordered"), note: null };
@@ -111,6 +121,10 @@ export function orderHistory(order) {
       return { at, label: gettext("Cancelled: not paid in time"), note: null };
     if (what === "cancelled" && isMovedToCart(order))
       return { at, label: gettext("Moved back to your cart"), note: null };
+    if (what === "swapped") {
+      const lines = [...change.swaps.map(swapText), note].filter(Boolean);
+      return { at, label: CHANGE_LABELS.swapped, note: lines.join("\n") };
+    }
     if (what === "refund_moved") return { at, label: movedPaymentText(order), note: null };
     if (what === "clearing" && order.payment_action)
       return { at, label: gettext("Awaiting payment"), note: null };

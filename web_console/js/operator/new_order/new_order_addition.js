@@ -1,0 +1,90 @@
+// @ts-check
+// Fills the form of a new order that is an addition: it is packed and shipped with an earlier one.
+
+import { api } from "../../lib/api.js";
+import { h, icon, setChildren } from "../../lib/dom.js";
+import { getItems } from "../items/item_api.js";
+import { getOrder } from "../orders/order_api.js";
+import { orderLink } from "../orders/order_copies.js";
+import { orderName } from "../orders/order_labels.js";
+import { warningNotice } from "../widgets/error_notice.js";
+import { parseLines } from "./new_order_copy.js";
+
+/** A form's link to the order that it adds to, and the notice about that order. */
+export class OrderAddition {
+  element = h("div", { class: "stack" });
+  /** @type {Api.Order | null} The order that is added to, or null if this is no addition. */
+  original = null;
+
+  constructor(/** @type {import("./new_order_form.js").OrderForm} */ form) {
+    this.form = form;
+  }
+
+  /** Further arguments of `create_order`. */
+  get link() {
+    const id = this.original?.id;
+    return id ? { copied_from: id, ships_with: id } : {};
+  }
+
+  /** Fill the form with the original's customer and delivery, and the query's `lines`. */
+  async load(/** @type {URLSearchParams} */ query) {
+    const { lines, buyer, terms } = this.form;
+    const id = query.get("add") ?? "";
+    const wanted = parseLines(query.get("lines") ?? "[]");
+    const ids = wanted.map(({ item }) => item);
+    const [copy, original, items] = await Promise.all([
+      api("GET", `/orders/${encodeURIComponent(id)}/copy`),
+      getOrder(id),
+      getItems(ids, lines.context.seesHidden),
+    ]);
+    this.original = original;
+    for (const { item, quantity, texts } of wanted) {
+      const found = items.get(item);
+      const row = found && lines.add(found, quantity);
+      if (texts?.length) row?.texts.showValue(texts);
+    }
+    const copied = /** @type {import("./new_order_copy.js").CopyArguments} */ (copy.arguments);
+    buyer.show(copied);
+    terms.show({
+      lines: [],
+      shipping_method: copied.shipping_method,
+      shipping_price: terms.mayCharge ? 0 : undefined,
+      payment_method: original.payment_method?.id,
+    });
+    const shipping = terms.mayCharge
+      ? "Its shipping is free unless you enter a price."
+      : "It is charged for shipping. To waive that, ask someone with the Payments permission.";
+    const text = [
+      "This order is packed and shipped with ",
+      orderLink(original),
+      `, but has its own payment and invoice. ${shipping}`,
+    ];
+    setChildren(
+      this.element,
+      h("div", { class: "notice accent" }, icon("info"), h("p", { class: "related-orders" }, text)),
+    );
+  }
+
+  /** Create the notice that explains why the original takes no addition, if the error says so. */
+  refusal(/** @type {import("../../lib/api.js").ApiError} */ { code, details, message }) {
+    if (!this.original) return null;
+    /** @type {Record<string, string>} */
+    const texts = { shipped: "It has been shipped.", cancelled: "It has been cancelled." };
+    const text = code === "too_large" ? message : texts[details.reason];
+    if (!text) return null;
+    const onclick = () => this.#detach();
+    const button = h("button", { class: "button small", onclick }, "Ship this order separately");
+    return warningNotice(`Nothing can be added to order ${orderName(this.original)}`, text, button);
+  }
+
+  #detach() {
+    const { form } = this;
+    this.original = null;
+    const text = "This order now gets a parcel of its own. Check the shipping price.";
+    setChildren(this.element, h("p", { class: "notice accent", tabindex: -1 }, text));
+    form.terms.price.showValue(undefined);
+    form.problem.replaceChildren();
+    form.update();
+    this.element.firstChild.focus();
+  }
+}

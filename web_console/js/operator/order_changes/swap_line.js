@@ -1,0 +1,174 @@
+// @ts-check
+// One line of an order in the swap dialog, with the items that could take its place.
+
+import { h, setChildren, setText } from "../../lib/dom.js";
+import { formatInteger, formatMoney } from "../../lib/format.js";
+import { findWhile, getItems, isTracked } from "../items/item_api.js";
+import { describeItem, itemSearch, stockWords } from "../items/item_picker.js";
+import { variantName } from "../items/item_values.js";
+import { LineTexts } from "../personal_text/line_texts.js";
+import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
+import { integerField, reportEdit } from "../widgets/fields.js";
+import { attempt } from "../widgets/requests.js";
+
+const VARIANTS_LISTED_MAX = 200;
+
+/** @typedef {Api.Item | Api.Product} Item */
+
+/** A line that unfolds to offer its product's other variants, and a search for other products. */
+export class SwapLine {
+  /** @type {Item | null} The chosen item, or null while the line stays as it is. */
+  to = null;
+  /** @type {LineTexts | null} The texts of the new units, if the chosen item takes any. */
+  #texts = null;
+  /** @type {Map<string, HTMLInputElement>} The radio buttons of the offered items, by id. */
+  #radios = new Map();
+  #status = h("div", { role: "status" }, h("p", { class: "muted" }, "Loading variants …"));
+  #outcome = h("bdi", { class: "swap-outcome" });
+  #textArea = h("div", { hidden: true });
+
+  /**
+   * @param {Api.ShownLine} line @param {boolean} seesHidden
+   * @param {boolean} isOnly whether the order has no other line, so that this one is to be swapped
+   */
+  constructor(line, seesHidden, isOnly) {
+    this.line = line;
+    this.seesHidden = seesHidden;
+    this.quantity = integerField("", "Units to swap", {
+      min: 1,
+      max: line.quantity,
+      value: String(line.quantity),
+      unit: `of ${formatInteger(line.quantity)}`,
+      missing: "Enter 1 or more.",
+      oninput: () => this.#onQuantity(),
+    });
+    this.keep = h(
+      "button",
+      { type: "button", class: "link-button", onclick: () => this.#keep() },
+      "Do not swap this item",
+    );
+    const label = `Item instead of ${line.name}`;
+    this.list = h("div", { class: "swap-items", role: "radiogroup", "aria-label": label });
+    this.search = itemSearch("Find another product", seesHidden, (item) => this.#pick(item));
+    const name = h("strong", {}, `${formatInteger(line.quantity)} × `, h("bdi", {}, line.name));
+    const fields = [this.search.element, this.quantity.element, this.#textArea];
+    this.element = h(
+      "details",
+      { class: "swap-line", open: isOnly },
+      h("summary", {}, name, this.#outcome),
+      h("div", { class: "stack" }, this.#status, this.list, fields, !isOnly && this.keep),
+    );
+    this.element.addEventListener("toggle", () => this.#loadVariants(), { once: true });
+    this.#draw();
+  }
+
+  /** The entry for the argument `swaps`, or null if the line stays as it is. */
+  get swap() {
+    if (!this.to) return null;
+    const texts = this.#texts?.texts ?? [];
+    return { item: this.line.item, quantity: this.quantity.value, to: this.to.id, texts };
+  }
+
+  /** Show the errors of the fields, and return the first invalid one. */
+  findInvalidField() {
+    const fields = this.to ? [this.quantity, ...(this.#texts?.fields ?? [])] : [];
+    const [invalid] = fields.filter((field) => field.read() === null);
+    if (invalid) this.element.open = true;
+    return invalid;
+  }
+
+  async #loadVariants() {
+    await attempt(async () => {
+      const variants = await findOtherVariants(this.line.item, this.seesHidden);
+      for (const variant of variants) this.#offer(variant);
+      if (variants.length > 0) this.#status.remove();
+      else setText(this.#status.firstChild, "This product has no other variants.");
+    }, showReadErrorIn(this.#status));
+  }
+
+  /** Add an item to the list unless it is there, and return its radio button. */
+  #offer(/** @type {Item} */ item) {
+    const listed = this.#radios.get(item.id);
+    if (listed) return listed;
+    const name = `swap-${this.line.item}`;
+    const radio = h("input", { type: "radio", name, oninput: () => this.#choose(item) });
+    const price = h("span", { class: "num" }, formatMoney(item.price));
+    this.list.append(h("label", {}, radio, describeItem(item, stockNote(item)), price));
+    this.#radios.set(item.id, radio);
+    return radio;
+  }
+
+  #pick(/** @type {Item} */ item) {
+    if (item.id === this.line.item) {
+      this.search.showError("The order has this item already. Choose another.");
+      return;
+    }
+    const radio = this.#offer(item);
+    radio.click();
+    radio.focus();
+  }
+
+  #choose(/** @type {Item} */ item) {
+    const { texts } = this.line;
+    const entered = this.#texts?.texts;
+    this.to = item;
+    this.#texts = item.text_field ? new LineTexts(item, this.quantity) : null;
+    const carried = entered?.length ? entered : texts;
+    if (carried) this.#texts?.showValue(carried);
+    const dropped =
+      texts && warningNotice("The personal text is dropped", "The new item takes no text.");
+    setChildren(this.#textArea, this.#texts?.element ?? dropped);
+    this.#onQuantity();
+  }
+
+  #keep() {
+    this.to = null;
+    for (const radio of this.#radios.values()) radio.checked = false;
+    this.#draw();
+    this.element.querySelector("summary").focus();
+    reportEdit(this.element);
+  }
+
+  /** Let a single text that all of the line's units share follow the number of swapped units. */
+  #onQuantity() {
+    const { value: quantity } = this.quantity;
+    const [text, ...others] = this.#texts?.texts ?? [];
+    const isShared = this.line.texts?.[0].quantity === this.line.quantity;
+    if (quantity && text && isShared && others.length === 0)
+      this.#texts?.showValue([{ ...text, quantity }]);
+    this.#draw();
+  }
+
+  #draw() {
+    const { to, line, quantity } = this;
+    const count = quantity.value ? `${formatInteger(quantity.value)} × ` : "";
+    setText(this.#outcome, to ? `→ ${count}${variantName(to)}` : "");
+    quantity.element.hidden = !to || line.quantity === 1;
+    this.#textArea.hidden = !to || !this.#textArea.hasChildNodes();
+    this.keep.hidden = !to;
+  }
+}
+
+/** Create the note on an item's stock, unless that is not tracked. */
+function stockNote(/** @type {Item} */ item) {
+  if (!isTracked(item)) return null;
+  const count = `${formatInteger(item.stock)} ${stockWords(item)}`;
+  return h(
+    "span",
+    { class: "swap-stock" },
+    item.stock > 0 ? count : h("strong", {}, "Out of stock"),
+  );
+}
+
+/** Fetch the other variants of an item's product, starting with the most similar ones. */
+async function findOtherVariants(/** @type {string} */ id, /** @type {boolean} */ all) {
+  const item = (await getItems([id], all)).get(id);
+  if (!item?.group) return [];
+  const query = { group: item.group, all };
+  const variants = await findWhile(query, ({ length }) => length < VARIANTS_LISTED_MAX);
+  const countDifferences = (/** @type {Item} */ { options }) =>
+    Object.entries(options ?? {}).filter(([name, value]) => item.options?.[name] !== value).length;
+  return variants
+    .filter((variant) => variant.id !== id)
+    .sort((one, other) => countDifferences(one) - countDifferences(other));
+}
