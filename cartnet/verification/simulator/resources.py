@@ -11,10 +11,11 @@ from cartnet.shop.jobs.base import ShardJob
 if TYPE_CHECKING:
     from cartnet.verification.simulator.cluster import SimulatedCluster
 
-IDLE_TIMERS_MAX: Final = 15
-"""The most timers that an idle replica needs for ticks, pings, polls and feeds.
+IDLE_TIMERS_MAX: Final = 20
+"""The most timers that an idle replica's host needs, besides those of the jobs' loops.
 
-The timers of the features' jobs come on top of these.
+Sixteen are for ticks, pings, polls, feeds and the off-site backup. ``StripeJob`` and
+``NoticeJob`` each have two more than :func:`_count_job_timers` counts.
 """
 
 
