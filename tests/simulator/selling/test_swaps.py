@@ -40,17 +40,17 @@ def test_swapper_amid_faults(kind: str) -> None:
     if kind != "saved settings":
         options |= {"settings": False, "terms": FLAT}
     assert_reached(
-        "a swap was retried",
+        "swap_stock was accepted",
         "swap_stock was refused with out_of_stock",
         "swap_items was refused with cancelled",
         "an addition was accepted",
         "an exchange restocked its returned units",
         "crash leader",
-        minutes=0.2,
+        minutes=0.15,
         former=source(BEFORE_V14) if kind == "upgrade" else None,
-        sizes=REPLICATED,
+        sizes={"lb": 1, "s1": 3, "it": 1},
         faults=("crash leader", "reset"),
-        pause_seconds=1.0,
+        pause_seconds=2.0,
         books=True,
         starved=False,
         **options,

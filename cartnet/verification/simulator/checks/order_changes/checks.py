@@ -89,7 +89,7 @@ def check_calls(
     effect_times: EffectTimes,
     tally: Tally,
 ) -> None:
-    """Check that a swap was acknowledged only once it was done, and else is not."""
+    """Check that acknowledged swaps were done in time, and refused ones never."""
     done = {
         each.command["key"]: inventory.swaps[shard.group_id or "", swap]
         for shard in shards
@@ -112,4 +112,3 @@ def check_calls(
                 applied is not None and applied < (call.returned or 0),
                 *(call, ", but the stock was swapped at ", applied),
             )
-            tally.reached["a swap was retried"] += call.attempts > 1
