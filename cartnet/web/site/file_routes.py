@@ -40,7 +40,8 @@ _DAY: Final = {"type": "string", "format": "date"}
 _SKIP_WARNINGS: Final = {
     **_FLAG,
     "description": "also skip orders with a hold of the level `warning`, unless it is"
-    " an unverified withdrawal",
+    " an unverified withdrawal or `ships_with`. A download also skips the orders that"
+    " share a parcel with one that is on hold",
 }
 _COLUMN: Final = {"type": "string", "description": "a column's title or letter"}
 _CSV_FORMAT: Final[dict[str, dict[str, Any]]] = {

@@ -46,9 +46,7 @@ def _new_day(order: Order, change: Change) -> str:
 
 def _latest_known_date(order: Order) -> str:
     """Return an order's shipping day, for a delay that release 0.11.0 recorded."""
-    announced = {each.item: each.preorder_date for each in order.changes or ()}
-    waiting = [line for line in order.lines if line.waiting]
-    return max(announced.get(line.item) or line.preorder_date or "" for line in waiting)
+    return max(order.expected_dates())
 
 
 def _meaning_of_silence(shop: SettingsCache, change: Change) -> Iterator[str]:
