@@ -16,7 +16,7 @@ from tests.browser.browsers import (
     open_browsers,
 )
 from tests.browser.german_shop import card, confirm, open_refund_dialog
-from tests.browser.operator_page import dialog, open_page, stored
+from tests.browser.operator_page import choose_files, dialog, open_page, stored
 from tests.browser.order_pages import (
     click_action,
     download,
@@ -540,6 +540,19 @@ def test_the_address_dialog_says_if_an_order_waits(browsers, shop, is_paid):
     rows = download(file).read_text("utf-8").splitlines()[1:]
     pair = f"{order['number']}+{addition['number']}"
     assert [pair in row for row in rows] == ([True] if is_paid else [])
+
+
+def test_an_upload_warns_only_if_it_leaves_out_a_partner(browsers, shop):
+    order = place(shop)
+    first, second = order["number"], add_to(shop, order)["number"]
+    page = open_page(browsers, shop, "tracking")
+    warning = page.get_by_text(f"Pack order {first} with order {second}.")
+    choose_files(page, {"one.csv": f"Order,Tracking\n{first},A1".encode()})
+    expect(warning).to_be_visible()
+
+    choose_files(page, {"both.csv": f"Order,Tracking\n{first}+{second},A1".encode()})
+    expect(page.get_by_role("button", name="Ship 2 orders")).to_be_visible()
+    expect(warning).to_have_count(0)
 
 
 # --- Confirmations -----------------------------------------------------------------
