@@ -88,6 +88,15 @@ def test_hold_lasts_until_either_order_is_shipped_or_cancelled(
     assert not any(partners(shop, order) for order in pair)
 
 
+def test_order_whose_units_are_all_refunded_is_packed_with_none(shop, original):
+    addition = shop.pay(add_to(shop, original))
+    lines = [{k: line[k] for k in ("item", "quantity")} for line in addition["lines"]]
+
+    shop.ask("refund_order", shop.operator, key="k", order=addition["id"], lines=lines)
+
+    assert not any(partners(shop, order) for order in (original, addition))
+
+
 def test_original_must_await_shipping(shop, original):
     for delivery in "shipped", "returned":
         mark(shop, original, delivery)

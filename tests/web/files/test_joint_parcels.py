@@ -118,6 +118,16 @@ def test_parcel_waits_for_an_unpaid_addition_unless_warnings_are_included(shop):
     assert listed(shop) == ["1+2"]
 
 
+@pytest.mark.parametrize(("refunded", "row"), [(1, "1+2"), (2, "1")])
+def test_refunded_addition_keeps_nothing_back(shop, refunded, row):
+    addition = add_to(shop, shop.buy())
+    refund = {"lines": [{"item": "A", "quantity": refunded}]}
+
+    shop.ask("POST", f"{addition}/refunds", refund, Idempotency_Key="refund")
+
+    assert listed(shop) == [row]
+
+
 def test_addition_to_another_address_gets_its_own_parcel(shop):
     add_to(shop, shop.buy(), address=ADDRESS | {"line1": "Weg 1"})
 
@@ -182,6 +192,19 @@ def test_one_cell_cannot_give_a_number_to_two_customers(shop):
     shop.buy(address=ADDRESS | {"name": "Ute Rau", "postcode": "10969"})
 
     assert shop.upload("1+2,A1").json["orders"] == 0
+
+
+@pytest.mark.parametrize("cell", ["3.02457E+1", "eBay 7+1"])
+def test_foreign_reference_with_a_plus_ships_nothing(shop, cell):
+    order = shop.buy()
+
+    assert outcomes(shop.upload(f"{cell},A1")) == ["The shop has no such order."]
+    assert shipment_of(shop, order) == ("open", None)
+
+
+@pytest.mark.parametrize("cell", ["12+13", "#12 + #13", "3f9c0a1b2d4e-57+13"])
+def test_cell_may_name_orders_by_number_or_id(cell):
+    assert split_names(cell) == [name.strip() for name in cell.split("+")]
 
 
 @pytest.mark.parametrize("cell", ["+4912", "12+", "1+2+3+4+5+6+7"])

@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from cartnet.shop.orders.copies import find_additions, is_addition, is_exchange
+from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.refunds import disputes
 
@@ -17,13 +18,13 @@ if TYPE_CHECKING:
 
 def find_partners(tables: Tables, order: OrderRow) -> list[OrderRow]:
     """Return an order's additions, or an addition's original, that await shipping."""
-    if not _awaits_shipping(order):
+    if not _awaits_shipping(tables, order):
         return []
     if is_addition(order):
         linked = [_original_of(tables, order)]
     else:
         linked = find_additions(tables, order)
-    return [each for each in linked if _awaits_shipping(each)]
+    return [each for each in linked if _awaits_shipping(tables, each)]
 
 
 def find_disputed_originals(tables: Tables, order: OrderRow) -> list[OrderRow]:
@@ -43,6 +44,9 @@ def _original_of(tables: Tables, copy: OrderRow) -> OrderRow:
     return original
 
 
-def _awaits_shipping(order: OrderRow) -> bool:
+def _awaits_shipping(tables: Tables, order: OrderRow) -> bool:
+    """Return whether an order is unshipped and uncancelled, and has units to pack."""
     is_live = order.shown_status in ("unpaid", "placed")
-    return is_live and order.delivery in (None, "packed")
+    if not is_live or order.delivery not in (None, "packed"):
+        return False
+    return not order.refunds or bool(to_response(tables, order).unrefunded_units())
