@@ -101,10 +101,12 @@ class AtCheckout(msgspec.Struct, frozen=True):
 
     :ivar lines: The number of its lines.
     :ivar preorder: Whether any of them was a pre-order.
+    :ivar tax_rates: Their distinct tax rates, in the order of the lines.
     """
 
     lines: int
     preorder: bool
+    tax_rates: tuple[str, ...]
 
 
 class Change(msgspec.Struct, frozen=True, omit_defaults=True):

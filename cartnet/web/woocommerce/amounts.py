@@ -91,7 +91,9 @@ class Amounts:
         self._order, self._decimals = order, order.currency_or(site.currency).decimals
         self._tax_classes = _tax_classes(order, site.settings)
         self._sign = -1 if refund else 1
-        self._tax_by_rate: Counter[str | None] = Counter()
+        # A swap can reorder the rates, which must not exchange the ids of tax lines.
+        rates = order.at_checkout.tax_rates if order.at_checkout and not refund else ()
+        self._tax_by_rate: Counter[str | None] = Counter(dict.fromkeys(rates, 0))
         self._products: list[_Part] = []
         self._shipping: list[_Part] = []
         self._fees: list[_Part] = []

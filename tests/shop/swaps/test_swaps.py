@@ -96,7 +96,7 @@ def test_no_slot_is_used_twice(shop):
     assert slots(shop.swap(order, units("L", to="S"))) == {"S": 0, "M": 1}
     last = shop.swap(order, units("S", 2, "L"))
     assert slots(last) == {"L": 501, "M": 1}
-    assert last["at_checkout"] == {"lines": 2, "preorder": False}
+    assert last["at_checkout"] == {"lines": 2, "preorder": False, "tax_rates": ["19"]}
 
 
 def test_the_feed_keeps_the_lines_of_earlier_events(shop):

@@ -69,6 +69,16 @@ class SwapTests(OrdersTestCase):
             for field in (*OTHER_LINES, "total", "total_tax"):
                 self.assertEqual(after[field], before[field])
 
+    def test_merge_behind_another_rate_keeps_the_tax_lines(self):
+        self.put("book", tax_class="reduced")
+        self.buy("m", "book", "l")
+        before = self.read(5)
+
+        after = self.swap("m", 1, "l", number=5)
+
+        self.assertEqual(len(before["tax_lines"]), 2)
+        self.assertEqual(after["tax_lines"], before["tax_lines"])
+
     def test_id_is_not_used_again(self):
         orders = [self.read(), self.swap("m", 2, "l"), self.swap("l", 2, "m")]
 

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from cartnet.shop.orders.results import AtCheckout, Swap
 from cartnet.shop.orders.swap_history.tables import OrderSwapRow
 from cartnet.shop.orders.tables import OrderLineRow
+from cartnet.shop.pricing.order_prices import decode_breakdown
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -70,7 +71,7 @@ def as_before(order: OrderRow, swap: OrderSwapRow) -> OrderRow:
 
 def with_swaps(order: Order, swaps: Sequence[OrderSwapRow]) -> Order:
     """Add the swaps that are in a response's history to that response."""
-    first, slots = lines_before(swaps[0]), slots_after(swaps[-1])
+    slots = slots_after(swaps[-1])
     by_position = {swap.change: decode_swaps(swap.swaps) for swap in swaps}
     changes = [
         replace(change, swaps=by_position.get(position, ()))
@@ -80,5 +81,13 @@ def with_swaps(order: Order, swaps: Sequence[OrderSwapRow]) -> Order:
         order,
         lines=tuple([replace(line, slot=slots[line.item]) for line in order.lines]),
         changes=tuple(changes),
-        at_checkout=AtCheckout(len(first), any(line.preorder_date for line in first)),
+        at_checkout=_describe_checkout(swaps[0]),
     )
+
+
+def _describe_checkout(first_swap: OrderSwapRow) -> AtCheckout:
+    lines = lines_before(first_swap)
+    breakdown = decode_breakdown(first_swap.earlier_breakdown)
+    rates = [each.rate for each in breakdown.lines if each.rate] if breakdown else []
+    is_preorder = any(line.preorder_date for line in lines)
+    return AtCheckout(len(lines), is_preorder, tuple(dict.fromkeys(rates)))
