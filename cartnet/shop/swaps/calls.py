@@ -43,9 +43,9 @@ class SwappedUnitsArgs(Arguments, frozen=True):
 class SwapArgs(SwappedUnitsArgs, frozen=True):
     """Some units of an order, and the item that replaces them.
 
-    :ivar texts: The new units' personal texts. Without this field, the old units' texts
-        carry over if it is clear which they are, and the new item takes them. Send
-        ``[]`` to prevent that.
+    :ivar texts: The new units' personal texts, which are not compared with the item's
+        ``text_field``. Without this field, the old units' texts carry over if it is
+        clear which they are, and the new item takes them. Send ``[]`` to prevent that.
     """
 
     texts: Texts | None = None

@@ -18,14 +18,22 @@ if TYPE_CHECKING:
 _CONFLICTS: Final = {
     "cancelled": "This order is cancelled, so its items cannot be swapped.",
     "shipped": "This order has been shipped. Make an exchange instead.",
-    "refunding": "Stripe is refunding this order in full, so its items must stay.",
-    "disputed": "This order's payment is disputed, so its items must stay.",
+    "refunding": (
+        "Stripe is refunding this order in full, so its items cannot be swapped. Enter"
+        " a new order instead."
+    ),
+    "disputed": (
+        "This order's payment is disputed. You can swap its items once you have won the"
+        " dispute."
+    ),
     "held": "Somebody else has put this order on hold. Release it first.",
     "has_refunds": (
         "This order has a refund, so its items cannot be swapped. Refund the old item,"
         " and add the new one."
     ),
-    "erased": "This order's customer has been deleted, so its items must stay.",
+    "erased": (
+        "This order's customer has been deleted, so its items cannot be swapped."
+    ),
     "too_many_units": "The order has fewer units of this item. Swap fewer.",
     "texts_unclear": (
         "The units of this item have different personal texts. Give the texts of those"

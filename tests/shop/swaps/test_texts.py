@@ -70,6 +70,15 @@ def test_a_text_that_the_new_item_does_not_take_is_dropped(shop, field):
     assert texts(shop.swap(buy(shop, "Anne"), units(to="XL"))) == {}
 
 
+@pytest.mark.parametrize("field", [{}, {"text_field": TEXT_FIELD | {"max_length": 3}}])
+def test_a_text_that_staff_give_is_kept_whatever_the_new_item_takes(shop, field):
+    shop.put("XL", **field)
+
+    order = shop.swap(buy(shop, "Anne"), units(to="XL", texts=given("Bert")))
+
+    assert texts(order) == {"XL": {"Bert": 1}}
+
+
 def test_earlier_events_keep_the_texts_of_other_lines(shop):
     order = buy(shop, "Anne", S=1)
     shop.swap(order, units("S", to="XL"))
