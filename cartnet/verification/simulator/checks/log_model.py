@@ -26,8 +26,8 @@ class LogModel:
         which the caller supplies. A model copies from this outcome only the values that
         the model does not predict: refunds, changes to a payment deadline, and the
         events of derived holds. Prices under saved settings are copied too, and then
-        compared with the price model's. So are the refusals of ``ship_order``, which
-        are compared with the model's holds.
+        compared with the price model's. So are the refusals of ``ship_order``, swaps,
+        additions and resending, which are compared with the model's reasons.
     """
 
     def __init__(self) -> None:

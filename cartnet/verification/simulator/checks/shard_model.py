@@ -99,7 +99,7 @@ class ShardModel(LogModel):
                 self._begin_staff_order(index, command)
             case "begin_swap":
                 if self._use_key("swap_items", command):
-                    self.changes.begin_swap(index, command, self.outcome.result)
+                    self.changes.begin_swap(index, command, self.outcome)
             case "finish_swap":
                 self.changes.finish_swap(self.date, **command)
             case "resend_confirmation":
@@ -233,9 +233,6 @@ class ShardModel(LogModel):
 
     def _begin_staff_order(self, index: int, command: dict[str, Any]) -> None:
         user, key, entry = command["username"], command["key"], command["entry"]
-        original = self.orders.known.get(entry.get("copied_from"))
-        if entry.get("ships_with") and not (original and original.purchase):
-            return  # The original's checkout is pending, or was rejected.
         if self.group_id is not None and (entry["by"], key) not in self.keys:
             self.keys[entry["by"], key] = "create_order"
             lines = [(line["item"], line["quantity"]) for line in command["lines"]]

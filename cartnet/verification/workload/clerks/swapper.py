@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.history import Operation
 
 _TOO_MANY_UNITS: Final = 4
-"""More units than any line of a clerk's order has."""
+"""More units than most lines have."""
 
 _Order = dict[str, Any]
 
@@ -38,6 +38,8 @@ class Swapper(Copier):
 
     @override
     async def _random_operation(self, order: _Order) -> None:
+        if order["status"] == "pending":
+            return  # It may be rejected, and no key is stored for an unknown order.
         random, own = self.random, {"order": order["id"]}
         while not self.stopping:
             change = random.choice([self._swap] * 4 + [self._add, self._resend])

@@ -4,18 +4,23 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from cartnet.base.limits import ADDITIONS_MAX, ORDER_SWAPS_MAX, RESENDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
+from cartnet.shop.orders.invoicing import INVOICES_MAX
 
 if TYPE_CHECKING:
     from cartnet.verification.price_model import Json
+    from cartnet.verification.simulator.checks.log_model import Outcome
     from cartnet.verification.simulator.checks.order_model import (
         OrderModel,
         ShardOrdersModel,
     )
+
+_DOCUMENTS: Final = """SELECT COUNT(*) FROM documents
+    WHERE order_index = (SELECT log_index FROM orders WHERE order_id = ?)"""
 
 _Lines = list[tuple[str, int, int]]
 
@@ -67,8 +72,11 @@ class OrderChangesModel:
         self.verdicts: list[Verdict] = []
         self._orders = orders
 
-    def begin_swap(self, index: int, command: Json, result: object) -> None:
-        order = self._orders.known[command["order"]]
+    def begin_swap(self, index: int, command: Json, outcome: Outcome) -> None:
+        order, result = self._orders.known[command["order"]], outcome.result
+        (documents,) = outcome.cursor.execute(
+            _DOCUMENTS, (command["order"],)
+        ).fetchone()
         _, reasons = _rewrite_lines(order, command)
         conditions = {
             "cancelled": order.status == "cancelled",
@@ -84,9 +92,10 @@ class OrderChangesModel:
         doubts = {
             "disputed": order.payment and order.payment.provider,
             "refunding": order.payment and order.payment.provider,
-            "line_exists": order.has_saved_settings,  # The lines' tax rates may differ.
+            # The model does not know the tax rates of the lines that would merge.
+            "line_exists": any(e["to"] in dict(order.lines) for e in command["swaps"]),
             "texts_unclear": any(order.texts.values()),
-            "too_large": order.changes >= APP_CHANGES_MAX,
+            "too_large": order.changes >= APP_CHANGES_MAX or documents >= INVOICES_MAX,
         }
         reasons |= select_true(conditions)
         if self._judge("swap_items", command, result, reasons, select_true(doubts)):
