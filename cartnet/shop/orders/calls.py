@@ -207,7 +207,8 @@ class CancelOrderArgs(Arguments, frozen=True):
     """The arguments of ``cancel_order``.
 
     :ivar restock: Whether the items go back into stock. That includes units that came
-        back in an exchange, so send false if those have been restocked already.
+        back in an exchange without ``restock_returned``, so send false if you have
+        restocked those yourself.
     :ivar to_cart: Moves the caller's own order back into her cart, and sends no mail.
         An item that is already there gets the larger of the two quantities. The call
         fails with ``too_large`` if the items do not fit. For an unpaid order, a

@@ -53,8 +53,8 @@ class RefundOrderArgs(Arguments, frozen=True):
     :ivar shipping: The part of the shipping cost to refund, or true for all of it.
     :ivar amount: An extra sum to refund, in addition to ``lines`` and ``shipping``.
     :ivar restock: Whether the refunded units go back into stock. That includes units
-        that came back in an exchange, so send false if those have been restocked
-        already.
+        that came back in an exchange without ``restock_returned``, so send false if you
+        have restocked those yourself.
     :ivar note: A message for the customer, who sees it in the order's history and in
         the email about the refund. Staff, and programs that read the order, see it too.
         Use ``internal_note`` for anything else. It is not printed on the credit note.
