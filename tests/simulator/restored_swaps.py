@@ -83,7 +83,7 @@ class RestoredSwaps(RestoredShop):
         reached["only the inventory had a swap"] += len(stocked) > len(begun)
         reached["only the shard had a swap"] += bool(finished - stocked)
         reached["a swap was pending"] += len(begun) > len(finished)
-        # A restore does not repeat the restock of a cancellation that the shard has
+        # A restore only reports the lost restock of a cancellation that the shard has
         # finished, because the shard does not record whether staff wanted one.
         restocked = {
             "{group_id}-{index}".format(**each) for each in logged["take_back"]

@@ -121,7 +121,7 @@ def reallocate(
         record_swap(inventory, shard_id, swap)
     allocation = objects.get(AllocationRow, (shard_id, order.log_index))
     assert allocation is not None, "it was just added"
-    if _is_restocked_in_full(shard, order):
+    if is_restocked_in_full(shard, order):
         objects.put(replace(allocation, discount_code=None))
         objects.add(RestockRow(shard_id, order.log_index, allocation.taken_at))
         note = f"{describe(allocation)} is cancelled: its items stay in stock"
@@ -172,7 +172,7 @@ def _ensure_item(inventory: GroupCopy, item: str, name: str, price: int) -> None
         catalogue.write(inventory.objects, None, removed)
 
 
-def _is_restocked_in_full(shard: GroupCopy, order: OrderRow) -> bool:
+def is_restocked_in_full(shard: GroupCopy, order: OrderRow) -> bool:
     """Return whether an order was cancelled, with no refund up to that point.
 
     Such a cancellation returns all units to stock. If the order already had a refund,

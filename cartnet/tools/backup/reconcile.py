@@ -6,6 +6,7 @@ username-to-shard directory are adjusted to match the shards.
 
 - Stock that is allocated to an order that no shard has goes back into stock.
 - An order, or a refund's restock, that the inventory lacks is applied to the stock.
+- A cancellation that the inventory lacks is restocked, or reported if it was staff's.
 - If a shard lacks a restocked refund, its units are taken from stock again.
 - If a shard lacks a restocked cancellation, the order is cancelled again. An order that
   was paid through Stripe or partly refunded instead takes its units again.
@@ -38,11 +39,16 @@ from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.books import series
 from cartnet.shop.catalogue import size
 from cartnet.shop.catalogue.tables import ItemRow, ReloadRow
-from cartnet.shop.checkout.tables import AllocationRow
+from cartnet.shop.checkout.tables import AllocationRow, RestockRow, ShardProgressRow
 from cartnet.shop.documents.rules import keeps_books
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.notifications.tables import SubscriberRow
-from cartnet.shop.orders.tables import InventoryCountersRow, OrderRow
+from cartnet.shop.orders.tables import (
+    HoldRow,
+    InventoryCountersRow,
+    OrderEventRow,
+    OrderRow,
+)
 from cartnet.shop.restores import rules as reviews
 from cartnet.shop.sessions.users import is_guest
 from cartnet.shop.settings import rules as settings
@@ -51,6 +57,7 @@ from cartnet.shop.staff_orders.machine import BeginStaffOrder
 from cartnet.tools.backup.allocations import (
     Withdrawal,
     describe,
+    is_restocked_in_full,
     reallocate,
     undo_allocation,
 )
@@ -61,7 +68,7 @@ from cartnet.tools.backup.pending_orders import (
 )
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Iterator
 
     from cartnet.config.shop import Terms
     from cartnet.shop.machines.restore_reviews import RestoreReviewRow
@@ -300,4 +307,38 @@ def _reconcile_orders(
             order = shard.objects.get(OrderRow, index)
             assert order is not None, "the query just returned this order"
             withdrawals.append(reallocate(inventory, shard, shard_id, order))
+        notes += _repeat_lost_restocks(shard, shard_id, inventory)
     return notes, withdrawals
+
+
+def _repeat_lost_restocks(
+    shard: GroupCopy, shard_id: str, inventory: GroupCopy
+) -> Iterator[str]:
+    """Restock the orders that were cancelled after the inventory's copy was made.
+
+    Staff can cancel without restocking, which the shard does not record. Their
+    cancellations therefore only get a note.
+    """
+    progress = inventory.objects.get(ShardProgressRow, shard_id)
+    unknown = "number > ? AND what = 'cancelled' ORDER BY number"
+    last_known = progress.events if progress else 0
+    for event in shard.objects.select(OrderEventRow, unknown, last_known):
+        key = shard_id, event.order_index
+        order = shard.objects.get(OrderRow, event.order_index)
+        allocation = inventory.objects.get(AllocationRow, key)
+        if (
+            order is None
+            or allocation is None
+            or not is_restocked_in_full(shard, order)
+            or inventory.objects.get(RestockRow, key) is not None
+            or shard.objects.get(HoldRow, order.log_index) is not None
+        ):
+            continue
+        if event.by in (None, order.username):
+            shard.objects.put(HoldRow(order.log_index, 0))  # Its restock is due again.
+            yield f"{describe(allocation)} has a cancellation: it is restocked again"
+        else:
+            yield (
+                f"{describe(allocation)} may have lost its restock: add its items to"
+                " the stock, unless it was cancelled without restocking"
+            )

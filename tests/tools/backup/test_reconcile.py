@@ -17,6 +17,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.commands import AssignShard
 from cartnet.shop.catalogue import import_jobs, rules, view
 from cartnet.shop.catalogue.commands import PutItem, SetStock
+from cartnet.shop.checkout.commands import FinishCheckout, FinishRestock
 from cartnet.shop.orders.commands import AssignOffsets, CancelOrder
 from cartnet.tools.backup import backup
 from cartnet.tools.backup.recovery import recover
@@ -119,6 +120,36 @@ class LossTests(LossCase):
         )
         stock = self.value("it0", "SELECT stock FROM items WHERE item = 'B'")
         self.assertEqual(stock, 70 - 7 * 2)
+
+    def lose_restock(self, by: str | None) -> tuple[str, int]:
+        """Recover an inventory that lacks a cancellation, and restore the shop.
+
+        Return the report, and the units that have come back into stock.
+        """
+        shard, stock = self.groups["s1"], "SELECT stock FROM items WHERE item = 'B'"
+        begun = self.files.begin("ann", "s1", None)
+        decision = self.files.take("s1", begun)
+        shard.propose(FinishCheckout(begun.order, decision, payment_seconds=900))
+        self.fall_behind("it0")
+        shard.propose(CancelOrder("session-of-ann", None, begun.order, by=by))
+        shard.propose(FinishRestock(begun.order))
+        self.files.checkout("ann", "s1", None)
+        self.recover("it0")
+        # That order and Cat's pending one each take two units.
+        before = self.value("it0", stock) - 2 * 2
+        return self.settle("has no allocation"), self.value("it0", stock) - before
+
+    def test_lost_restock_of_a_customers_cancellation_is_repeated(self) -> None:
+        report, units = self.lose_restock(None)
+
+        self.assertIn("has a cancellation: it is restocked again", report)
+        self.assertEqual(units, 2)
+
+    def test_lost_restock_of_staffs_cancellation_is_reported(self) -> None:
+        report, units = self.lose_restock("eve")
+
+        self.assertIn("may have lost its restock", report)
+        self.assertEqual(units, 0)
 
     def test_directory(self) -> None:
         self.fall_behind("lb0")
