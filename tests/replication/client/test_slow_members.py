@@ -199,6 +199,18 @@ def test_stale_read_goes_to_a_member_that_ends_its_silence_with_an_error() -> No
     assert group.run(read, 0.5)
 
 
+def test_leader_is_found_although_its_reply_to_a_probe_was_cut_short() -> None:
+    group = ScriptedGroup(size=1)
+    client, (member,) = group.client(request_timeout=30), group.members
+    member.answer = lambda request: ok()
+    group.run(client.call_member("s1r0", "status"))
+    group.lead(0)
+    (end,) = group.world.network.transports(member.host.name)
+    end.tamper = lambda _, line: line[:5]
+
+    assert group.run(client.call("checkout", {}, resend=True), 2)
+
+
 def test_client_may_be_stopped_by_a_call_that_expires() -> None:
     group, client = connected_group()
     group.members[0].hangs = True
