@@ -209,6 +209,10 @@ def test_the_customer_sees_the_swap_and_a_new_invoice(browsers, visit, shop, str
     entry = page.get_by_role("listitem").filter(has_text="Items swapped")
     expect(entry).to_contain_text(re.compile(r"\(L\).* instead of .*\(M\)"))
     expect(entry).to_contain_text("As <b>agreed</b>.")
+    documents = page.locator(".document-row")
+    expect(documents).to_have_count(3)
+    expect(documents.first).to_contain_text("Replaced")
+    expect(documents.filter(has_text="Replaced")).to_have_count(1)
     page.goto(private_link(order, "/invoice"))
     expect(page.locator(".invoice-lines").last).to_contain_text("(L)")
 
@@ -308,14 +312,54 @@ def test_another_price_needs_a_confirmation_for_that_item(browsers, visit, shop)
     assert fetch_order(shop, order)["total"] == order["total"]
 
 
-def test_the_new_price_is_charged_by_a_refund_and_an_addition(browsers, visit, shop):
-    browsers.allow_error("409")
+def test_another_price_is_shown_as_soon_as_its_item_is_chosen(visit, shop):
+    modal = start_swap(visit(place(shop)))
+    choose(modal, "Shirt (XL)")
+    expect(modal).to_contain_text("costs €24.00 today")
+
+    choose(modal, "Shirt (L)")
+    expect(modal).not_to_contain_text("costs")
+
+
+def test_an_unpaid_order_has_no_price_that_was_paid(visit, shop):
+    page = visit(place(shop, is_paid=False))
+    wishes = open_wishes(page)
+    expect(wishes).not_to_contain_text("was paid")
+    wishes.get_by_role("button", name="at another price").click()
+    modal = dialog(page, "Swap items")
+    choose(modal, "Shirt (XL)")
+    expect(modal.get_by_label("Swap anyway, at the price in the order")).to_be_visible()
+
+
+def test_refund_and_add_needs_a_valid_number_of_units(visit, shop):
+    modal = start_swap(visit(place(shop, line("SHIRT-M", 2))))
+    choose(modal, "Shirt (XL)")
+    modal.get_by_label("Units to swap").fill("")
+    modal.get_by_role("button", name="Refund and add").click()
+    expect(modal).to_contain_text("Enter 1 or more.")
+
+
+def test_refund_and_add_says_that_it_drops_the_discount_code(visit, shop):
+    page = visit(place(shop, line("SHIRT-M", 2), discount_code="WELCOME"))
+    modal = start_swap(page)
+    choose(modal, "Shirt (XL)")
+    modal.get_by_label("Units to swap").fill("1")
+    expect(modal).to_contain_text(re.compile("WELCOME.* is not carried over"))
+    modal.get_by_role("button", name="Refund and add").click()
+    confirm(dialog(page, "Refund order"), "Refund")
+
+    expect(page.get_by_role("button", name="Create order · €24.00")).to_be_visible()
+    expect(
+        page.get_by_text(re.compile("WELCOME.* is not carried over"))
+    ).to_be_visible()
+
+
+def test_the_new_price_is_charged_by_a_refund_and_an_addition(visit, shop):
     order = place(shop, line("SHIRT-M", 2))
     page = visit(order)
     modal = start_swap(page)
     choose(modal, "Shirt (XL)")
     modal.get_by_label("Units to swap").fill("1")
-    submit(modal)
     modal.get_by_role("button", name="Refund and add").click()
     confirm(dialog(page, "Refund order"), "Refund")
     page.get_by_role("button", name="Create order · €24.00").click()
@@ -397,6 +441,37 @@ def test_an_unpaid_order_is_cancelled_and_copied(visit, shop):
 
     text = f"This order replaces the cancelled order {order['number']}"
     expect(page.get_by_text(text)).to_be_visible()
+
+
+@pytest.mark.parametrize("method", ["bank_transfer", "on_delivery", "stripe"])
+def test_a_copy_keeps_the_payment_method(visit, shop, method):
+    page = visit(place(shop, is_paid=False, payment_method=method))
+    wish(page, "Remove an item, or change the total")
+    confirm(dialog(page, "Cancel order"), "Cancel order")
+
+    expect(page.get_by_label("Payment method")).to_have_value(method)
+
+
+def test_the_cancel_dialog_warns_of_an_addition_that_stays(visit, shop):
+    order = place(shop)
+    cancelled, addition = add_to(shop, order), add_to(shop, order)
+    shop.operator.call("cancel_order", {"order": cancelled["id"]})
+    page = visit(order)
+    click_action(page, "Cancel order")
+
+    warnings = dialog(page, "Cancel order").get_by_text("Items were added in")
+    expect(warnings).to_have_text([f"Items were added in order {addition['number']}"])
+
+
+def test_the_refund_of_a_partly_exchanged_line_promises_no_next_step(visit, shop):
+    order = place(shop, line("SHIRT-M", 2))
+    shop.operator.call("mark_order", {"order": order["id"], "delivery": "shipped"})
+    link = {"copied_from": order["id"], "returned": [line("SHIRT-M")]}
+    place(shop, line("SHIRT-L", price=0), is_paid=False, shipping_price=0, **link)
+
+    refund = open_refund_dialog(visit(order), order)
+    expect(refund).to_contain_text("went into an exchange")
+    expect(refund).not_to_contain_text("next step")
 
 
 def test_the_refund_dialog_names_other_money(visit, shop):
@@ -483,11 +558,29 @@ def test_an_unpaid_addition_is_not_shipped_along(visit, shop):
     page = visit(order)
     click_action(page, "Mark as shipped")
     modal = dialog(page, "Ship order")
-    expect(modal).to_contain_text("It is marked “Unpaid”.")
+    expect(modal).to_contain_text(f"Order {addition['number']} is marked “Unpaid”.")
     confirm(modal, "Mark as shipped")
 
     assert fetch_order(shop, order)["delivery"] == "shipped"
     assert fetch_order(shop, addition)["status"] == "unpaid"
+
+
+def test_an_order_with_a_hold_says_that_only_it_is_shipped(visit, shop):
+    order = place(shop)
+    addition = add_to(shop, order)
+    call = shop.operator.call
+    version = call("get_settings")["version"]
+    call("change_settings", {"expected_version": version, "withdrawal": True})
+    email, contract = addition["contact"]["email"], str(addition["number"])
+    call("withdraw", {"name": "A", "email": email, "contract": contract})
+    eventually(
+        lambda: len(fetch_order(shop, addition)["shipping_holds"]) == 2, "it has a hold"
+    )
+    page = visit(addition)
+    click_action(page, "Mark as shipped")
+
+    text = f"Only order {addition['number']} will be marked as shipped, because it has"
+    expect(dialog(page, "Ship order")).to_contain_text(text)
 
 
 def test_a_partner_that_has_changed_is_named_and_can_be_left_out(visit, shop):

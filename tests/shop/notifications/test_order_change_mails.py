@@ -148,9 +148,9 @@ def test_item_that_comes_back_has_its_new_date():
     assert "Pre-order: expected on March 5, 2099" in text
 
 
-def test_addition_says_that_the_earlier_order_stays():
+def test_addition_says_that_it_adds_to_an_earlier_order():
     entry = StaffEntry("bob", copied_from="s1-1", ships_with=True)
-    sentence = "an addition to your earlier order, which stays as it is"
+    sentence = "an addition to your earlier order."
 
     assert sentence in mail_after(staff_entry=entry, **BY_CARD).text
     assert sentence in mail_after(RESENT, staff_entry=entry).text

@@ -140,9 +140,7 @@ def _origin(order: Order) -> Iterator[str]:
     elif entry.replaces:
         yield _("This order replaces your cancelled order. Do not pay for that one.")
     elif entry.ships_with:
-        yield _(
-            "These items are an addition to your earlier order, which stays as it is."
-        )
+        yield _("These items are an addition to your earlier order.")
 
 
 def _is_resent(order: Order) -> bool:

@@ -5,7 +5,7 @@ import { api } from "../../lib/api.js";
 import { h, icon, setChildren } from "../../lib/dom.js";
 import { getItems } from "../items/item_api.js";
 import { getOrder } from "../orders/order_api.js";
-import { orderLink } from "../orders/order_copies.js";
+import { droppedCodeNote, orderLink } from "../orders/order_copies.js";
 import { orderName } from "../orders/order_labels.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { parseLines } from "./new_order_copy.js";
@@ -59,10 +59,9 @@ export class OrderAddition {
       orderLink(original),
       `, but has its own payment and invoice. ${shipping}`,
     ];
-    setChildren(
-      this.element,
-      h("div", { class: "notice accent" }, icon("info"), h("p", { class: "related-orders" }, text)),
-    );
+    const paragraphs = [h("p", { class: "related-orders" }, text), droppedCodeNote(original)];
+    const content = h("div", { class: "stack-s" }, paragraphs);
+    setChildren(this.element, h("div", { class: "notice accent" }, icon("info"), content));
   }
 
   /** Create the notice that explains why the original takes no addition, if the error says so. */

@@ -59,7 +59,7 @@ export class OrderCopy {
     }
     buyer.show(copied);
     if (order.payment_method?.id === "bank_transfer") terms.paidBy.showValue("transfer");
-    terms.show(given);
+    terms.show({ payment_method: order.payment_method?.id, ...given });
     this.link = { copied_from, replaces: given.replaces || undefined };
     this.name = `order ${orderName(order)}`;
     this.total = other ? undefined : formatMoney(copy.original_total, order);

@@ -69,7 +69,9 @@ function listWishes(order, done, context) {
     },
     {
       label: "Swap for an item at another price",
-      hint: "Keep the price that was paid, or charge the new price in a separate order.",
+      hint: order.payment
+        ? "Keep the price that was paid, or charge the new price in a separate order."
+        : "Keep the price in the order. To charge the new price, cancel the order and change a copy.",
       start: swap(true),
     },
   ];

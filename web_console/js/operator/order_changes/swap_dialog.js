@@ -7,6 +7,7 @@ import { formatMoney, isolateText } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { variantName } from "../items/item_values.js";
 import { updateOrder } from "../orders/order_api.js";
+import { droppedCodeNote } from "../orders/order_copies.js";
 import { orderName } from "../orders/order_labels.js";
 import { messageField } from "../orders/order_steps.js";
 import { errorNotice, warningNotice } from "../widgets/error_notice.js";
@@ -53,13 +54,14 @@ export function openSwapDialog(order, done, context) {
 /** The lines of an order, as one field whose value is the argument `swaps`. */
 class SwapForm {
   name = "swaps";
-  anyPrice = new CheckboxField("any_price", "Swap anyway, at the price that was paid");
   refusal = h("div", { class: "swap-refusal", role: "alert" });
 
   /** @param {Api.Order} order @param {Context} context */
   constructor(order, context) {
     this.order = order;
     this.context = context;
+    const price = order.payment ? "the price that was paid" : "the price in the order";
+    this.anyPrice = new CheckboxField("any_price", `Swap anyway, at ${price}`);
     const seesHidden = context.account.hasPermission("catalogue");
     this.lines = order.lines.map(
       (line) => new SwapLine(line, seesHidden, order.lines.length === 1),
@@ -71,7 +73,11 @@ class SwapForm {
         ? first.search.input
         : first.element.querySelector("summary");
     const lines = this.lines.map(({ element }) => element);
-    this.element = h("div", { class: "stack-s", oninput: () => this.#onEdit() }, lines);
+    this.element = h(
+      "div",
+      { class: "stack-s", oninput: (/** @type {Event} */ event) => this.#onEdit(event) },
+      lines,
+    );
   }
 
   get #swaps() {
@@ -91,17 +97,26 @@ class SwapForm {
     return null;
   }
 
-  /** Remove any refusal, and the answer about the price, because both were for other items. */
-  #onEdit() {
-    this.refusal.replaceChildren();
+  /** Ask about the price if it differs. An earlier refusal or answer was for other items. */
+  #onEdit(/** @type {Event} */ { target }) {
+    const [difference] = this.lines.flatMap((line) => line.priceDifference ?? []);
     this.anyPrice.showValue(false);
+    setChildren(this.refusal, difference && this.#priceQuestion(difference));
+    // Scrolling must not move a field away while somebody types in it.
+    const isChoice = target instanceof HTMLInputElement && target.type === "radio";
+    if (difference && isChoice) this.refusal.scrollIntoView({ block: "nearest" });
   }
 
   /** Explain an error if the server has refused the swap, and return whether it has. */
   showRefusal(/** @type {ApiError} */ error) {
     if (error.isTransient) return false;
     if (error.details.reason === "price_differs") {
-      this.#show(this.#priceQuestion(error.details));
+      const outcome = h(
+        "p",
+        { class: "field-error" },
+        "Nothing is swapped yet, because the prices differ.",
+      );
+      this.#show(h("div", { class: "stack-s" }, this.#priceQuestion(error.details), outcome));
     } else {
       const mayRefund = Boolean(this.order.payment) && this.#keepsUnits;
       const text = explainRefusal(error, mayRefund, (id) => this.#nameOf(id));
@@ -128,17 +143,18 @@ class SwapForm {
     if (!this.context.account.hasPermission("payments"))
       return warningNotice(title, "Ask someone with the Payments permission to swap these items.");
     const choices = h("div", { class: "stack-s" }, this.anyPrice.element, this.#offerNewPrice());
-    const text = "Nothing is swapped yet. A swap neither charges nor refunds the difference.";
+    const text = "A swap neither charges nor refunds the difference.";
     return warningNotice(title, text, choices);
   }
 
   /** Create the advice on how to charge today's price instead. */
   #offerNewPrice() {
     const { refundAndAdd } = this.context;
-    const swaps = this.#swaps;
     if (!refundAndAdd || !this.#keepsUnits)
       return h("p", {}, "To charge the new price, cancel the order, and change a copy of it.");
     const onclick = () => {
+      const swaps = this.read();
+      if (!swaps) return this.input.focus();
       this.element.closest("dialog").close();
       refundAndAdd(
         swaps.map(({ item, quantity }) => ({ item, quantity })),
@@ -147,6 +163,6 @@ class SwapForm {
     };
     const button = h("button", { type: "button", class: "button", onclick }, "Refund and add …");
     const text = "To charge the new price, refund the old item, and add the new one to the order.";
-    return [h("p", {}, text), h("div", {}, button)];
+    return [h("p", {}, text), droppedCodeNote(this.order), h("div", {}, button)];
   }
 }

@@ -19,6 +19,8 @@ const VARIANTS_LISTED_MAX = 200;
 export class SwapLine {
   /** @type {Item | null} The chosen item, or null while the line stays as it is. */
   to = null;
+  /** @type {Api.Item | undefined} The ordered item as it is today, once it has been loaded. */
+  #ordered;
   /** @type {LineTexts | null} The texts of the new units, if the chosen item takes any. */
   #texts = null;
   /** @type {Map<string, HTMLInputElement>} The radio buttons of the offered items, by id. */
@@ -69,6 +71,13 @@ export class SwapLine {
     return { item: this.line.item, quantity: this.quantity.value, to: this.to.id, texts };
   }
 
+  /** Today's prices if they are known to differ, in the form of the refusal `price_differs`. */
+  get priceDifference() {
+    const [ordered, to] = [this.#ordered, this.to];
+    if (!ordered || !to || ordered.price === to.price) return null;
+    return { item: ordered.id, to: to.id, price: ordered.price, to_price: to.price };
+  }
+
   /** Show the errors of the fields, and return the first invalid one. */
   findInvalidField() {
     const fields = this.to ? [this.quantity, ...(this.#texts?.fields ?? [])] : [];
@@ -79,7 +88,10 @@ export class SwapLine {
 
   async #loadVariants() {
     await attempt(async () => {
-      const variants = await findOtherVariants(this.line.item, this.seesHidden);
+      const { item } = this.line;
+      this.#ordered = (await getItems([item], this.seesHidden)).get(item);
+      if (this.to) reportEdit(this.element); // The search was faster, so compare the prices now.
+      const variants = await findOtherVariants(this.#ordered, this.seesHidden);
       for (const variant of variants) this.#offer(variant);
       if (variants.length > 0) this.#status.remove();
       else setText(this.#status.firstChild, "This product has no other variants.");
@@ -161,14 +173,16 @@ function stockNote(/** @type {Item} */ item) {
 }
 
 /** Fetch the other variants of an item's product, starting with the most similar ones. */
-async function findOtherVariants(/** @type {string} */ id, /** @type {boolean} */ all) {
-  const item = (await getItems([id], all)).get(id);
+async function findOtherVariants(
+  /** @type {Api.Item | undefined} */ item,
+  /** @type {boolean} */ all,
+) {
   if (!item?.group) return [];
   const query = { group: item.group, all };
   const variants = await findWhile(query, ({ length }) => length < VARIANTS_LISTED_MAX);
   const countDifferences = (/** @type {Item} */ { options }) =>
     Object.entries(options ?? {}).filter(([name, value]) => item.options?.[name] !== value).length;
   return variants
-    .filter((variant) => variant.id !== id)
+    .filter((variant) => variant.id !== item.id)
     .sort((one, other) => countDifferences(one) - countDifferences(other));
 }

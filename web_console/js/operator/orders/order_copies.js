@@ -122,8 +122,8 @@ export function exchangeNotices(order, original = { id: order.staff_entry?.copie
     .map((free) =>
       warningNotice(
         `${listUnits(free.returned ?? [], order.lines)} went into an exchange: ${relatedOrderName(free)}`,
-        "That order is free. If the customer gets the money for these items back, you can cancel " +
-          "it in the next step.",
+        "That order is free. If the customer gets the money for the exchanged items back, " +
+          "cancel that order too.",
         view(free),
       ),
     );
@@ -137,9 +137,6 @@ export function exchangeNotices(order, original = { id: order.staff_entry?.copie
 /** Create the notices about money outside an order's lines, for the dialog that refunds them. */
 export function otherMoneyNotices(/** @type {Api.Order} */ order) {
   const extra = (order.refunds ?? []).reduce((sum, refund) => sum + extraAmountOf(refund), 0);
-  const additions = (order.copies ?? []).filter(
-    (copy) => copy.ships_with && copy.status !== "cancelled",
-  );
   return [
     extra > 0 &&
       warningNotice(
@@ -147,14 +144,25 @@ export function otherMoneyNotices(/** @type {Api.Order} */ order) {
         "Items are still refunded at the price that was paid. If that amount was for them, keep " +
           "it back as a return fee.",
       ),
-    additions.map((copy) =>
-      warningNotice(
-        `Items were added in ${relatedOrderName(copy)}`,
-        "That order has its own payment, so refund its items there.",
-        orderLink(copy, `View ${relatedOrderName(copy)}`),
-      ),
-    ),
+    additionNotices(order, "That order has its own payment, so refund its items there."),
   ];
+}
+
+/** Create a warning with some advice for each of an order's additions that is not cancelled. */
+export function additionNotices(/** @type {Api.Order} */ order, /** @type {string} */ advice) {
+  return (order.copies ?? [])
+    .filter((copy) => copy.ships_with && copy.status !== "cancelled")
+    .map((copy) => {
+      const name = relatedOrderName(copy);
+      return warningNotice(`Items were added in ${name}`, advice, orderLink(copy, `View ${name}`));
+    });
+}
+
+/** Create the note that an addition does not get its original's discount code, if there is one. */
+export function droppedCodeNote(/** @type {Api.Order} */ { discount_code: code }) {
+  if (!code) return null;
+  const text = `The discount code ${isolateText(code)} is not carried over.`;
+  return h("p", {}, `${text} To give a discount on the added items, enter one in their order.`);
 }
 
 /** The to-do row that links to the exchanges with a problem. */

@@ -31,12 +31,23 @@ export function haveSameDestination(/** @type {Api.Order} */ one, /** @type {Api
   return describe(one) === describe(other);
 }
 
-/** Return why a partner cannot go into an order's parcel, or null if it can. */
-function findObstacle(/** @type {Api.Order} */ order, /** @type {Api.Order} */ partner) {
+/**
+ * Return why a partner cannot go into an order's parcel and what to do, or null if it can.
+ * @param {Api.Order} order @param {Api.Order} partner
+ * @param {string} status the name of the order's new delivery status
+ */
+function findObstacle(order, partner, status) {
+  const name = orderName(partner);
   const [hold] = problemHolds(partner);
-  if (hold) return `It is marked “${textsOf(hold).label}”.`;
-  if (problemHolds(order).length > 0) return `Order ${orderName(order)} has a hold.`;
-  return haveSameDestination(order, partner) ? null : "It goes to another address.";
+  if (hold)
+    return `Order ${name} is marked “${textsOf(hold).label}”. You can wait for it, or ship it separately.`;
+  if (problemHolds(order).length > 0)
+    return (
+      `Only order ${orderName(order)} will be marked as ${status}, because it has a hold. ` +
+      "To keep both orders together, wait until that hold has ended."
+    );
+  if (haveSameDestination(order, partner)) return null;
+  return `Order ${name} goes to another address. Correct one of the addresses, or ship it separately.`;
 }
 
 /** The part of a dialog that gives an order's partners the same delivery status as the order. */
@@ -58,11 +69,12 @@ export class PartnerChoices {
     this.delivery = delivery;
     for (const partner of partners.filter((each) => each.delivery !== delivery)) {
       const name = orderName(partner);
-      const obstacle = findObstacle(order, partner);
+      const obstacle = findObstacle(order, partner, status);
       if (obstacle) {
-        const title = `Order ${name} belongs with this order, but is not included`;
-        const text = `${obstacle} You can wait for it, or ship it separately.`;
-        this.warnings.push(warningNotice(title, text, orderLink(partner, `View order ${name}`)));
+        const title = `Order ${name} belongs with order ${orderName(order)}, but is not included`;
+        this.warnings.push(
+          warningNotice(title, obstacle, orderLink(partner, `View order ${name}`)),
+        );
       } else {
         const label = `Also mark order ${name} as ${status}`;
         const hint = `Pack its items too: ${listUnits(new Refundable(partner).units, partner.lines)}.`;

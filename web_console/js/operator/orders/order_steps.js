@@ -20,6 +20,7 @@ import { capitalise } from "../widgets/words.js";
 import { openExchangeDialog } from "./exchange_dialog.js";
 import { findOrders, getOrder, updateOrder } from "./order_api.js";
 import {
+  additionNotices,
   exchangeNotices,
   exchangeProblems,
   isInExchange,
@@ -424,9 +425,13 @@ function cancel(order, done, options) {
     order.delivery === "shipped"
       ? [`Mark ${name} as returned?`, "Mark as returned", "marked as returned"]
       : [`Cancel ${name}?`, "Cancel order", "cancelled"];
+  const additionAdvice =
+    order.delivery === "shipped"
+      ? "That order stays as it is. If its items have come back too, mark it as returned as well."
+      : "Unless you cancel that order too, it ships alone, even if its shipping was free.";
   openFormDialog({
     title,
-    notice: exchangeNotices(order, options.original),
+    notice: [exchangeNotices(order, options.original), additionNotices(order, additionAdvice)],
     description: `This cannot be undone. ${describeCancellationRefund(order)}`,
     fields: [
       new RestockField("Restock items", order),

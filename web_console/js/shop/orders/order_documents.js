@@ -1,15 +1,17 @@
 // The card that lists an order's invoices and credit notes.
 
-import { documentsOf } from "../../lib/documents.js";
+import { currentInvoice, documentsOf } from "../../lib/documents.js";
 import { h } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
-import { gettext } from "../../lib/i18n.js";
+import { gettext, pgettext } from "../../lib/i18n.js";
 import { documentTitle, formatDate } from "../../lib/invoice.js";
 import { orderUrl } from "./order_api.js";
 
 /** Create the card, or return null if the order has no documents. */
 export function documentsCard(order, settings) {
-  const rows = documentsOf(order, settings).map((each) =>
+  const documents = documentsOf(order, settings);
+  const isReplaced = (each) => each.kind === "invoice" && each !== currentInvoice(documents);
+  const rows = documents.map((each) =>
     h(
       "li",
       { class: "document-row" },
@@ -18,7 +20,12 @@ export function documentsCard(order, settings) {
         { href: orderUrl("documents", each.id), "data-focus": `document ${each.id}` },
         documentTitle(each),
       ),
-      h("span", { class: "small muted" }, each.date && formatDate(each.date)),
+      h(
+        "span",
+        { class: "small muted" },
+        each.date && formatDate(each.date),
+        isReplaced(each) && ` · ${pgettext("invoice", "Replaced")}`,
+      ),
       h("span", { class: "num" }, formatMoney(each.total, order)),
     ),
   );
