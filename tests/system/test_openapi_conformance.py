@@ -53,7 +53,7 @@ include-operation-id = [
     "import_tax_table", "import_shipments", "export_shipments", "annotate_order",
     "import_discounts", "change_password", "delete_account", "control_shard",
     "correct_order", "propose_settings", "upload_picture", "change_product_review",
-    "import_product_reviews",
+    "import_product_reviews", "swap_items",
 ]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 

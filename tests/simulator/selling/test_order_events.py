@@ -22,7 +22,7 @@ def test_cancelled_after_an_upgrade():
     orders.begin("old", OrderModel("ann", None, [("A", 1)]))
     orders.finish("old", Purchase(1, [("A", 1, 1)]), None, 0, has_events=False)
     cancelled = OrderEventModel(
-        "old", 1, "cancelled", None, None, "cancelled", None, None
+        "old", 1, "cancelled", None, None, "cancelled", None, None, swaps=0
     )
     orders.events.append(cancelled)
     check_transitions(SimpleNamespace(orders=orders), Tally())
