@@ -212,6 +212,8 @@ def test_replica_files_keep_their_rows(
                         continue
                 if place[1] == "recent_mails":
                     del row["sent_at"]  # A slow run lasts until a mail's next attempt.
+                if place[1] == "alarms" and row["name"] == "problems":
+                    del row["state"]  # A slow run lasts until a check for problems.
                 if place[1] == "catalogue_reload" and release == BEFORE_V10:
                     del row["revision"]  # New rules for prior prices cause a reload.
                 assert any(row.items() <= each for each in today), (place, row)

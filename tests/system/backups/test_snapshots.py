@@ -318,7 +318,7 @@ def test_three_hosts_with_snapshots_elect_nobody(shop):
             cluster.wait_for_output(f"host{number}", REFUSAL)
 
         assert (cluster.leader("it"), cluster.leader("s1")) == (None, None)
-        assert ("backup_ahead", "") in listed(cluster)
+        eventually(lambda: ("backup_ahead", "") in listed(cluster), "the problem", 0.2)
         cluster.kill(*cluster.processes)
         run_tool(cluster, *commands(cluster.out("host0"))[0])
         for number in range(3):
