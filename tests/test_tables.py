@@ -8,11 +8,9 @@ from typing import get_args
 from cartnet.base.resources import resource
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS, REPLICA_CONTROLS
 from cartnet.shop.assembly import definitions
-from cartnet.shop.settings.model import (
-    Settings,
-    ShippingMethod,
-    ShippingMethodArgs,
-)
+from cartnet.shop.settings.entries import ShippingMethod
+from cartnet.shop.settings.entry_args import ShippingMethodArgs
+from cartnet.shop.settings.model import Settings
 from cartnet.web.report import EventKind
 
 

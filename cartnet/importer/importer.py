@@ -43,7 +43,7 @@ from cartnet.shop.catalogue.calls import (
 from cartnet.shop.catalogue.results import DescribedItems, Imported
 from cartnet.shop.picture_copies.calls import FIND_PICTURE_COPIES
 from cartnet.shop.sales.calls import LIST_SALES
-from cartnet.shop.settings.model import ShippingMethod
+from cartnet.shop.settings.entries import ShippingMethod
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence

@@ -19,7 +19,8 @@ from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.settings.commands import SaveSettings
-from cartnet.shop.settings.model import PaymentMethod, Settings, ShippingMethod, TaxRate
+from cartnet.shop.settings.entries import PaymentMethod, ShippingMethod, TaxRate
+from cartnet.shop.settings.model import Settings
 from tests.postgres.shop import BY_HAND, DatabaseShop, LoggedInCustomer
 
 GERMAN_SHOP = Settings(

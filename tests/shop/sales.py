@@ -16,12 +16,8 @@ from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.settings.commands import SaveSettings
-from cartnet.shop.settings.model import (
-    PaymentMethod,
-    Settings,
-    ShippingMethod,
-    TaxRate,
-)
+from cartnet.shop.settings.entries import PaymentMethod, ShippingMethod, TaxRate
+from cartnet.shop.settings.model import Settings
 from tests.shop.log_fixture import inventory, shard
 
 STOCK = 100

@@ -16,7 +16,7 @@ from cartnet.base.limits import STOCK_MAX
 from cartnet.config.shop import parse_tax_rate
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem
-from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.shop.settings.entries import STANDARD_CLASS
 
 _FIELDS: Final = StagedItem.__struct_fields__[1:]
 _BLANK: Final = DescribedItem("", "", 0, 0)

@@ -17,7 +17,7 @@ from cartnet.importer.products.values.categories import (
 )
 from cartnet.importer.rows.text import quoted
 from cartnet.shop.catalogue.details import SEO_FIELDS
-from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.shop.settings.tax_classes import shop_class
 
 if TYPE_CHECKING:

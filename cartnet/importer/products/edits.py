@@ -19,7 +19,7 @@ from msgspec.structs import replace
 
 from cartnet.config.shop import parse_tax_rate
 from cartnet.shop.catalogue.results import DescribedItem
-from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.shop.settings.entries import STANDARD_CLASS
 
 if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.importer.rows.text import shorten
 from cartnet.shop.pricing.tax import LocalRates, home_of
-from cartnet.shop.settings.model import OTHER_COUNTRIES, STANDARD_CLASS
+from cartnet.shop.settings.entries import OTHER_COUNTRIES, STANDARD_CLASS
 from cartnet.shop.settings.tax_classes import shop_class
 from cartnet.shop.tax_table.check import can_match, format_place
 

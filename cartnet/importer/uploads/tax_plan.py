@@ -23,7 +23,7 @@ from cartnet.importer.uploads.tax_rows import (
     column_of,
     read_rates,
 )
-from cartnet.shop.settings.model import OTHER_COUNTRIES
+from cartnet.shop.settings.entries import OTHER_COUNTRIES
 from cartnet.shop.tax_table.calls import PostcodeRateArgs
 from cartnet.shop.tax_table.lookup import matching_patterns
 from cartnet.shop.tax_table.rules import (

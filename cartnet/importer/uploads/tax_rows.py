@@ -70,7 +70,7 @@ from cartnet.importer.uploads.tax_places import (
     parse_postcodes,
 )
 from cartnet.shop.api.field_types import is_valid
-from cartnet.shop.settings.model import OTHER_COUNTRIES, STANDARD_CLASS
+from cartnet.shop.settings.entries import OTHER_COUNTRIES, STANDARD_CLASS
 from cartnet.shop.tax_table.calls import PostcodePattern, PostcodeRateArgs
 
 if TYPE_CHECKING:

@@ -13,7 +13,7 @@ from cartnet.base.i18n import _, use_language
 from cartnet.shop.books.results import Letterhead
 from cartnet.shop.documents.results import LEGACY_SERIES, Issuer
 from cartnet.shop.pricing.tax import home_of
-from cartnet.shop.settings.model import OTHER_COUNTRIES
+from cartnet.shop.settings.entries import OTHER_COUNTRIES
 from cartnet.shop.settings.seller_fields import (
     ADDRESS_FIELDS,
     is_in_address,

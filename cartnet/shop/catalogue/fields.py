@@ -13,7 +13,7 @@ from cartnet.config.shop import format_tax_rate, parse_tax_rate
 from cartnet.shop.catalogue.details import DETAILS, ItemChange
 from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
-from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.shop.settings.entries import STANDARD_CLASS
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping

@@ -9,7 +9,8 @@ import msgspec
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.addresses.model import PostalAddress
-from cartnet.shop.settings.model import PaymentMethod, Seller
+from cartnet.shop.settings.entries import PaymentMethod
+from cartnet.shop.settings.model import Seller
 
 DocumentKind = Literal["invoice", "credit_note"]
 

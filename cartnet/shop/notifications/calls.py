@@ -22,8 +22,8 @@ from cartnet.shop.notifications.results import (
     Recipient,
     UndeliveredMails,
 )
+from cartnet.shop.settings.entries import MailTextKey
 from cartnet.shop.settings.field_types import Text
-from cartnet.shop.settings.model import MailTextKey
 
 
 class ResumeSubscriberArgs(Arguments, frozen=True):

@@ -18,7 +18,8 @@ from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.documents.results import DocumentSummary
 from cartnet.shop.pricing.results import ShippingOption, Tax
 from cartnet.shop.refunds.results import Dispute, Refund
-from cartnet.shop.settings.model import PaymentMethod, Seller
+from cartnet.shop.settings.entries import PaymentMethod
+from cartnet.shop.settings.model import Seller
 from cartnet.shop.visits.sources import Source
 
 NOTED: Final = "noted"

@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.catalogue.tables import ItemRow
     from cartnet.shop.pricing.results import Choice
-    from cartnet.shop.settings.model import PaymentMethod
+    from cartnet.shop.settings.entries import PaymentMethod
     from cartnet.shop.tax_table.results import PlaceRates
 
 _DAY_SECONDS: Final = 24 * 3600

@@ -10,7 +10,8 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.catalogue.details import TextField
-from cartnet.shop.settings.model import PaymentMethod, Seller
+from cartnet.shop.settings.entries import PaymentMethod
+from cartnet.shop.settings.model import Seller
 
 
 class StaffChoice(msgspec.Struct, frozen=True, array_like=True):

@@ -15,7 +15,7 @@ from cartnet.shop.pricing.shipping_rules import (
     longest_lead_days,
     surcharge_for,
 )
-from cartnet.shop.settings.model import OTHER_COUNTRIES
+from cartnet.shop.settings.entries import OTHER_COUNTRIES
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -23,7 +23,8 @@ if TYPE_CHECKING:
     from cartnet.shop.discounts.results import Discount
     from cartnet.shop.pricing.results import Choice, StaffChoice
     from cartnet.shop.pricing.shipping_rules import Lines
-    from cartnet.shop.settings.model import Settings, ShippingMethod
+    from cartnet.shop.settings.entries import ShippingMethod
+    from cartnet.shop.settings.model import Settings
 
 HANDED_OVER: Final = "handed over"
 """The shipping option of goods that staff handed over. No method's id has a space."""

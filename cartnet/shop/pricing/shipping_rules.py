@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Protocol
 
 if TYPE_CHECKING:
-    from cartnet.shop.settings.model import ShippingMethod
+    from cartnet.shop.settings.entries import ShippingMethod
 
 
 class ShippedItem(Protocol):

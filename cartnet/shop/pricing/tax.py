@@ -13,11 +13,8 @@ from cartnet.base.arithmetic import (
     tax_included_in,
 )
 from cartnet.shop.pricing.results import Charge, Tax
-from cartnet.shop.settings.model import (
-    NO_TAX,
-    STANDARD_CLASS,
-    TAX_LIKE_GOODS,
-)
+from cartnet.shop.settings.entries import STANDARD_CLASS
+from cartnet.shop.settings.model import NO_TAX, TAX_LIKE_GOODS
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

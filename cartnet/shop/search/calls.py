@@ -23,8 +23,8 @@ from cartnet.shop.search.results import (
     SuggestedAliases,
 )
 from cartnet.shop.search.text import search_words
+from cartnet.shop.settings.entries import OptionAlias
 from cartnet.shop.settings.field_types import FilterNames, LanguageTag, at_most
-from cartnet.shop.settings.model import OptionAlias
 
 SEARCH_CHARACTERS_MAX: Final = 200
 """The longest search text."""

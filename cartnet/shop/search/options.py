@@ -21,7 +21,7 @@ from cartnet.shop.search.results import OptionValues
 from cartnet.shop.search.schema import Text
 from cartnet.shop.search.size_order import SizeOrder
 from cartnet.shop.search.text import is_size
-from cartnet.shop.settings.model import OptionAlias
+from cartnet.shop.settings.entries import OptionAlias
 from cartnet.shop.settings.option_aliases import resolve_aliases
 
 if TYPE_CHECKING:

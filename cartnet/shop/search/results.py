@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from cartnet.shop.catalogue.results import Item
-from cartnet.shop.settings.model import OptionAlias
+from cartnet.shop.settings.entries import OptionAlias
 
 
 class Product(Item, frozen=True, omit_defaults=True):

@@ -2,7 +2,9 @@
 
 Read in this order::
 
-    model.py           the settings, with tax rates and shipping and payment methods
+    model.py           the settings
+    entries.py         their entries, such as tax rates and shipping methods
+    entry_args.py      those entries as callers send them
     field_types.py     the values that settings accept
     tax_classes.py     translates the names of imported tax classes
     option_aliases.py  groups the spellings of options that the owner has merged

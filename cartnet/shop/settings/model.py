@@ -19,107 +19,82 @@ manual and in the OpenAPI document.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Annotated, Any, Final, Literal, get_args
+from typing import TYPE_CHECKING, Annotated, Any, Final, Literal
 
 import msgspec
-from msgspec import Meta
 
 from cartnet.base import versions
 from cartnet.base.contact import CONTACT_FIELDS
 from cartnet.base.currencies import iso_decimals
 from cartnet.config.shop import PAYMENT_MINUTES_DEFAULT, format_tax_rate
 from cartnet.replication.objects.layout import Since
-from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import AddressText, Country
 from cartnet.shop.api.annotations import Logged
 from cartnet.shop.api.field_types import (
     Category,
     Flag,
-    Label,
     Note,
-    Positive,
-    Price,
     Quantity,
     SingleLine,
     Stock,
     Total,
 )
 from cartnet.shop.pictures.calls import PictureName
+from cartnet.shop.settings.entries import (
+    MailTexts,
+    Manufacturer,
+    MenuLink,
+    OptionAlias,
+    PaymentMethod,
+    ShippingMethod,
+    ShopPage,
+    Swatch,
+    TaxRate,
+)
+from cartnet.shop.settings.entry_args import (
+    Aliases,
+    MailTextsArgs,
+    Manufacturers,
+    Menu,
+    Pages,
+    PaymentMethods,
+    ShippingMethods,
+    SocialLinks,
+    Swatches,
+    TaxRates,
+)
 from cartnet.shop.settings.field_types import (
-    MANUFACTURERS_MAX,
-    MENU_LINKS_MAX,
-    METHOD_CLASSES_MAX,
-    OPTION_ALIASES_MAX,
-    SHIPPING_METHODS_MAX,
-    SHOP_PAGES_MAX,
-    SOCIAL_LINKS_MAX,
-    SWATCHES_MAX,
-    TAX_RATES_MAX,
     AccountHolder,
     CheckoutFields,
     Colour,
     CurrencyCode,
     Decimals,
-    DeliveryDays,
-    Destinations,
-    FilterName,
     FilterNames,
     InvoiceAt,
     InvoiceYears,
     LanguageTag,
-    ManufacturerText,
     Notice,
     NoticeDays,
-    PageUrl,
-    PaymentDays,
     PaymentMinutes,
     PaymentMode,
     PictureShape,
     Rate,
-    Regions,
     ReviewRequestDays,
-    ShippingClass,
-    ShippingClassNames,
-    ShippingMethodId,
-    ShippingMethodIds,
-    ShopPath,
-    Spelling,
     Statistics,
     StripeMethods,
-    SwatchValue,
     TaxClass,
     Text,
     TimeZone,
-    TrackingUrl,
     Typeface,
     Url,
     VatId,
-    at_most,
 )
 
 if TYPE_CHECKING:
     from cartnet.config.shop import ShopConfig
 
-STANDARD_CLASS: Final = "standard"
-"""The tax class of an item that has none, or whose class has no rate."""
-
-OTHER_COUNTRIES: Final = "*"
-"""Stands for every country that no shipping method names."""
-
 TAX_LIKE_GOODS: Final = "goods"
 NO_TAX: Final = "none"
-
-PaymentMethodId = Literal["stripe", "bank_transfer", "on_delivery", "outside"]
-_PAYMENT_METHOD_IDS: Final = get_args(PaymentMethodId)
-PaymentId = Annotated[
-    PaymentMethodId, Meta(description=f"one of {', '.join(_PAYMENT_METHOD_IDS)}")
-]
-
-MailKind = Literal["unpaid", "confirmed", "shipped", "ready", "cancelled", "refunded"]
-"""The name of a field of :class:`MailTexts`."""
-MailTextKey = Annotated[
-    MailKind, Meta(description=f"one of {', '.join(get_args(MailKind))}")
-]
 
 
 @dataclass(frozen=True)
@@ -138,352 +113,12 @@ class Public:
     """Marks a setting that ``get_shop`` returns unchanged, to any caller."""
 
 
-class ShopPage(msgspec.Struct, frozen=True):
-    """A link to one of the shop's information pages, such as its terms or imprint."""
-
-    name: str
-    url: str
-
-
-class MenuLink(msgspec.Struct, frozen=True):
-    """A link in the header, to a path of this shop."""
-
-    label: str
-    path: str
-
-
-class Swatch(msgspec.Struct, frozen=True):
-    """A coloured dot that the storefront draws beside a value of an option.
-
-    :ivar value: The option's value, such as ``Navy``. Case and accents are ignored.
-    :ivar colour: The dot's colour, as ``#rrggbb``.
-    """
-
-    value: str
-    colour: str
-
-
-class OptionAlias(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A merge of two options' names, or of two values of one option. Case and accents
-    are ignored.
-
-    :ivar spelling: The name or value that filters no longer show, such as ``Color``.
-    :ivar shown_as: The one that they show instead, such as ``Colour``. If that is
-        merged into a third, they show the third.
-    :ivar option: The name of the option whose values are merged. Without it, two names
-        are merged.
-    """
-
-    spelling: str
-    shown_as: str
-    option: str | None = None
-
-
-class MailTexts(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The owner's plain text for each kind of email about an order.
-
-    :ivar unpaid: For a request to pay, and an extended deadline, unless the customer
-        pays through Stripe.
-    :ivar confirmed: For the confirmation of an order or a pre-order.
-    :ivar shipped: For the email about each parcel.
-    :ivar ready: For an order that is ready to collect.
-    :ivar cancelled: For an order that was cancelled or not paid in time, but not for a
-        return.
-    :ivar refunded: For a full or partial refund.
-    """
-
-    unpaid: str | None = None
-    confirmed: str | None = None
-    shipped: str | None = None
-    ready: str | None = None
-    cancelled: str | None = None
-    refunded: str | None = None
-
-
-class TaxRate(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
-    """The tax rate of one class of goods in a country, or in one of its regions.
-
-    :ivar tax_class: The ``tax_class`` of the items that have this rate.
-    :ivar rate: A percentage with up to four decimals, such as ``8.875``.
-    """
-
-    country: str
-    region: str | None = None
-    tax_class: str = msgspec.field(name="class")
-    rate: str
-
-
-class Manufacturer(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The manufacturer's details that the pages of one brand's items show.
-
-    :ivar text: Plain text with the manufacturer's name, postal address and email
-        address or website. It may span lines.
-    :ivar brand: The items' ``brand``. Case is ignored. The entry without a brand covers
-        the items that have none.
-    """
-
-    text: str
-    brand: str | None = None
-
-    def covers(self, brand: str | None) -> bool:
-        return (self.brand or "").casefold() == (brand or "").strip().casefold()
-
-
-class Surcharge(msgspec.Struct, frozen=True, omit_defaults=True):
-    """An extra shipping cost for goods of one class.
-
-    :ivar shipping_class: The ``shipping_class`` of the items that cost extra.
-    :ivar per_unit: Whether ``amount`` is charged for each unit. Of the other
-        surcharges, an order pays only the highest, and only once.
-    """
-
-    shipping_class: str = msgspec.field(name="class")
-    amount: int
-    per_unit: bool = False
-
-
-class ShippingMethod(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A way to get an order to the customer.
-
-    :ivar countries: The countries that it serves. ``*`` stands for every country that
-        no other method names.
-    :ivar free_from: Shipping is free if the items cost at least this much after a
-        discount.
-    :ivar max_weight_grams: The method is not offered for a heavier order.
-    :ivar pickup: Whether the customer collects the order, and so needs no address.
-    :ivar instructions: Text for the customer, such as where to collect the order.
-    :ivar regions: The only regions that it serves, such as ``US-HI``. Like
-        ``excluded_regions``, this restricts only the countries that it names.
-    :ivar excluded_regions: The regions that it does not serve.
-    :ivar tracking_url: The carrier's page for a parcel, with ``{tracking}`` in place of
-        the tracking number.
-    :ivar only_classes: If there are any, every shipped item must have one of these
-        shipping classes. A pickup has no rules about classes, and no surcharges.
-    :ivar required_classes: If there are any, some shipped item must have one of them.
-    :ivar excluded_classes: No shipped item may have one of these classes.
-    :ivar surcharges: Extra costs by class. ``free_from`` and discount codes waive
-        ``price``, but never a surcharge.
-    :ivar min_days: The fewest working days from the order until the goods arrive, or
-        are ready to collect. It needs ``max_days``.
-    :ivar max_days: The most working days. It needs ``min_days``.
-    """
-
-    id: str
-    name: str
-    price: int
-    countries: tuple[str, ...] = ()
-    free_from: int | None = None
-    max_weight_grams: int | None = None
-    pickup: bool = False
-    instructions: str | None = None
-    regions: Annotated[tuple[str, ...], Since(versions.V9)] = ()
-    excluded_regions: Annotated[tuple[str, ...], Since(versions.V9)] = ()
-    tracking_url: Annotated[str | None, Since(versions.V9)] = None
-    only_classes: Annotated[tuple[str, ...], Since(versions.V14)] = ()
-    required_classes: Annotated[tuple[str, ...], Since(versions.V14)] = ()
-    excluded_classes: Annotated[tuple[str, ...], Since(versions.V14)] = ()
-    surcharges: Annotated[tuple[Surcharge, ...], Since(versions.V14)] = ()
-    min_days: Annotated[int | None, Since(versions.V14)] = None
-    max_days: Annotated[int | None, Since(versions.V14)] = None
-
-    @property
-    def named_classes(self) -> set[str]:
-        """The shipping classes that its rules and surcharges mention."""
-        return {
-            *self.only_classes,
-            *self.required_classes,
-            *self.excluded_classes,
-            *[each.shipping_class for each in self.surcharges],
-        }
-
-
-class PaymentMethod(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A way to pay for an order.
-
-    :ivar name: The label that customers see; null for the method's default label.
-    :ivar instructions: Text for the customer, such as the shop's bank account. A
-        ``bank_transfer`` with a ``name``, and without an IBAN in this text, can be any
-        method that staff mark as paid, such as Venmo. Pages and mails then do not speak
-        of a bank, and link the ``https`` addresses in this text.
-    :ivar days: For ``bank_transfer``, the time that the customer has to pay, by default
-        14 days.
-    :ivar minimum: The smallest total that can be paid this way. For ``stripe``, it
-        defaults to Stripe's own minimum charge, and cannot be lower.
-    :ivar dashboard: Whether Stripe's payment page offers all the methods that are
-        turned on in the owner's Stripe dashboard, and not only cards. It is set only
-        for ``stripe``, in quotes and orders.
-    :ivar shipping_methods: The ids of the only shipping methods that it can be used
-        with; empty if any order can be paid this way. Quotes and orders leave it out.
-    """
-
-    id: PaymentMethodId
-    name: str | None = None
-    instructions: str | None = None
-    days: int | None = None
-    minimum: int | None = None
-    dashboard: bool = False
-    shipping_methods: Annotated[tuple[str, ...], Since(versions.V10)] = ()
-
-
 class Seller(msgspec.Struct, frozen=True, omit_defaults=True):
     """The shop's details on an invoice."""
 
     name: str
     address: str | None = None
     tax_number: str | None = None
-
-
-class PageArgs(Arguments, frozen=True):
-    """A link in the setting ``pages``."""
-
-    name: SingleLine
-    url: PageUrl
-
-
-class SocialLinkArgs(Arguments, frozen=True):
-    """A link in the setting ``social_links``."""
-
-    name: SingleLine
-    url: Url
-
-
-class MenuLinkArgs(Arguments, frozen=True):
-    """A link in the setting ``menu``."""
-
-    label: SingleLine
-    path: ShopPath
-
-
-class SwatchArgs(Arguments, frozen=True):
-    """An entry of the setting ``swatches``."""
-
-    described_by = (Swatch,)
-
-    value: SwatchValue
-    colour: Colour
-
-
-class OptionAliasArgs(Arguments, frozen=True):
-    """An entry of the setting ``option_aliases``."""
-
-    described_by = (OptionAlias,)
-
-    spelling: Spelling
-    shown_as: Spelling
-    option: FilterName | None = None
-
-
-class MailTextsArgs(Arguments, frozen=True):
-    """The setting ``mail_texts``. A text that you omit is removed."""
-
-    described_by = (MailTexts,)
-
-    unpaid: Text | None = None
-    confirmed: Text | None = None
-    shipped: Text | None = None
-    ready: Text | None = None
-    cancelled: Text | None = None
-    refunded: Text | None = None
-
-
-class TaxRateArgs(Arguments, frozen=True):
-    """An entry of the setting ``tax_rates``.
-
-    :ivar tax_class: The ``tax_class`` of the items that have this rate.
-    """
-
-    country: Country
-    rate: Rate
-    region: AddressText | None = None
-    tax_class: TaxClass = msgspec.field(name="class", default=STANDARD_CLASS)
-
-
-class ManufacturerArgs(Arguments, frozen=True):
-    """An entry of the setting ``manufacturers``."""
-
-    described_by = (Manufacturer,)
-
-    text: ManufacturerText
-    brand: Label | None = None
-
-
-class SurchargeArgs(Arguments, frozen=True):
-    """An entry of a shipping method's ``surcharges``."""
-
-    described_by = (Surcharge,)
-
-    shipping_class: ShippingClass = msgspec.field(name="class")
-    amount: Price
-    per_unit: Flag = False
-
-
-_Classes = Annotated[ShippingClassNames, Since(versions.V14)]
-_Days = Annotated[DeliveryDays, Since(versions.V14)]
-_Surcharges = Annotated[
-    tuple[SurchargeArgs, ...],
-    at_most(METHOD_CLASSES_MAX, "surcharges"),
-    Since(versions.V14),
-]
-
-
-class ShippingMethodArgs(Arguments, frozen=True):
-    """An entry of the setting ``shipping_methods``. It needs either ``countries`` or
-    ``pickup``. If you omit a list of regions, classes or surcharges, ``tracking_url``,
-    ``min_days`` or ``max_days``, the method with this ``id`` keeps its value. An empty
-    list clears a list, and null clears the link or the days.
-    """
-
-    described_by = (ShippingMethod,)
-
-    id: ShippingMethodId
-    name: SingleLine
-    price: Price
-    countries: Destinations = ()
-    free_from: Total | None = None
-    max_weight_grams: Positive | None = None
-    pickup: Flag = False
-    instructions: Text | None = None
-    regions: Regions | None = None
-    excluded_regions: Regions | None = None
-    tracking_url: TrackingUrl | msgspec.UnsetType | None = msgspec.UNSET
-    only_classes: _Classes | msgspec.UnsetType | None = msgspec.UNSET
-    required_classes: _Classes | msgspec.UnsetType | None = msgspec.UNSET
-    excluded_classes: _Classes | msgspec.UnsetType | None = msgspec.UNSET
-    surcharges: _Surcharges | msgspec.UnsetType | None = msgspec.UNSET
-    min_days: _Days | msgspec.UnsetType | None = msgspec.UNSET
-    max_days: _Days | msgspec.UnsetType | None = msgspec.UNSET
-
-
-class PaymentMethodArgs(Arguments, frozen=True):
-    """An entry of the setting ``payment_methods``. If you omit ``shipping_methods``,
-    the method with this ``id`` keeps its list.
-    """
-
-    described_by = (PaymentMethod,)
-
-    id: PaymentId
-    name: SingleLine | None = None
-    instructions: Text | None = None
-    days: PaymentDays | None = None
-    minimum: Total | None = None
-    shipping_methods: ShippingMethodIds | msgspec.UnsetType | None = msgspec.UNSET
-
-
-Pages = Annotated[tuple[PageArgs, ...], at_most(SHOP_PAGES_MAX, "pages")]
-Menu = Annotated[tuple[MenuLinkArgs, ...], at_most(MENU_LINKS_MAX, "links")]
-SocialLinks = Annotated[tuple[SocialLinkArgs, ...], at_most(SOCIAL_LINKS_MAX, "links")]
-Swatches = Annotated[tuple[SwatchArgs, ...], at_most(SWATCHES_MAX, "swatches")]
-Aliases = Annotated[tuple[OptionAliasArgs, ...], at_most(OPTION_ALIASES_MAX, "merges")]
-Manufacturers = Annotated[
-    tuple[ManufacturerArgs, ...], at_most(MANUFACTURERS_MAX, "manufacturers")
-]
-TaxRates = Annotated[tuple[TaxRateArgs, ...], at_most(TAX_RATES_MAX, "tax rates")]
-ShippingMethods = Annotated[
-    tuple[ShippingMethodArgs, ...], at_most(SHIPPING_METHODS_MAX, "shipping methods")
-]
-PaymentMethods = Annotated[
-    tuple[PaymentMethodArgs, ...], at_most(len(_PAYMENT_METHOD_IDS), "payment methods")
-]
 
 
 class Settings(msgspec.Struct, frozen=True):

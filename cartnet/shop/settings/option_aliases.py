@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from cartnet.base.folded_text import fold_option
 
 if TYPE_CHECKING:
-    from cartnet.shop.settings.model import OptionAlias
+    from cartnet.shop.settings.entries import OptionAlias
 
 
 class Spellings:

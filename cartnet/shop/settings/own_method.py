@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final
 from cartnet.shop.settings.seller_fields import is_valid_iban
 
 if TYPE_CHECKING:
-    from cartnet.shop.settings.model import PaymentMethod
+    from cartnet.shop.settings.entries import PaymentMethod
 
 _IBAN_LENGTH: Final = 34
 """The length of the longest IBAN."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from cartnet.shop.settings.model import (
+from cartnet.shop.settings.entries import (
     OTHER_COUNTRIES,
     STANDARD_CLASS,
     PaymentMethod,

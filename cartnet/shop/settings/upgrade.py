@@ -16,7 +16,8 @@ from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.api.annotations import annotated_fields
 from cartnet.shop.api.argument_versions import FIRST_DERIVED
-from cartnet.shop.settings.model import PaymentMethod, Settings, ShippingMethod
+from cartnet.shop.settings.entries import PaymentMethod, ShippingMethod
+from cartnet.shop.settings.model import Settings
 
 if TYPE_CHECKING:
     from collections.abc import Mapping

@@ -26,10 +26,9 @@ from cartnet.shop.addresses.countries import (
     normalise_place,
 )
 from cartnet.shop.settings import seller_fields, stripe_amounts, upgrade
+from cartnet.shop.settings.entries import OTHER_COUNTRIES, STANDARD_CLASS
 from cartnet.shop.settings.model import (
     NO_TAX,
-    OTHER_COUNTRIES,
-    STANDARD_CLASS,
     TAX_LIKE_GOODS,
     Settings,
     depends_on_region,
@@ -39,7 +38,7 @@ from cartnet.shop.settings.option_aliases import resolve_aliases
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable, Mapping
 
-    from cartnet.shop.settings.model import (
+    from cartnet.shop.settings.entries import (
         PaymentMethod,
         ShippingMethod,
         Swatch,

@@ -12,8 +12,8 @@ from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Batch, Flag, Label, Positive, SingleLine
+from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.shop.settings.field_types import Rate, TaxClass
-from cartnet.shop.settings.model import STANDARD_CLASS
 from cartnet.shop.tax_table import commands
 from cartnet.shop.tax_table.lookup import TAX_POSTCODE_CHARACTERS_MAX
 from cartnet.shop.tax_table.results import CheckedTaxTable, TaxTable

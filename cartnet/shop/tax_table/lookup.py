@@ -10,7 +10,7 @@ import msgspec
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.settings import rules as settings
-from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.shop.settings.tax_classes import RENAMED_CLASSES, shop_class
 from cartnet.shop.tax_table.results import PlaceRate, PlaceRates, TaxTable
 from cartnet.shop.tax_table.tables import TaxPlaceRow, TaxTableRow

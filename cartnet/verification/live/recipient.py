@@ -11,7 +11,8 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.addresses.calls import AddressArgs
 from cartnet.shop.addresses.countries import normalise_address
 from cartnet.shop.addresses.model import AddressForm
-from cartnet.shop.settings.model import OTHER_COUNTRIES, Settings
+from cartnet.shop.settings.entries import OTHER_COUNTRIES
+from cartnet.shop.settings.model import Settings
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable

@@ -13,7 +13,7 @@ from cartnet.base.categories import (
     parse_category_url,
 )
 from cartnet.shop.search.calls import LIST_CATEGORIES
-from cartnet.shop.settings.model import MenuLink
+from cartnet.shop.settings.entries import MenuLink
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

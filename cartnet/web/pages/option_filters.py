@@ -17,7 +17,8 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
     from cartnet.shop.search.results import OptionValues
-    from cartnet.shop.settings.model import OptionAlias, Settings, Swatch
+    from cartnet.shop.settings.entries import OptionAlias, Swatch
+    from cartnet.shop.settings.model import Settings
     from cartnet.web.pages.catalogue import DisplayItem
 
 

@@ -16,7 +16,8 @@ from cartnet.shop.pricing.tax import home_of
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from cartnet.shop.settings.model import Settings, ShippingMethod
+    from cartnet.shop.settings.entries import ShippingMethod
+    from cartnet.shop.settings.model import Settings
     from cartnet.web.pages.catalogue import DisplayItem
 
 

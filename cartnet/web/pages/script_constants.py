@@ -58,6 +58,7 @@ from cartnet.shop.search.calls import SEARCH_CHARACTERS_MAX
 from cartnet.shop.search.updates import SEARCHED_DESCRIPTION_CHARACTERS_MAX
 from cartnet.shop.sessions.users import GUEST_PREFIX, OPERATOR
 from cartnet.shop.settings.accent import DEFAULT_ACCENT
+from cartnet.shop.settings.entries import OTHER_COUNTRIES, STANDARD_CLASS
 from cartnet.shop.settings.field_types import (
     DELIVERY_DAYS_MAX,
     FILTER_OPTIONS_MAX,
@@ -75,7 +76,6 @@ from cartnet.shop.settings.field_types import (
     SOCIAL_LINKS_MAX,
     SWATCHES_MAX,
 )
-from cartnet.shop.settings.model import OTHER_COUNTRIES, STANDARD_CLASS
 from cartnet.shop.settings.sample import SAMPLE_BRAND, SAMPLE_CURRENCY, SAMPLE_SETTINGS
 from cartnet.shop.settings.validation import BANK_TRANSFER_DAYS_DEFAULT
 from cartnet.shop.visits.sources import SOURCE_PARAMETERS

@@ -16,7 +16,7 @@ from cartnet.base.i18n import _
 from cartnet.shop.documents.pdf.net_amounts import gross_and_net_parts
 from cartnet.shop.orders.invoicing import draft
 from cartnet.shop.pricing.tax import home_of
-from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.shop.settings.entries import STANDARD_CLASS
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence

@@ -13,7 +13,7 @@ from cartnet.shop.picture_copies.calls import FIND_PICTURE_COPIES
 from cartnet.shop.pictures.links import LINK
 from cartnet.shop.pictures.names import NAME
 from cartnet.shop.product_ids.calls import GET_CATEGORY_PATHS
-from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.shop.settings.tax_classes import shop_class
 from cartnet.web.pages.urls import picture_url
 from cartnet.web.woocommerce.wire import AppRequest, invalid, is_changed, to_integer

@@ -20,7 +20,7 @@ from cartnet.shop.product_ids.calls import (
 )
 from cartnet.shop.product_ids.prices import prices_of
 from cartnet.shop.product_ids.tables import HIDDEN_ALONE
-from cartnet.shop.settings.model import STANDARD_CLASS
+from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.web.woocommerce.product_changes import (
     NEW_PRODUCT,
     to_change,

@@ -11,13 +11,8 @@ from functools import partial
 from typing import Any, Final, TypeAlias
 
 from cartnet.shop.documents.pdf.content import payment_method_name
-from cartnet.shop.settings.model import (
-    NO_TAX,
-    STANDARD_CLASS,
-    TAX_LIKE_GOODS,
-    Settings,
-    TaxRate,
-)
+from cartnet.shop.settings.entries import STANDARD_CLASS, TaxRate
+from cartnet.shop.settings.model import NO_TAX, TAX_LIKE_GOODS, Settings
 from cartnet.web.woocommerce.amounts import rate_id
 from cartnet.web.woocommerce.order_body import gateway_id
 from cartnet.web.woocommerce.wire import (

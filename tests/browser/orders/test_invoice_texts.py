@@ -15,7 +15,7 @@ from cartnet.base.i18n import use_language
 from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.documents.pdf.content import content_of
 from cartnet.shop.documents.results import LEGACY_SERIES, Buyer, Document, RateTotal
-from cartnet.shop.settings.model import PaymentMethod
+from cartnet.shop.settings.entries import PaymentMethod
 from tests.browser.browsers import Browsers
 from tests.browser.operator_page import open_without_bundle
 from tests.browser.orders.printed_documents import IMPORT

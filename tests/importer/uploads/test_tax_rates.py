@@ -14,7 +14,8 @@ from hypothesis import strategies as st
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.uploads import tax_rows
 from cartnet.importer.uploads.tax_plan import plan_upload
-from cartnet.shop.settings.model import Settings, TaxRate
+from cartnet.shop.settings.entries import TaxRate
+from cartnet.shop.settings.model import Settings
 from cartnet.shop.tax_table.calls import STAGE_TAX_RATES, PostcodeRateArgs
 from cartnet.shop.tax_table.lookup import matching_patterns
 from tests.importer.files import excel

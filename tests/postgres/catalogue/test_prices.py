@@ -15,7 +15,8 @@ from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.orders import contacts
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.sales.commands import PutSale
-from cartnet.shop.settings.model import Settings, TaxRate
+from cartnet.shop.settings.entries import TaxRate
+from cartnet.shop.settings.model import Settings
 from cartnet.shop.tax_table.commands import StagedRate, StageTaxRates, SwitchTaxTable
 from tests.postgres.copied_shop import GROUPS
 from tests.postgres.shop import LoggedInCustomer, record_round_trips

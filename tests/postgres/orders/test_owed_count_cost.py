@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from cartnet.shop.orders.commands import ConfirmPayment
 from cartnet.shop.overview.queries import count_orders
 from cartnet.shop.pricing.results import Choice
-from cartnet.shop.settings.model import PaymentMethod
+from cartnet.shop.settings.entries import PaymentMethod
 from tests.postgres.orders.query_costs import (
     copy_order,
     count_buffers,

@@ -7,7 +7,8 @@ from typing import Any
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.orders.commands import ConfirmPayment
 from cartnet.shop.pricing.results import Choice
-from cartnet.shop.settings.model import PaymentMethod, Settings
+from cartnet.shop.settings.entries import PaymentMethod
+from cartnet.shop.settings.model import Settings
 from tests.postgres.two_processes import TwoProcessTestCase, save
 
 

@@ -35,7 +35,7 @@ from cartnet.shop.notifications.tables import AlertRow
 from cartnet.shop.orders.results import Change, Paid, ShownLine, StaffEntry, Swap
 from cartnet.shop.product_reviews.requests.mail import request_mail
 from cartnet.shop.refunds.results import Refund
-from cartnet.shop.settings.model import (
+from cartnet.shop.settings.entries import (
     MailTexts,
     PaymentMethod,
     ShippingMethod,

@@ -14,7 +14,7 @@ from cartnet.config.shop import ShopConfig
 from cartnet.shop.product_reviews import queries
 from cartnet.shop.search import finder, option_cache
 from cartnet.shop.search import options as search_options
-from cartnet.shop.settings.model import (
+from cartnet.shop.settings.entries import (
     Manufacturer,
     MenuLink,
     ShippingMethod,

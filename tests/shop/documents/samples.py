@@ -19,7 +19,7 @@ from cartnet.shop.documents.results import (
 )
 from cartnet.shop.documents.rules import summarise
 from cartnet.shop.pictures.images import make_mail_logo
-from cartnet.shop.settings.model import PaymentMethod
+from cartnet.shop.settings.entries import PaymentMethod
 
 AT = 1_798_000_000
 

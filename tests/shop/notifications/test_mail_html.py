@@ -29,7 +29,7 @@ from cartnet.shop.notifications.sending.mail import _encode
 from cartnet.shop.orders.results import ShownLine
 from cartnet.shop.pictures import images
 from cartnet.shop.pictures.image_process import ImageProcess
-from cartnet.shop.settings.model import ShopPage
+from cartnet.shop.settings.entries import ShopPage
 from tests.shop.memory import counting_bytes, memory_seams, quiet
 from tests.shop.notifications.samples import ORDER, Document, shop
 from tests.shop.pictures.photos import decode, encode, result_of, small

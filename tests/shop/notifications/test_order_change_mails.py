@@ -10,7 +10,7 @@ from cartnet.base.stripe_api import PaymentAction
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from cartnet.shop.notifications.mails.owner_mail import owner_mail
 from cartnet.shop.orders.results import Change, Order, ShownLine, StaffEntry, Swap
-from cartnet.shop.settings.model import PaymentMethod
+from cartnet.shop.settings.entries import PaymentMethod
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.notifications.samples import ORDER, Document, shop
 

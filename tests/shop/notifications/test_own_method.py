@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from cartnet.shop.notifications.mails.owner_mail import owner_mail
 from cartnet.shop.notifications.sending.mail import _encode
-from cartnet.shop.settings.model import PaymentMethod
+from cartnet.shop.settings.entries import PaymentMethod
 from cartnet.shop.settings.own_method import is_own_method
 from tests.shop.notifications.samples import ORDER, Document, shop
 

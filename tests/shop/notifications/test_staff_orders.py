@@ -9,7 +9,7 @@ from cartnet.shop.notifications import mail_limit
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from cartnet.shop.notifications.mails.owner_mail import owner_mail
 from cartnet.shop.orders.results import Change, Paid, StaffEntry
-from cartnet.shop.settings.model import PaymentMethod
+from cartnet.shop.settings.entries import PaymentMethod
 from tests.shop.notifications.samples import ORDER, shop
 
 PAID = replace(

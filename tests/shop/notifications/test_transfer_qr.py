@@ -15,7 +15,7 @@ from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from cartnet.shop.notifications.mails.mail_logo import Logo
 from cartnet.shop.notifications.sending.mail import _encode
 from cartnet.shop.payments.transfer_qr import transfer_code
-from cartnet.shop.settings.model import PaymentMethod
+from cartnet.shop.settings.entries import PaymentMethod
 from tests.shop.market import Market
 from tests.shop.notifications.samples import ORDER, Document, latest, shop
 from tests.shop.pictures.photos import encode

@@ -16,7 +16,7 @@ from cartnet.shop.notifications.sending.mail import MailSubscriber
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.results import Change, StaffEntry
 from cartnet.shop.orders.shard_ids import ShardIds
-from cartnet.shop.settings.model import PaymentMethod
+from cartnet.shop.settings.entries import PaymentMethod
 from tests.shop.market import TIMEOUT
 from tests.shop.notifications.mail_queue_case import (
     ANN,

@@ -15,7 +15,7 @@ from cartnet.shop.notifications.mails.mail_layout import (
     OwnerText,
 )
 from cartnet.shop.notifications.mails.web_addresses import split_at_addresses
-from cartnet.shop.settings.model import MailTexts
+from cartnet.shop.settings.entries import MailTexts
 from tests.shop.notifications.samples import ORDER, Document, shop
 
 ADDRESSES = [

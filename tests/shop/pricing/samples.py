@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from cartnet.shop.catalogue.results import Item
-from cartnet.shop.settings.model import Settings, ShippingMethod, TaxRate
+from cartnet.shop.settings.entries import ShippingMethod, TaxRate
+from cartnet.shop.settings.model import Settings
 
 LAMP = Item("lamp", "Lamp", 10_810, 9, weight_grams=1_000)
 BOOK = Item("book", "Book", 2_000, 9, tax_class="reduced")

@@ -9,7 +9,8 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.quote import quote
 from cartnet.shop.pricing.results import Choice
-from cartnet.shop.settings.model import Settings, ShippingMethod
+from cartnet.shop.settings.entries import ShippingMethod
+from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.upgrade import version_for
 from cartnet.shop.settings.validation import apply_changes
 from tests.shop.pricing.samples import LAMP

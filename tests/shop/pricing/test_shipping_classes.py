@@ -11,7 +11,8 @@ from cartnet.shop.discounts.results import Discount
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.quote import quote
 from cartnet.shop.pricing.results import Breakdown, Choice, ShippingOption, StaffChoice
-from cartnet.shop.settings.model import Settings, ShippingMethod, Surcharge
+from cartnet.shop.settings.entries import ShippingMethod, Surcharge
+from cartnet.shop.settings.model import Settings
 
 CARD = Item("card", "Card", 300, 9, shipping_class="Flat")
 MUG = Item("mug", "Mug", 1_200, 9, weight_grams=400)

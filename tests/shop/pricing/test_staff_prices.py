@@ -13,7 +13,7 @@ from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.order_prices import quote_cart
 from cartnet.shop.pricing.results import Choice, ShippingOption, StaffChoice, Tax
 from cartnet.shop.settings import rules as settings
-from cartnet.shop.settings.model import ShippingMethod
+from cartnet.shop.settings.entries import ShippingMethod
 from cartnet.shop.tax_table.commands import StagedRate, StageTaxRates, SwitchTaxTable
 from tests.shop.sales import GERMANY, STOCK, Sales
 

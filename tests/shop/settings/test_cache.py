@@ -13,9 +13,10 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, WATCH_KEEPALIVE_SECONDS
 from cartnet.config.shop import ShopConfig, Terms
 from cartnet.shop.settings.cache import SETTINGS_WAIT_SECONDS, SettingsCache
+from cartnet.shop.settings.entries import PaymentMethod
 from cartnet.shop.settings.feed import SettingsEvent
 from cartnet.shop.settings.file_warning import FileWarning
-from cartnet.shop.settings.model import PaymentMethod, Settings
+from cartnet.shop.settings.model import Settings
 from tests.shop.market import Sink
 
 FILE = ShopConfig(name="File")

@@ -10,7 +10,7 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.notifications.mails import mail_template
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from cartnet.shop.orders.results import Change
-from cartnet.shop.settings.model import MailTexts, PaymentMethod
+from cartnet.shop.settings.entries import MailTexts, PaymentMethod
 from cartnet.shop.settings.upgrade import version_for
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.notifications.samples import ORDER, Document, latest, shop

@@ -7,7 +7,8 @@ import pytest
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import minimum_version
-from cartnet.shop.settings.model import Manufacturer, Settings
+from cartnet.shop.settings.entries import Manufacturer
+from cartnet.shop.settings.model import Settings
 from tests.shop.market import Market
 
 PARCEL = {"id": "parcel", "name": "Parcel", "price": 590, "countries": ["DE"]}

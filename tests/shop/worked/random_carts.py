@@ -15,7 +15,8 @@ from cartnet.shop.orders.tables import OrderLineRow, OrderRow
 from cartnet.shop.pricing.quote import quote
 from cartnet.shop.pricing.results import Breakdown, Choice
 from cartnet.shop.refunds.amounts import Refundable
-from cartnet.shop.settings.model import Settings, ShippingMethod, TaxRate
+from cartnet.shop.settings.entries import ShippingMethod, TaxRate
+from cartnet.shop.settings.model import Settings
 
 HALF = Fraction(1, 2)
 

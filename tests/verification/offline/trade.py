@@ -26,7 +26,8 @@ from cartnet.shop.payments.commands import OpenPaymentSession, RecordUnmatchedPa
 from cartnet.shop.pricing.results import Choice, StaffChoice
 from cartnet.shop.refunds.commands import RefundOrder
 from cartnet.shop.settings.commands import SaveSettings
-from cartnet.shop.settings.model import PaymentMethod, Settings, ShippingMethod, TaxRate
+from cartnet.shop.settings.entries import PaymentMethod, ShippingMethod, TaxRate
+from cartnet.shop.settings.model import Settings
 from cartnet.shop.staff_orders.machine import BeginFollowUp
 from cartnet.shop.swaps import messages as swaps
 from cartnet.shop.swaps.commands import BeginSwap, RequestedSwap, SwapBegun

@@ -17,7 +17,7 @@ from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.orders.results import Order, Paid, ShownLine
 from cartnet.shop.pricing.results import ShippingOption, Tax
 from cartnet.shop.refunds.results import Refund, RefundedLine
-from cartnet.shop.settings.model import PaymentMethod
+from cartnet.shop.settings.entries import PaymentMethod
 from cartnet.web.files import order_export
 from cartnet.web.files.csv_format import escape_cell
 from cartnet.web.files.order_rows import OrderCsvFormat

@@ -8,7 +8,8 @@ import random
 import pytest
 from msgspec.structs import replace
 
-from cartnet.shop.settings.model import Settings, ShippingMethod, TaxRate
+from cartnet.shop.settings.entries import ShippingMethod, TaxRate
+from cartnet.shop.settings.model import Settings
 from cartnet.web.pages import item_page
 from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.prices import price_note

@@ -11,7 +11,7 @@ from cartnet.base.resources import resource
 from cartnet.importer.fields.columns import column_names
 from cartnet.shop.api.field_types import Delivery
 from cartnet.shop.sessions.users import RIGHTS
-from cartnet.shop.settings.model import PaymentMethodId
+from cartnet.shop.settings.entries import PaymentMethodId
 from cartnet.shop.shards.tables import State
 from cartnet.web.files.csv_format import SEPARATORS
 from cartnet.web.pages.script_constants import CONSTANTS

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
     from cartnet.shop.addresses.model import PostalAddress
     from cartnet.shop.documents.results import Document, DocumentLine
-    from cartnet.shop.settings.model import PaymentMethod
+    from cartnet.shop.settings.entries import PaymentMethod
 
 
 class Row(NamedTuple):

@@ -40,7 +40,7 @@ if TYPE_CHECKING:
     from cartnet.shop.notifications.mails.mail_layout import Block
     from cartnet.shop.orders.results import Order
     from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.model import MailTexts
+    from cartnet.shop.settings.entries import MailTexts
 
 
 def customer_mail(

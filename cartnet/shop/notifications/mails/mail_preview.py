@@ -15,7 +15,7 @@ from cartnet.shop.notifications.mails.mail_layout import content_id
 from cartnet.shop.notifications.results import MailPreview
 from cartnet.shop.orders.results import Change, Order, ShownLine
 from cartnet.shop.pricing.results import ShippingOption
-from cartnet.shop.settings.model import MailTexts, PaymentMethod
+from cartnet.shop.settings.entries import MailTexts, PaymentMethod
 from cartnet.shop.settings.validation import BANK_TRANSFER_DAYS_DEFAULT
 
 if TYPE_CHECKING:
@@ -26,7 +26,8 @@ if TYPE_CHECKING:
     from cartnet.shop.notifications.mails.mail_logo import Logo, LogoCache
     from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.model import MailKind, Settings
+    from cartnet.shop.settings.entries import MailKind
+    from cartnet.shop.settings.model import Settings
 
 _CHANGES: Final[dict[MailKind, tuple[str, str]]] = {
     "unpaid": ("unpaid", "unpaid"),

@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     from cartnet.shop.notifications.mails.mail_layout import Block
     from cartnet.shop.orders.results import Order
     from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.model import MailKind
+    from cartnet.shop.settings.entries import MailKind
 
 
 def latest_change(order: Order) -> tuple[str, str]:

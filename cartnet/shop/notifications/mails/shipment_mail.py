@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from cartnet.shop.notifications.mails.mail_layout import Block
     from cartnet.shop.orders.results import Order
     from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.model import MailKind
+    from cartnet.shop.settings.entries import MailKind
 
 
 _WEB_URL: Final = re.compile(r"(?i:https?)://\w.*")
