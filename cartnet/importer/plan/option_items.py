@@ -65,7 +65,7 @@ RETIRED: Final = Note(
     " and discount codes that name them",
     is_warning=True,
 )
-_REACHED: Final = Note(
+_APPLIED_TO_VARIANTS: Final = Note(
     "An earlier import has split {items} into variants, which all get the row's values,"
     " except for its name"
 )
@@ -110,7 +110,7 @@ class OptionItems:
         for product in table.products_with_choices():
             self._split_product(product)
         for item_id in self._survey.split_ids():
-            self._reach_variants(table.entry(item_id))
+            self._update_earlier_variants(table.entry(item_id))
         stored = self._execute("SELECT row, item FROM row_items ORDER BY id")
         variants = ((row, unpack(data)) for row, data in stored)
         yield from merge(self._whole_rows(), variants, key=lambda each: each[1].item)
@@ -189,24 +189,31 @@ class OptionItems:
             retired = (RetiredItem(each, hidden=True, handle="") for each in dropped)
             self._replace_row(row, (*made, *retired))
 
-    def _reach_variants(self, entry: Entry) -> None:
-        """Apply a row to the variants that an earlier import has made from it."""
+    def _update_earlier_variants(self, entry: Entry) -> None:
+        """Apply a row without choices to the variants that it was once split into.
+
+        For example, an import has split the row CAP into the sizes S and M. If a price
+        list now has a row CAP, both sizes get its price, and no item CAP is added.
+        """
         row, item, _, reading = entry
         if reading and reading.choices:
-            return  # The row has been split again.
-        ids = self._survey.variants_of(item.item)
+            return  # _split_product handles the rows with choices.
+        variant_ids = self._survey.variants_of(item.item)
         if isinstance(item, InvalidItem):
-            self._replace_row(row, map(InvalidItem, ids))
+            # The placeholders keep an import with ``replace`` from removing them.
+            self._replace_row(row, map(InvalidItem, variant_ids))
             return
-        self.findings.add(_REACHED, row)
-        item = replace(item, **dict.fromkeys(_VARIANT_FIELDS))
+        self.findings.add(_APPLIED_TO_VARIANTS, row)
+        # A field that is None leaves the variant's own value as it is.
+        shared = replace(item, **dict.fromkeys(_VARIANT_FIELDS))
         if self._parsed.header.is_platform_export:
             # The row's description would list the choices again.
-            item = replace(item, description=None, description_markdown=None)
-        if item.stock:
+            shared = replace(shared, description=None, description_markdown=None)
+        if shared.stock:
+            # Giving each variant the row's stock would multiply it.
             self.findings.add(_STOCK_LEFT_OUT, row)
-            item = replace(item, stock=None, track_stock=None)
-        self._replace_row(row, (replace(item, item=each) for each in ids))
+            shared = replace(shared, stock=None, track_stock=None)
+        self._replace_row(row, (replace(shared, item=each) for each in variant_ids))
 
     def _replace_row(self, row: int, items: Iterable[StagedItem]) -> None:
         """Store the items that take the place of a row's own item."""

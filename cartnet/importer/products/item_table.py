@@ -65,9 +65,12 @@ It is ``g`` and the group for a variant, and ``i`` and the id for any other item
 
 _ENTRIES: Final = f"SELECT row, id, item, {_PRODUCT}, reading FROM items"  # noqa: S608 (a constant)
 _READING: Final = (
-    f"SELECT {_PRODUCT}, reading, NULL FROM items WHERE {_PRODUCT} = ?"  # noqa: S608
+    f"SELECT reading FROM items WHERE {_PRODUCT} = ?"  # noqa: S608
     " AND (reading IS NULL) = 0 ORDER BY has_choices DESC LIMIT 1"
 )
+"""SQL for one reading of a product. Its test for NULL has the form in ``by_product``,
+so that SQLite uses that index.
+"""
 
 # The hook encodes the subclasses of str, StoredNumber and CorrectedText.
 _encode = msgspec.msgpack.Encoder(enc_hook=str).encode
@@ -92,8 +95,9 @@ class Match(NamedTuple):
     """The row that belongs to one of the shop's items.
 
     :ivar product: the key of the row's product, as ``_PRODUCT`` gives it.
-    :ivar label: the row's label in lower case, or None if the row is only in the
-        item's group.
+    :ivar reading: the further options that the row gives, if any.
+    :ivar label: the row's label in lower case, or None if the item has no row of its
+        own, and another row of its group stands in.
     """
 
     product: str
@@ -350,15 +354,23 @@ class ItemTable:
         return [product for (product,) in self._execute(query)]
 
     def match(self, item_id: str, group: str | None) -> Match | None:
-        """Find the row with this id, or else one of its group with further options."""
+        """Find the file's row to compare with one of the shop's items.
+
+        That is the row with the item's id. If the file has none, another row of the
+        item's group stands in, provided that it has an :class:`OptionReading`.
+        """
         query = f"SELECT {_PRODUCT}, reading, label FROM items WHERE id = ?"  # noqa: S608
-        found = self._execute(query, (item_id,)).fetchone()
-        if found is None and group:
-            found = self._execute(_READING, (_group_key(group),)).fetchone()
-        if found is None:
-            return None
-        product, reading, label = found
-        return Match(product, reading and _decode_reading(reading), label)
+        if own_row := self._execute(query, (item_id,)).fetchone():
+            product, data, label = own_row
+            return Match(product, _decode_reading(data) if data else None, label)
+        if group and (data := self._find_reading(_group_key(group))):
+            return Match(_group_key(group), _decode_reading(data), label=None)
+        return None
+
+    def _find_reading(self, product: str) -> bytes | None:
+        """Return the encoded reading of a product's row, preferably with choices."""
+        found = self._execute(_READING, (product,)).fetchone()
+        return None if found is None else bytes(found[0])
 
     def first_row_of_group(self, group: str) -> int | None:
         """Return the position of a group's first variant, if the file has any."""
@@ -369,7 +381,7 @@ class ItemTable:
 
     def has_readings(self, product: str) -> bool:
         """Return whether any row of a product has an :class:`OptionReading`."""
-        return self._execute(_READING, (product,)).fetchone() is not None
+        return self._find_reading(product) is not None
 
     def has_valid_item(self) -> bool:
         query = "SELECT 1 FROM items WHERE item IS NOT NULL LIMIT 1"

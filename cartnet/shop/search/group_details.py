@@ -49,6 +49,7 @@ class GroupDetails:
         self._items = items
         self._best_match = best_match
         self._exact = exact
+        self._included = "TRUE" if args.all else VISIBLE
 
     def add_to(self, hits: list[Hit]) -> None:
         """For each product that has several variants, add the variants' details."""
@@ -57,7 +58,6 @@ class GroupDetails:
             return
         if self._exact and self._exact[1] in groups:
             groups[self._exact[1]].item = self._exact[0]
-        included = "TRUE" if self._args.all else VISIBLE
         same = (
             "FROM search_items WHERE product = s.product"
             " AND availability = s.availability"
@@ -67,7 +67,7 @@ class GroupDetails:
             f" (SELECT product, sum(items) AS items, sum(stock) AS stock,"
             f" (SELECT max(price) {same}) AS price,"
             f" (SELECT min(id) {same} AND pictured = 1) AS pictured"
-            f" FROM search_sums s WHERE product IN :products AND {included}"
+            f" FROM search_sums s WHERE product IN :products AND {self._included}"
             " GROUP BY product, availability) AS sums GROUP BY product",
             products=list(groups),
         )
@@ -89,24 +89,25 @@ class GroupDetails:
             if 0 < hit.group.get("variants", 0) <= _ORDERED_VARIANTS_MAX
         }
         if self._args.with_variant_options:
-            self._list_options(ordered, included)
+            self._list_options(ordered)
         if self._args.options:
             self._describe_matches({n: hit for n, hit in groups.items() if hit.group})
             return
         rows = self._rows(
             "SELECT product, id FROM search_items"
-            f" WHERE product IN :products AND {included}",
+            f" WHERE product IN :products AND {self._included}",
             products=small,
         )
         _add_variant_ids(groups, rows)
-        self._show_first_variants(ordered, included)
+        self._show_first_variants(ordered)
 
-    def _show_first_variants(self, groups: dict[int, Hit], included: str) -> None:
-        """Show each product's first equivalent variant, and its first picture.
+    def _show_first_variants(self, groups: dict[int, Hit]) -> None:
+        """Among equal variants, show the first in the owner's order, not the lowest id.
 
         The index breaks ties by id, which is cheap to maintain for a group of any size.
-        An equivalent variant has the availability, price, reduction and title by which
-        the product was found and sorted.
+        Another variant may take that one's place only if it has the availability,
+        price, reduction and title by which the product was found and sorted. The
+        product also gets the first picture in the owner's order.
         """
         if not groups:
             return
@@ -114,7 +115,7 @@ class GroupDetails:
         first = "ORDER BY option_key, id LIMIT 1"
         rows = self._rows(
             "SELECT s.product, st.title, i.id, t.title,"
-            f" (SELECT id {variants} AND pictured = 1 AND {included} {first})"
+            f" (SELECT id {variants} AND pictured = 1 AND {self._included} {first})"
             " FROM search_items s CROSS JOIN search_texts st"
             " CROSS JOIN search_items i CROSS JOIN search_texts t"
             " WHERE s.id IN :ids AND st.number = s.number AND t.number = i.number"
@@ -125,14 +126,16 @@ class GroupDetails:
         for product, sorted_title, item, title, pictured in rows:
             hit = groups[product]
             hit.pictured = pictured
-            names = {group_name_key(hit.cursor.key, t) for t in (title, sorted_title)}
-            if len(names) == 1 and self._exact != (hit.item, product):
+            name = group_name_key(hit.cursor.key, title)
+            sorted_name = group_name_key(hit.cursor.key, sorted_title)
+            if name == sorted_name and self._exact != (hit.item, product):
                 hit.item = item
 
-    def _list_options(self, groups: dict[int, Hit], included: str) -> None:
+    def _list_options(self, groups: dict[int, Hit]) -> None:
         rows = self._rows(
             "SELECT product, option_labels FROM search_items WHERE product IN :products"
-            f" AND {included} AND options <> '' ORDER BY product, option_key, id",
+            f" AND {self._included} AND options <> ''"
+            " ORDER BY product, option_key, id",
             products=list(groups),
         )
         for product, variants in groupby(rows, itemgetter(0)):
@@ -159,25 +162,37 @@ class GroupDetails:
                 small.append(product)
         rows = self._rows(f"SELECT i.product, i.id {items}", products=small)
         _add_variant_ids(groups, rows)
-        self._choose_pictures(groups)
+        self._borrow_pictures(groups)
 
-    def _choose_pictures(self, groups: dict[int, Hit]) -> None:
-        """For each shown variant without a picture, find a similar one that has one."""
-        unpictured = self._rows(
+    def _borrow_pictures(self, groups: dict[int, Hit]) -> None:
+        """Let each shown variant without a picture use that of its most similar one.
+
+        For example, a red shirt in size M gets the picture of the red one in size S.
+        """
+        borrowers = self._rows(
             "SELECT product, options FROM search_items"
             " WHERE id IN :ids AND pictured = 0",
             ids=[hit.item for hit in groups.values() if hit.pictured],
         )
-        siblings: dict[int, dict[str, str]] = {product: {} for product, _ in unpictured}
-        for product, item, lines in self._rows(
+        lenders = self._list_pictured([product for product, _ in borrowers])
+        for product, shown_options in borrowers:
+            similar = options.choose_similar(shown_options, lenders[product])
+            groups[product].pictured = similar
+
+    def _list_pictured(self, products: list[int]) -> dict[int, dict[str, str]]:
+        """Return, for each product, the options of its variants with a picture, by id.
+
+        The variants are in the owner's order.
+        """
+        rows = self._rows(
             "SELECT product, id, options FROM search_items WHERE product IN :products"
-            f" AND pictured = 1 AND {'TRUE' if self._args.all else VISIBLE}"
-            " ORDER BY product, option_key, id",
-            products=list(siblings),
-        ):
-            siblings[product][item] = lines
-        for product, lines in unpictured:
-            groups[product].pictured = options.choose_similar(lines, siblings[product])
+            f" AND pictured = 1 AND {self._included} ORDER BY product, option_key, id",
+            products=products,
+        )
+        variants: dict[int, dict[str, str]] = {product: {} for product in products}
+        for product, item, item_options in rows:
+            variants[product][item] = item_options
+        return variants
 
 
 def _add_variant_ids(groups: dict[int, Hit], rows: list[tuple[int, str]]) -> None:

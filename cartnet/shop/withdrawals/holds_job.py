@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, TypeVar
 
+from msgspec.structs import replace
 from twisted.internet.defer import CancelledError
 from typing_extensions import override
 
@@ -18,6 +19,7 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.orders.holds.flags import Withdrawal
+    from cartnet.shop.orders.holds.sync import FlagsPage
 
 PASS_SECONDS: Final = 5.0
 """The pause between two comparisons of the statements with the flags."""
@@ -26,10 +28,11 @@ T = TypeVar("T")
 
 
 class HoldsJob(Job):
-    """Compares all shards' statements with all shards' flags, and mends the flags.
+    """Compares all shards' statements of withdrawal with their orders' flags.
 
-    It also has the shards announce the holds that have begun or ended. Each pass starts
-    afresh, so nothing needs repair after a failover or a restore.
+    It corrects the flags, and has the shards announce the holds that have begun or
+    ended. Each pass starts afresh, so nothing needs repair after a failover or a
+    restore.
     """
 
     action = "flag the withdrawn orders"
@@ -62,7 +65,7 @@ class HoldsJob(Job):
                 named[order] = is_verified or named.get(order, False)
         is_complete = None not in answers
         counts = await gather(
-            self._attempt(name, self._mend(shard, named, is_complete))
+            self._attempt(name, self._correct_flags(shard, named, is_complete))
             for name, shard in shards.items()
         )
         if is_complete and None not in counts:
@@ -86,29 +89,46 @@ class HoldsJob(Job):
             named |= page.orders
         return named
 
-    async def _mend(
+    async def _correct_flags(
         self, shard: Client, named: dict[str, bool], is_complete: bool
     ) -> int:
-        """Mend one shard's flags, and return how many of them were wrong.
+        """Make a shard's flags match the statements, and return how many were wrong.
 
+        :param named: For each order that a statement names, on any shard, whether one
+            of its statements is verified.
         :param is_complete: Whether every shard has listed its statements.
         """
+        stored = await self._list_flags(shard)
+        flags = stored.withdrawals
+        is_verified = {
+            order: verified
+            for order, verified in named.items()
+            if order.startswith(f"{stored.group_id}-")
+        }
+        if not is_complete:
+            # Remove or weaken no flag: its statement may be on a shard that is down.
+            for order, flag in flags.items():
+                was_verified = flag != "unverified"
+                is_verified[order] = was_verified or is_verified.get(order, False)
+        wanted = {order: self._to_flag(each) for order, each in is_verified.items()}
+        wrong = [
+            order for order in wanted | flags if wanted.get(order) != flags.get(order)
+        ]
+        # Verified statements come first, so that a stranger's cannot delay them.
+        wrong.sort(key=lambda order: not is_verified.get(order))
+        # The same call also announces the holds of an order that have begun or ended.
+        for order in dict.fromkeys([*stored.unannounced, *wrong]):
+            await self.send(shard, SYNC_HOLDS(order, wanted.get(order)))
+        return len(wrong)
+
+    async def _list_flags(self, shard: Client) -> FlagsPage:
+        """Return the last page of a shard's flags, with the flags of all pages."""
         page = await self.send(shard, LIST_FLAGS())
         flags = page.withdrawals
         while page.next is not None:
             page = await self.send(shard, LIST_FLAGS(after=page.next))
             flags |= page.withdrawals
-        own = {o: v for o, v in named.items() if o.startswith(f"{page.group_id}-")}
-        if not is_complete:  # A flag's statement may be on the silent shard.
-            for order, flag in flags.items():
-                own[order] = own.get(order, False) or flag != "unverified"
-        wanted = {order: self._to_flag(each) for order, each in own.items()}
-        changed = [o for o in wanted | flags if wanted.get(o) != flags.get(o)]
-        # Verified statements come first, so that a stranger's cannot delay them.
-        changed.sort(key=lambda order: not own.get(order))
-        for order in dict.fromkeys([*page.unannounced, *changed]):
-            await self.send(shard, SYNC_HOLDS(order, wanted.get(order)))
-        return len(changed)
+        return replace(page, withdrawals=flags)
 
     def _to_flag(self, is_verified: bool) -> Withdrawal:
         if not is_verified:
