@@ -170,7 +170,11 @@ class FaultScheduler(threading.Thread):
                 for each in self._statuses()
             )
 
-        eventually(votes, f"{name} votes", STATUS_PAUSE_SECONDS)
+        try:
+            eventually(votes, f"{name} votes", STATUS_PAUSE_SECONDS)
+        except AssertionError as error:
+            reply = self._injector.admin_command(f"status {self.group}")
+            raise AssertionError(f"{error}, after {self.counts}: {reply}") from None
 
     def wait_until_healthy(self) -> None:
         """Wait until all members are healthy and have applied all earlier commits.
