@@ -39,6 +39,9 @@ SHOP_LAYERS = (
 )
 """The storefront's folders, below the scripts that put its views together."""
 
+SUBFOLDERS = (SCRIPTS / "operator/orders/steps",)
+"""The folders that count as part of their parent."""
+
 LAYERS = {"operator": OPERATOR_LAYERS, "shop": SHOP_LAYERS}
 
 
@@ -50,9 +53,13 @@ def layer_depths(page: str) -> dict[Path, int]:
     }
 
 
+def folder_of(script: Path) -> Path:
+    return script.parent.parent if script.parent in SUBFOLDERS else script.parent
+
+
 def may_import(script: Path, imported: Path, depths: dict[Path, int]) -> bool:
     own, other = (
-        each if each in depths else each.parent for each in (script, imported)
+        each if each in depths else folder_of(each) for each in (script, imported)
     )
     return other == own or (other in depths and depths[other] > depths[own])
 
@@ -65,7 +72,7 @@ def test_layers_list_every_folder(page: str) -> None:
         for path in layer_depths(page)
         if path.is_relative_to(root) and not path.is_file()
     }
-    assert listed == {script.parent for script in root.rglob("*.js")}
+    assert listed == {folder_of(script) for script in root.rglob("*.js")}
 
 
 @pytest.mark.parametrize("page", LAYERS)
@@ -74,7 +81,7 @@ def test_scripts_import_only_lower_layers(page: str) -> None:
     forbidden = [
         f"{script.relative_to(SCRIPTS)} imports {path}"
         for script in sorted(SCRIPTS.rglob("*.js"))
-        if script.parent in depths
+        if folder_of(script) in depths
         for path in IMPORT.findall(script.read_text("utf-8"))
         if not may_import(script, (script.parent / path).resolve(), depths)
     ]

@@ -4,15 +4,15 @@
 import { openDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
 import { awaitsPaymentOnDelivery, orderName } from "../orders/order_labels.js";
-import { mainSteps } from "../orders/order_steps.js";
+import { mainSteps } from "../orders/steps/order_steps.js";
 import { icon } from "../widgets/icons.js";
 import { openSwapDialog } from "./swap_dialog.js";
 import { HAS_REFUNDS } from "./swap_refusals.js";
 
 /**
- * @typedef {{ user: string, hasPermission(name: string): boolean }} Account
- * @typedef {{ shop: import("../widgets/shop.js").Shop, account: Account }} Context
- * @typedef {(order: Api.Order) => void} Done
+ * @typedef {import("../orders/steps/order_steps.js").Options} Context
+ * @typedef {import("../orders/steps/order_steps.js").Done} Done
+ * @typedef {Context["account"]} Account
  */
 
 /**

@@ -9,7 +9,7 @@ import { variantName } from "../items/item_values.js";
 import { updateOrder } from "../orders/order_api.js";
 import { droppedCodeNote } from "../orders/order_copies.js";
 import { orderName } from "../orders/order_labels.js";
-import { messageField } from "../orders/order_steps.js";
+import { messageField } from "../orders/steps/step_forms.js";
 import { errorNotice, warningNotice } from "../widgets/error_notice.js";
 import { CheckboxField, openFormDialog } from "../widgets/form_dialog.js";
 import { SwapLine } from "./swap_line.js";

@@ -94,6 +94,7 @@ export async function getOrder(id) {
  *
  * @param action the last part of the call's path, such as "mark" or "refunds"
  * @param isRetry whether an earlier attempt with this key may have succeeded
+ * @returns {Promise<Api.Order>}
  * @throws ApiError
  */
 export async function updateOrder(order, action, body, { key, isRetry = false }) {

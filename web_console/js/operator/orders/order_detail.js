@@ -56,10 +56,10 @@ import {
   statusBadges,
 } from "./order_labels.js";
 import { describeWaiting, paymentNotices } from "./order_payment_notices.js";
-import { mainSteps, problemSteps, refundSteps } from "./order_steps.js";
 import { extraAmountOf, Refundable } from "./refund_amounts.js";
 import { holdWarning } from "./shipping_dialog.js";
 import { holdsOf, problemHolds } from "./shipping_holds.js";
+import { mainSteps, problemSteps, refundSteps } from "./steps/order_steps.js";
 import { UndeliveredMail } from "./undelivered_mail.js";
 
 const REFRESH_MS = 5_000;

@@ -88,7 +88,7 @@ export function isDisputed(/** @type {Api.Order} */ { disputes = [] }) {
 }
 
 /** Return whether staff still have to send the customer any money. */
-export function owesRefund({ payment, refunds = [] }) {
+export function owesRefund(/** @type {Api.Order} */ { payment, refunds = [] }) {
   return payment?.refund === "due" || refunds.some(({ status }) => status === "due");
 }
 
@@ -202,7 +202,10 @@ function refundBadge(order) {
  * Return whether staff should send the money of a refund. Release 0.6.0 also made refunds of
  * disputed payments and of test payments due.
  */
-export function isToBePaid({ payment }, { status, disputed }) {
+export function isToBePaid(
+  /** @type {Api.Order} */ { payment },
+  /** @type {Api.Refund} */ { status, disputed },
+) {
   return status === "due" && !disputed && !payment?.test;
 }
 
@@ -212,12 +215,12 @@ export function mayNotBeOwed(order, refund) {
 }
 
 /** Return the number of the order that may have this order's payment, until staff have decided. */
-export function doubtfulMatchNumber({ payment }) {
+export function doubtfulMatchNumber(/** @type {Api.Order} */ { payment }) {
   return payment?.matched_by === "amount" && payment.refund === "due" && payment.matched_order;
 }
 
 /** Return whether a refund met a server error, after which Stripe may still send it. */
-export function hadServerError({ failure }) {
+export function hadServerError(/** @type {Api.Refund} */ { failure }) {
   return failure?.startsWith("api_error:") ?? false;
 }
 

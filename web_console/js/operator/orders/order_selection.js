@@ -8,9 +8,9 @@ import { showReadErrorIn } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
 import { attempt, attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { orderName } from "./order_labels.js";
-import { setDelivery } from "./order_steps.js";
 import { loadWithdrawalWarnings, openShippingDialog, partnerWarning } from "./shipping_dialog.js";
 import { mayShip, problemHolds } from "./shipping_holds.js";
+import { setDelivery } from "./steps/delivery_steps.js";
 
 /** The selection. `element` is the action bar above the list, and `errors` lists failed orders. */
 export class OrderSelection {

@@ -11,7 +11,7 @@ import { orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 
 /** Return the sentence that says how the money of a new refund gets to the customer. */
-export function refundRoute({ total, payment, disputes = [] }) {
+export function refundRoute(/** @type {Api.Order} */ { total, payment, disputes = [] }) {
   if (total === 0) return "The order cost nothing, so no money is sent.";
   if (payment?.test) return "It was a test payment, so no money moves.";
   const standing = disputes.filter(({ status }) => status !== "won");
@@ -34,8 +34,8 @@ export function refundRoute({ total, payment, disputes = [] }) {
  * @param units the `{ item, quantity }` that are selected at first
  * @param original the order for which this one is an exchange, if that has been loaded
  */
-export function openRefundDialog(order, notes, done, { units = [], original }) {
-  const form = new RefundForm(order, units);
+export function openRefundDialog(order, notes, done, { units, original }) {
+  const form = new RefundForm(order, units ?? []);
   openFormDialog({
     title: `Refund order ${orderName(order)}`,
     notice: [exchangeNotices(order, original), otherMoneyNotices(order)],

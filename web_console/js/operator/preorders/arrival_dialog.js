@@ -29,7 +29,10 @@ const HOW_TO_COUNT =
   "Count all unpacked units that are on the shelf now, including those for orders. Leave out " +
   "those that you have packed, shipped or handed over.";
 
-/** @typedef {Api.AwaitedItem & Partial<Pick<Api.Item, "track_stock">>} Entry */
+/**
+ * @typedef {Pick<Api.AwaitedItem, "item" | "name"> & Partial<Api.AwaitedItem> &
+ *   Partial<Pick<Api.Item, "track_stock">>} Entry
+ */
 
 /**
  * @typedef {object} Shelf the shop's records of an item's unpacked units

@@ -16,7 +16,7 @@ const REFRESH_MS = 30_000;
 const TRUNCATED = "Too many items are awaited to count them all. The latest dates are left out.";
 const NO_PERMISSION = "Recording the arrival needs the Products and Orders permissions.";
 
-/** @typedef {import("./arrival_dialog.js").Entry} Entry */
+/** @typedef {Api.AwaitedItem & import("./arrival_dialog.js").Entry} Entry */
 
 /** Lists the items that are awaited, in one row for each date, with buttons for the next step. */
 export class PreorderCard {

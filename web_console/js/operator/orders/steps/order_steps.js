@@ -1,0 +1,197 @@
+// @ts-check
+// Chooses the steps that staff can take on an order, such as packing, shipping and refunding it.
+
+import { REFUND_KEY_SECONDS } from "../../../../generated/constants.js";
+import { relatedOrderName } from "../order_copies.js";
+import {
+  awaitsPaymentOnDelivery,
+  doubtfulMatchNumber,
+  hadServerError,
+  isDisputed,
+  isPickup,
+  isPreorderHold,
+  isToBePaid,
+  mayNotBeOwed,
+  owesRefund,
+} from "../order_labels.js";
+import { mayShip, problemHolds } from "../shipping_holds.js";
+import { COLLECTED, PACK, PRINT, READY, SHIP, TRACKING, UNPACK } from "./delivery_steps.js";
+import { arrivalSteps, releaseStep } from "./hold_steps.js";
+import { ANOTHER_PAYMENT, CONFIRM_PAYMENT, EXTEND, MOVE } from "./payment_steps.js";
+import { confirmRefundStep, notOwedStep, settleStep } from "./refund_steps.js";
+import {
+  acceptProblem,
+  cancelStep,
+  EXCHANGE,
+  hasUnrefundedUnits,
+  isRefundable,
+  REFUND,
+  settleExchange,
+} from "./return_steps.js";
+
+/** @import { Problem } from "../order_copies.js" */
+
+/**
+ * `original` is the order's original, if it is loaded. `reload` refreshes the view, and `units` are
+ * those that a refund starts with.
+ * @typedef {{ key: string, shop: import("../../widgets/shop.js").Shop & { info: Api.ShopInfo },
+ *   account: { user: string, hasPermission(name: string): boolean }, reload: () => void,
+ *   original?: Api.Order, units?: Api.RequestedLine[] }} Options
+ * @typedef {(updated: Api.Order) => void} Done
+ */
+
+/**
+ * Starts a step, and passes the updated order to `done`. Without a dialog, it throws any ApiError.
+ * @typedef {(order: Api.Order, done: Done, options: Options) => void | Promise<void>} Run
+ */
+
+/**
+ * A step is a definition that is bound to one order.
+ * @typedef {{ name: string, label: string, className?: string, run: Run }} Definition
+ * @typedef {{ name: string, label: string, className: string,
+ *   run: (done: Done, options: Options) => void | Promise<void> }} Step
+ */
+
+const BUTTONS_MAX = 3;
+
+/** The names of the steps that need the permission `payments`. */
+const PAYMENT_STEPS = [
+  "payment",
+  "another-payment",
+  "extend",
+  "refund",
+  "confirm-refund",
+  "not-owed",
+  "move",
+  "exchange",
+];
+
+/** @type {Definition} */
+const COPY = {
+  name: "copy",
+  label: "Copy to new order",
+  run: ({ id }) => location.assign(`#new-order?${new URLSearchParams({ copy: id })}`),
+};
+
+/** Return the steps for an order's header: its `buttons`, and `more` for its More menu. */
+export function mainSteps(
+  /** @type {Api.Order} */ order,
+  /** @type {Options["account"]} */ account,
+) {
+  const [arrival, ...laterArrivals] = account.hasPermission("catalogue") ? arrivalSteps(order) : [];
+  const awaited = bindSteps([...awaitedSteps(order), arrival], order, account);
+  const isHeld = ["packed", "shipped"].includes(awaited[0]?.name) && problemHolds(order).length > 0;
+  const needsChecking = isHeld || isDisputed(order) || doubtfulMatchNumber(order);
+  if (awaited.length > 0 && !needsChecking) awaited[0].className = "primary";
+  const others = bindSteps([...laterArrivals, ...otherSteps(order)], order, account).filter(
+    ({ name }) => !awaited.some((step) => step.name === name),
+  );
+  const likely = others.filter((step) => isLikelyStep(order, step));
+  const buttons = [...awaited, ...likely].slice(0, BUTTONS_MAX);
+  return { buttons, more: [...awaited, ...others].filter((step) => !buttons.includes(step)) };
+}
+
+/** Return the definitions of the steps that an order waits for, the most urgent one first. */
+function awaitedSteps(/** @type {Api.Order} */ order) {
+  const { status, delivery = "open", refunds = [] } = order;
+  const [pack, handOver] = isPickup(order) ? [READY, COLLECTED] : [PACK, SHIP];
+  const steps = [];
+  const owed = refunds.find((refund) => isToBePaid(order, refund) && !mayNotBeOwed(order, refund));
+  if (owed || (owesRefund(order) && refunds.length === 0)) steps.push(confirmRefundStep(owed));
+  if (status === "unpaid" && !order.clearing) steps.push(CONFIRM_PAYMENT);
+  if (mayShip(order) && delivery === "open") steps.push(pack, handOver);
+  if (mayShip(order) && delivery === "packed") steps.push(handOver);
+  if (isShipped(order) && awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
+  return steps;
+}
+
+/** Return whether one of `otherSteps` is needed often enough to get a button of its own. */
+function isLikelyStep(/** @type {Api.Order} */ order, /** @type {Step} */ { name }) {
+  if (name === "print") return mayShip(order) && !isShipped(order);
+  if (name === "exchange") return true;
+  if (name === "refund") return isShipped(order) && !owesRefund(order);
+  const apps = (order.held_by ?? []).filter((holder) => !isPreorderHold(holder));
+  return apps.length === 1 && name === `release-${apps[0]}`;
+}
+
+/** Return the definitions of the steps that are possible, but that the order does not wait for. */
+function otherSteps(/** @type {Api.Order} */ order) {
+  const { status, delivery, payment } = order;
+  const isPayable = Boolean(order.total) || awaitsPaymentOnDelivery(order);
+  return [
+    ...(order.held_by ?? []).map((holder) => releaseStep(order, holder)),
+    mayShip(order) && delivery === "packed" && UNPACK,
+    isShipped(order) && !isPickup(order) && TRACKING,
+    PRINT,
+    !payment && !order.clearing && isPayable && CONFIRM_PAYMENT,
+    order.changes?.some(({ what }) => what === "refund_moved") && ANOTHER_PAYMENT,
+    status === "unpaid" && EXTEND,
+    isRefundable(order) && REFUND,
+    isShipped(order) && hasUnrefundedUnits(order) && EXCHANGE,
+    COPY,
+    status !== "cancelled" && cancelStep(order),
+  ];
+}
+
+function isShipped(/** @type {Api.Order} */ { status, delivery }) {
+  return status === "placed" && delivery === "shipped";
+}
+
+/** Return the steps for one of an order's refunds. */
+export function refundSteps(
+  /** @type {Api.Order} */ order,
+  /** @type {Api.Refund} */ refund,
+  /** @type {Options["account"]} */ account,
+) {
+  const { status, disputed } = refund;
+  // The shop settles or sends a refund itself once a dispute that it knows of has ended.
+  const isHeld = status === "pending" && ((disputed && !order.disputes) || isAbandoned(refund));
+  const needsSettling = status === "due" || isHeld;
+  const steps = [
+    isToBePaid(order, refund) ? confirmRefundStep(refund) : needsSettling && settleStep(refund),
+    mayNotBeOwed(order, refund) && notOwedStep(refund),
+    refund.id === "cancellation" && status === "due" && !order.payment?.provider && MOVE,
+  ];
+  return bindSteps(steps, order, account);
+}
+
+/** Return the steps that resolve an unsettled exchange. */
+export function problemSteps(
+  /** @type {Api.Order} */ order,
+  /** @type {Problem} */ problem,
+  /** @type {Options["account"]} */ account,
+) {
+  const isRefund = problem.reason === "refund_missing";
+  const label = `${isRefund ? "Refund" : "Cancel"} ${relatedOrderName(problem.target)} …`;
+  /** @type {Run} */
+  const settle = (_order, _done, options) => settleExchange(problem, options);
+  /** @type {Run} */
+  const accept = (_order, _done, { reload }) => acceptProblem(problem, reload);
+  const steps = [
+    { name: isRefund ? "refund" : "settle", label, run: settle },
+    { name: "accept", label: "Leave as it is …", run: accept },
+  ];
+  return bindSteps(steps, order, account);
+}
+
+/** Return whether the shop has stopped sending a refund, a day after a server error at Stripe. */
+function isAbandoned(/** @type {Api.Refund} */ refund) {
+  return hadServerError(refund) && Date.now() / 1000 - refund.at >= REFUND_KEY_SECONDS;
+}
+
+/**
+ * Turn definitions into the steps that `account` may take. Those that are false are skipped.
+ * @param {(Definition | false | undefined)[]} definitions @param {Api.Order} order
+ * @param {Options["account"]} account @returns {Step[]}
+ */
+function bindSteps(definitions, order, account) {
+  return definitions
+    .flatMap((definition) => definition || [])
+    .filter(({ name }) => account.hasPermission("payments") || !PAYMENT_STEPS.includes(name))
+    .map(({ name, label, className = "", run }) => ({
+      name,
+      label,
+      className,
+      run: (done, options) => run(order, done, options),
+    }));
+}
