@@ -35,7 +35,13 @@ from urllib.parse import quote, unquote, unquote_plus, urljoin
 from cartnet.base.limits import ITEM_NAME_CHARACTERS_MAX
 
 _TRACKING: Final = re.compile(r"utm_\w+|gclid|fbclid|msclkid|srsltid|mc_[ce]id")
-"""The query parameters that search engines, adverts and newsletters add to links."""
+"""The query parameters that search engines, adverts and newsletters add to links.
+
+Do not add any, because the digests of stored redirects depend on this pattern.
+"""
+
+_NEWER_TRACKING: Final = ("gbraid", "wbraid", "gad_source", "gad_campaignid")
+"""Further parameters of Google's adverts. Only a lookup ignores these."""
 
 LANGUAGE: Final = r"(?:/[a-z]{2}(?:-[a-z]{2,4})?)?"  # Such as /de or /en-ca.
 _PRODUCT: Final = re.compile(
@@ -100,7 +106,14 @@ def matching_digests(address: str) -> list[str]:
 
     A source without a query matches any query.
     """
-    return list(dict.fromkeys((digest_of(address), digest_of(path_of(address)))))
+    path, _, query = address.partition("#")[0].partition("?")
+    untracked = "&".join(
+        each
+        for each in query.split("&")
+        if each.partition("=")[0] not in _NEWER_TRACKING
+    )
+    queries = dict.fromkeys((query, untracked, ""))
+    return list(dict.fromkeys(digest_of(f"{path}?{each}") for each in queries))
 
 
 def handles_in(address: str) -> list[str]:

@@ -64,6 +64,17 @@ def test_spellings_of_an_address(group):
     assert {address: find(group, address) for address in expected} == expected
 
 
+@pytest.mark.parametrize("tags", ["gbraid=a", "wbraid=a", "gad_source=1&gclid=a"])
+def test_an_adverts_parameters_do_not_hide_a_source_with_a_query(group, tags):
+    group.do(put({"/i.php?p=1": "/b", "/i.php": "/c"}))
+    assert find(group, f"/i.php?p=1&{tags}") == "/b"
+
+
+def test_a_source_may_have_an_adverts_parameter_of_its_own(group):
+    group.do(put({"/i.php?p=1&gbraid=a": "/a", "/i.php?p=1": "/b"}))
+    assert find(group, "/i.php?p=1&gbraid=a") == "/a"
+
+
 @pytest.mark.parametrize("back", ["/a", "/A/", "/a?x=1", "/a#x", "/x//../../a", "/%61"])
 def test_loop_has_no_effect(group, back):
     group.do(put({"/in": "/a", "/a": "/b", "/b": back}))
