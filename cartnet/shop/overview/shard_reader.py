@@ -27,19 +27,25 @@ class ShardReader:
         self._shard = shard
         self._clock = clock
         self._deadline = deadline
-        self._has_answered = False
+        self._began_at = clock.seconds()
 
     async def ask(self, call: BoundCall[T]) -> T:
-        """Send a read. If time runs out at a shard that has answered, blame the sum."""
+        """Send a read, and return the shard's response.
+
+        :raises ApiError: With the reason ``too_slow`` if the earlier reads took most of
+            the time. Otherwise, a shard that does not respond is reported as down.
+        """
+        sent_at = self._clock.seconds()
         try:
-            response = await send(
+            return await send(
                 self._shard.call, call, resend=True, deadline=self._deadline
             )
         except ApiError as error:
             if error.is_from_older_release:
                 raise calls.shard_upgrading() from None
             is_late = self._clock.seconds() >= self._deadline
-            if error.code == "unavailable" and is_late and self._has_answered:
+            began_late = sent_at > (self._began_at + self._deadline) / 2
+            if error.code == "unavailable" and is_late and began_late:
                 raise ApiError(
                     "unavailable",
                     "Adding up the orders took too long. Choose a shorter period, or"
@@ -47,8 +53,6 @@ class ShardReader:
                     {"reason": "too_slow"},
                 ) from None
             raise
-        self._has_answered = True
-        return response
 
     async def read_sales(
         self, midnights: Sequence[int], sources_since: int | None = None

@@ -7,6 +7,7 @@ from typing import Any
 
 import msgspec
 import pytest
+from twisted.internet.defer import ensureDeferred
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
@@ -138,16 +139,23 @@ def test_sources_lie_within_the_period(shop: CountingShop) -> None:
 
 
 def fail_shard(
-    shop: CountingShop, patch: pytest.MonkeyPatch, answers: int, seconds: float
+    shop: CountingShop,
+    patch: pytest.MonkeyPatch,
+    answers_after: list[float],
+    fails_after: float,
 ) -> None:
-    """Let a shard answer some calls, and fail the next one after some seconds."""
-    call, results = shop.clients["s1"].call, []
+    """Let a shard answer some calls and fail the next, each after some seconds."""
+    call, delays = shop.clients["s1"].call, list(answers_after)
+
+    async def answer(*args: Any, **options: Any) -> Any:
+        response = await call(*args, **options)
+        shop.clock.advance(delays.pop(0))
+        return response
 
     def call_or_fail(*args: Any, **options: Any) -> Any:
-        if len(results) < answers:
-            results.append(call(*args, **options))
-            return results[-1]
-        shop.clock.advance(seconds)
+        if delays:
+            return ensureDeferred(answer(*args, **options))
+        shop.clock.advance(fails_after)
         raise ApiError("unavailable", "s1 has no reachable leader")
 
     patch.setattr(shop.clients["s1"], "call", call_or_fail)
@@ -160,7 +168,7 @@ def test_sum_that_runs_out_of_time(
     shop.order(shop.ann)
     monkeypatch.setattr(queries, "ORDERS_PER_PART", 1)
     monkeypatch.setattr(takings, "EVENTS_PER_PART", 1)
-    fail_shard(shop, monkeypatch, answers=1, seconds=TIMEOUT)
+    fail_shard(shop, monkeypatch, answers_after=[TIMEOUT - 0.5], fails_after=0.5)
 
     with pytest.raises(
         ApiError, match=r"^Adding up the orders took too long"
@@ -171,11 +179,18 @@ def test_sum_that_runs_out_of_time(
     assert raised.value.details == {"reason": "too_slow"}
 
 
-@pytest.mark.parametrize(("answers", "seconds"), [(0, TIMEOUT), (1, 0)])
+@pytest.mark.parametrize(
+    ("answers_after", "fails_after"),
+    [([], TIMEOUT), ([0.1], 0), ([0.1], TIMEOUT)],
+    ids=["from the start", "refusing during the sum", "silent during the sum"],
+)
 def test_shard_that_is_down_is_named(
-    shop: CountingShop, monkeypatch: pytest.MonkeyPatch, answers: int, seconds: float
+    shop: CountingShop,
+    monkeypatch: pytest.MonkeyPatch,
+    answers_after: list[float],
+    fails_after: float,
 ) -> None:
-    fail_shard(shop, monkeypatch, answers, seconds)
+    fail_shard(shop, monkeypatch, answers_after, fails_after)
 
     with pytest.raises(ApiError, match="s1 has no reachable leader"):
         shop.staff("get_overview")
