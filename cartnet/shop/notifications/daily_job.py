@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
+from hashlib import sha256
 from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
 from twisted.internet.defer import CancelledError
@@ -20,7 +21,6 @@ from cartnet.shop.machines.daily_notices import (
     DailyNoticeRow,
 )
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.owner import find_owner
 from cartnet.shop.notifications.sending.mail_retries import after_failure
 
 if TYPE_CHECKING:
@@ -34,9 +34,10 @@ Compose: TypeAlias = Callable[
     ["Tables", "SettingsCache", str, Sequence[DailyNoticeRow], int],
     "MailMessage | None",
 ]
-"""Writes a mail from the tables, settings, owner's address, all notices and the time.
+"""Writes a daily mail, or returns None if there is nothing to say.
 
-It returns None if there is nothing to say.
+Its arguments are the tables, the settings, the owner's address, the waiting notices, of
+which there is at least one, and the time.
 """
 
 DAY_SECONDS: Final = 24 * 3600
@@ -52,10 +53,9 @@ class _Draft(NamedTuple):
     message: MailMessage | None
     previous: int
 
-
-def make_daily_job(kind: str, compose: Compose, context: JobContext) -> DailyMailJob:
-    """Return the job that mails one kind of notice to the configured owner."""
-    return DailyMailJob(context, kind, compose, find_owner(context))
+    def digest(self) -> str:
+        """Return a hash that stays the same in a retry, unless the notices change."""
+        return sha256(repr((self.previous, self.notices)).encode()).hexdigest()[:24]
 
 
 class DailyMailJob(QueueJob):
@@ -63,7 +63,8 @@ class DailyMailJob(QueueJob):
 
     It claims the day in the log, sends the mail, and then dequeues the notices. A crash
     can therefore delay or repeat a notice by a day, but neither loses one nor causes
-    two mails in a day.
+    two mails in a day. Only a lost reply of the mail server does that, and the repeated
+    mail keeps its ``Message-ID``.
 
     :param owner: None if nobody gets mail. The queue is then emptied once an hour.
     """
@@ -100,9 +101,7 @@ class DailyMailJob(QueueJob):
     async def _serve(self) -> None:
         now = int(self._wall())
         draft = await self.in_time(self._store.read(partial(self._read_draft, now=now)))
-        if draft.message is None or await self._send(
-            draft.message, draft.previous, now
-        ):
+        if draft.message is None or await self._send(draft, now):
             await self._clear(draft.notices)
 
     def _read_draft(self, tables: Tables, now: int) -> _Draft:
@@ -117,15 +116,16 @@ class DailyMailJob(QueueJob):
         message = self._compose(tables, self._settings, to, notices, now)
         return _Draft(notices, message, previous)
 
-    async def _send(self, message: MailMessage, previous: int, now: int) -> bool:
+    async def _send(self, draft: _Draft, now: int) -> bool:
         """Claim the day and try once to send its mail. Return whether it was sent."""
+        assert draft.message is not None, "_serve has checked this"
         assert self._owner is not None, "a mail has a recipient"
-        if not await self._claim(previous, now):
+        if not await self._claim(draft.previous, now):
             return False
         try:
-            await self._owner.send(message, f"{self._kind}.{now}")
+            await self._owner.send(draft.message, f"{self._kind}.{draft.digest()}")
         except (MailRejected, Undelivered) as error:
-            await self._back_off(error, previous, now)
+            await self._back_off(error, draft.previous, now)
             return False
         self._failing_since = None
         return True

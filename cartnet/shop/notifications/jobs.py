@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from cartnet.shop.documents.pdf.renderer import PdfRenderer
 from cartnet.shop.machines.daily_notices import LOW_STOCK
-from cartnet.shop.notifications.daily_job import DailyMailJob, make_daily_job
+from cartnet.shop.notifications.daily_job import DailyMailJob
 from cartnet.shop.notifications.document_job import DocumentMailJob
 from cartnet.shop.notifications.mails.low_stock_mail import low_stock_mail
 from cartnet.shop.notifications.mails.mail_logo import LogoCache
@@ -52,7 +52,7 @@ def make_notice_job(context: JobContext) -> NoticeJob:
 
 def make_low_stock_job(context: JobContext) -> DailyMailJob:
     """Return the job that tells the owner which items are running out."""
-    return make_daily_job(LOW_STOCK, low_stock_mail, context)
+    return DailyMailJob(context, LOW_STOCK, low_stock_mail, find_owner(context))
 
 
 def make_mail_sender(context: JobContext) -> SendMail | None:

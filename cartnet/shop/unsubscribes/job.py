@@ -11,8 +11,9 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.shop.jobs.base import Job
 from cartnet.shop.machines.daily_notices import UNSUBSCRIBED
-from cartnet.shop.notifications.daily_job import DailyMailJob, make_daily_job
+from cartnet.shop.notifications.daily_job import DailyMailJob
 from cartnet.shop.notifications.mails.unsubscribes_mail import unsubscribes_mail
+from cartnet.shop.notifications.owner import find_owner
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.unsubscribes.calls import REMOVE_CONSENTS
 from cartnet.shop.unsubscribes.commands import FinishUnsubscribe
@@ -29,7 +30,7 @@ PASS_SECONDS: Final = 10.0
 
 def make_unsubscribes_mail_job(context: JobContext) -> DailyMailJob:
     """Return the job that tells the owner which addresses have unsubscribed."""
-    return make_daily_job(UNSUBSCRIBED, unsubscribes_mail, context)
+    return DailyMailJob(context, UNSUBSCRIBED, unsubscribes_mail, find_owner(context))
 
 
 class UnsubscribeJob(Job):

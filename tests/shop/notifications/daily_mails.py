@@ -14,6 +14,7 @@ class LowStockShop(ShirtShop):
     """Has 20 shirts of each size, and mails its owner when 5 are left.
 
     :ivar replies: The mail server's next errors, or Deferreds to stall it.
+    :ivar message_ids: The id of each attempt to send a mail.
     :ivar skew: The seconds by which the jobs' wall clock is ahead.
     """
 
@@ -21,6 +22,7 @@ class LowStockShop(ShirtShop):
         super().__init__()
         self.change_settings(low_stock_mail=True)
         self.sent, self.replies, self.log, self.jobs = [], [], [], []
+        self.message_ids = []
         self.skew = 0
         self.start_job()
 
@@ -36,6 +38,7 @@ class LowStockShop(ShirtShop):
             self.jobs.pop().on_step_down()
 
     async def _send(self, message, message_id):
+        self.message_ids.append(message_id)
         if self.replies:
             if isinstance(reply := self.replies.pop(0), Exception):
                 raise reply

@@ -62,6 +62,27 @@ def test_an_undelivered_mail_is_retried_after_a_minute(shop):
     assert shop.mails(60) + shop.mails() == [M_IS_LOW]
 
 
+def retry_after_a_lost_reply(shop, meanwhile=lambda: None):
+    """Return the ids of a mail whose acceptance was not heard, and of its retry."""
+    shop.replies = [MailRejected("No answer to the message.", permanent=False)]
+    shop.mails()
+    meanwhile()
+    shop.skew = 120
+    shop.mails(60)
+    shop.mails()
+    return shop.message_ids
+
+
+def test_a_repeated_mail_keeps_its_message_id(shop):
+    first, second = retry_after_a_lost_reply(shop)
+    assert first == second
+
+
+def test_a_retry_with_a_further_notice_is_no_duplicate(shop):
+    first, second = retry_after_a_lost_reply(shop, lambda: shop.buy(units={"L": 15}))
+    assert first != second
+
+
 def test_a_refused_mail_is_retried_the_next_day(shop):
     shop.replies = [MailRejected("No such user.", permanent=True)]
     assert shop.mails() + shop.mails(60) + shop.mails() == []

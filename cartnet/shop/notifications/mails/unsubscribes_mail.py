@@ -21,22 +21,20 @@ def unsubscribes_mail(
     _tables: object,
     shop: SettingsCache,
     to: str,
-    rows: Sequence[DailyNoticeRow],
+    notices: Sequence[DailyNoticeRow],
     now: int,
-) -> MailMessage | None:
-    """Return the mail about the queued addresses, or None if there are none."""
-    if not rows:
-        return None
-    title, subject = "A customer has unsubscribed", "this address"
-    if len(rows) > 1:
-        title = f"{len(rows):,} customers have unsubscribed"
-        subject = "these addresses"
-    addresses = sorted(row.key for row in rows)
+) -> MailMessage:
+    """Return the mail that lists the queued addresses."""
+    addresses = sorted(notice.key for notice in notices)
+    title, which = "A customer has unsubscribed", "this address"
+    if len(addresses) > 1:
+        title = f"{len(addresses):,} customers have unsubscribed"
+        which = "these addresses"
     listed, others = addresses[:_LISTED_ADDRESSES], addresses[_LISTED_ADDRESSES:]
     if others:
         listed.append(f"… and {len(others):,} more")
     blocks: list[Block] = [
-        f"If you send a newsletter, unsubscribe {subject} in your mailing tool:",
+        f"If you send a newsletter, unsubscribe {which} in your mailing tool:",
         isolate_bidi("\n".join(listed)),
         "Customers who unsubscribe get no more requests for reviews, and are left out"
         " of the export of marketing consents, unless they agree again with a new"
