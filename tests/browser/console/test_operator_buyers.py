@@ -180,6 +180,22 @@ def test_an_order_without_an_email_address_is_downloaded_and_erased(browsers, sh
     expect(page.get_by_role("button", name="Erase data")).to_have_count(0)
 
 
+def test_an_unsubscribed_address_is_erased_after_its_orders_are_gone(browsers, shop):
+    browsers.allow_error("40[04].*account")  # The text might have been a username.
+    email = "gone@example.org"
+    shop.operator.call("unsubscribe_customer", {"email": email})
+    page = open_page(browsers, shop, "people")
+    search(page, email)
+
+    page.get_by_role("button", name="Erase data").click()
+    modal = dialog(page, "Erase the data")
+    modal.get_by_label("Type the email address").fill(email)
+    modal.get_by_role("button", name="Erase data").click()
+
+    expect(modal).to_be_hidden()
+    assert shop.operator.call("list_unsubscribes")["unsubscribes"] == []
+
+
 def test_the_list_is_searched_and_continued(browsers, shop):
     browsers.allow_error("404.*account")  # The text might have been a username.
     for number in range(22):

@@ -88,9 +88,10 @@ export class BuyerDetail {
     const advice =
       "Customers download their account's data themselves. To erase an account's orders, open " +
       "the account and delete it.";
+    // An address without orders may still be in the list of unsubscribed addresses.
+    const mayHaveGuestData = hasOlder || users.some(isGuest) || orders.length === 0;
     const data = [
-      (hasOlder || users.some(isGuest)) &&
-        dataButtons(this.email, () => location.replace("#people")),
+      mayHaveGuestData && dataButtons(this.email, () => location.replace("#people")),
       accounts.length > 0 && h("p", { class: "muted small" }, advice),
     ];
     const padded = { class: "card-pad stack-s wrap-anywhere" };

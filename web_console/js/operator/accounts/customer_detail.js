@@ -183,7 +183,8 @@ export class CustomerDetail {
         "This cannot be undone. The customer will be logged out, and their login, cart and " +
         "email address deleted. Their orders stay in your records, with names and addresses " +
         "removed. Their product reviews are erased too, within an hour. Ship or cancel any open " +
-        "orders first.",
+        "orders first. If the customer has unsubscribed, search Customers for the email " +
+        "address afterwards, and click Erase data.",
       fields: [
         new TextField("typed", `Type ${this.user} to confirm`, {
           missing: "Type the username to confirm.",

@@ -93,7 +93,7 @@ export class Customers {
       const isOther = ({ name }) => name !== account?.name;
       if (hasBuyers || page?.without_email?.some(isOther)) announce("Customers found.");
       else if (customers.size === 1) location.hash = customerUrl([...customers.keys()][0]);
-      // In an upgrade, the list lacks buyers whose own page already works.
+      // The page also serves an address without orders, and buyers whom an upgrade hides.
       else if (seesOrders && customers.size === 0 && /^\S+@\S+$/.test(text))
         location.hash = buyerUrl(normaliseEmail(text));
     };
