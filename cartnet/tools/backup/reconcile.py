@@ -89,6 +89,11 @@ REVIEW_NOTE: Final = (
     f" {cite_manual('operator/restoring', 'After a restore')}"
 )
 
+UNSUBSCRIBES_NOTE: Final = (
+    "Warning: customers who unsubscribed after this backup count as consenting again."
+    " Remove their consent before you finish the review or export the consents."
+)
+
 
 def after_restore(
     shop: ShopCopy,
@@ -119,6 +124,8 @@ def after_restore(
     for shard in shop.shards:
         reviews.begin_in_shard(shard.objects, review, now)
     _repeat_unsubscribes(inventory)
+    if (saved := settings.saved(inventory.objects)) and saved.marketing_consent_text:
+        notes.append(UNSUBSCRIBES_NOTE)
     notes.append(REVIEW_NOTE)
     notes += interrupt_invoice_series(inventory, now)
     # End the guests' sessions properly. A backup has no sessions, and a guest has no

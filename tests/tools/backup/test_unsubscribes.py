@@ -1,0 +1,25 @@
+"""A restore tells the operator that it may have undone unsubscribes."""
+
+from __future__ import annotations
+
+import msgspec
+import pytest
+
+from cartnet.shop.settings.commands import SaveSettings
+from cartnet.tools.backup.reconcile import after_restore
+from tests.shop.log_fixture import START
+from tests.tools.backup.history import History
+from tests.verification.offline.trade import SETTINGS, TERMS
+
+
+@pytest.mark.parametrize(("wording", "warns"), [("Email me.", True), (None, False)])
+def test_only_a_shop_that_asks_for_consent_is_warned(wording, warns):
+    history = History()
+    settings = msgspec.structs.replace(SETTINGS, marketing_consent_text=wording)
+    encoded = msgspec.json.encode(settings).decode()
+    history.inventory(SaveSettings(None, None, 1, encoded, "hash", "boss"))
+
+    with history.copy() as shop:
+        notes = after_restore(shop, TERMS, now=START, made_at=START, feed_name="new")
+
+    assert any("unsubscribed" in note for note in notes) == warns
