@@ -63,8 +63,11 @@ def test_token_does_not_show_the_address(shop):
     assert b"example" not in urlsafe_b64decode(shop.receive_token() + "==")
 
 
-def test_wrong_token_unsubscribes_nobody(shop):
+def test_no_token_is_valid_before_the_first_link(shop):
     assert code_of(shop.ask, "unsubscribe", unsubscribe_token="no key") == "not_found"
+
+
+def test_wrong_token_unsubscribes_nobody(shop):
     valid, order = shop.receive_token(), shop.sell()
 
     for wrong in ("", "A", "é", valid[:-4], valid.swapcase(), order["access_key"]):
@@ -80,16 +83,24 @@ def test_error_does_not_repeat_a_token(shop):
     assert "secret" not in f"{error} {error.details}"
 
 
-def test_staff_need_the_rights(shop):
-    bank, office = token(shop, "bank", "payments"), token(shop, "office", "orders")
+def test_unsubscribing_needs_the_right_for_orders(shop):
+    for session in (token(shop, "bank", "payments"), shop.ada):
+        code = code_of(shop.ask, "unsubscribe_customer", session, email=ADA)
+        assert code == "forbidden"
 
-    for session in (bank, shop.ada):
-        assert code_of(shop.ask, "unsubscribe_customer", session, email=ADA)
-    assert code_of(shop.ask, "list_unsubscribes", office) == "forbidden"
     assert shop.unsubscribed() == []
 
-    shop.ask("unsubscribe_customer", office, email=ADA)
+
+def test_right_for_orders_is_enough_to_unsubscribe(shop):
+    shop.ask("unsubscribe_customer", token(shop, "office", "orders"), email=ADA)
+
     assert len(shop.unsubscribed()) == 1
+
+
+def test_right_for_orders_is_not_enough_to_list(shop):
+    office = token(shop, "office", "orders")
+
+    assert code_of(shop.ask, "list_unsubscribes", office) == "forbidden"
 
 
 def test_order_records_who_did_it_and_sends_no_mail(shop, monkeypatch):
@@ -197,10 +208,17 @@ def test_owner_gets_each_address_once_in_one_mail_a_day(shop):
 
 
 @pytest.mark.parametrize("shop", [versions.V13], indirect=True)
+def test_staff_are_told_to_wait_for_the_upgrade(shop):
+    error = error_of(shop, "unsubscribe_customer", shop.operator, email=ADA)
+
+    assert error.code == "unavailable"
+    assert error.message.startswith("the shop is still being upgraded")
+    assert shop.unsubscribed() == []
+
+
+@pytest.mark.parametrize("shop", [versions.V13], indirect=True)
 def test_shard_that_is_upgraded_last_is_swept_then(shop):
     order = shop.sell(ADA, shop.bob)
-    assert code_of(shop.unsubscribe) == "unavailable"
-    assert shop.unsubscribed() == []
 
     for name in ("it", "s1"):
         shop.groups[name].upgrade(versions.NEWEST)
