@@ -31,8 +31,8 @@ _CLAIM_CHANGED: Final = CommandRejected(
 class DailyNoticeRow(msgspec.Struct, frozen=True, gc=False):
     """An entry that waits for the next daily mail of its kind.
 
-    :ivar mark: Changes if the entry is queued again, so that it outlasts a mail that
-        was composed before.
+    :ivar mark: A number that changes if the entry is queued again. A mail that was
+        composed before that then does not dequeue it.
     """
 
     kind: str
@@ -67,7 +67,8 @@ class ClearDailyNotices(Command, frozen=True, tag="clear_daily_notices"):
     """Dequeue the notices of one kind that still have these keys and marks."""
 
     since = versions.V14
-    locks = (Lock.SETTINGS, Lock.PRODUCT_REVIEWS)  # Those who queue hold one of these.
+    # Every command that queues a notice holds one of these locks.
+    locks = (Lock.SETTINGS, Lock.PRODUCT_REVIEWS)
 
     kind: str
     notices: tuple[tuple[str, int], ...]

@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from cartnet.shop.overview.results import CurrencyKey
 
     _Currencies = dict[CurrencyKey, CurrencyKey]
-    """Maps what orders recorded to their currency. Old orders recorded no code."""
+    """The real currency for each one in the table, where old orders have no code."""
 
 ORDERS_COUNTED_MAX: Final = 1000
 """The number at which each count of the orders that need attention stops."""
@@ -91,6 +91,7 @@ _SOURCE: Final = (
     f"COALESCE(source, CASE WHEN staff_entry IS NULL THEN '{UNKNOWN}'"
     f" ELSE '{BY_STAFF}' END)"
 )
+"""The SQL expression for an order's source, or for the stand-in of a missing one."""
 
 
 class _Sale(msgspec.Struct, gc=False):
@@ -178,8 +179,10 @@ def sum_sales(
     currencies = _read_currencies(tables, paid)
     sources = _add_up_by_source(paid, currencies, sources_since)
     if len(sources) > SOURCES_PER_PART:
+        # End this batch early. It cannot have more sources than orders.
         rows = paid = paid[:SOURCES_PER_PART]
-        sources, has_more = _add_up_by_source(paid, currencies, sources_since), True
+        has_more = True
+        sources = _add_up_by_source(paid, currencies, sources_since)
     return SalesPart(
         _add_up_by_day(paid, currencies, midnights),
         (rows[-1].placed_at, rows[-1].log_index) if has_more else None,
@@ -189,6 +192,7 @@ def sum_sales(
 
 
 def _read_currencies(tables: Tables, sales: Sequence[_Sale]) -> _Currencies:
+    """Read one order for each recorded currency, and return their real currencies."""
     samples = {(sale.currency, sale.decimals): sale.log_index for sale in sales}
     currencies = {}
     for recorded, log_index in samples.items():
@@ -217,6 +221,7 @@ def _add_up_by_day(
 def _add_up_by_source(
     sales: Sequence[_Sale], currencies: _Currencies, since: int | None
 ) -> tuple[SourceSubtotal, ...]:
+    """Add up the sales from ``since`` on. They must be sorted by time."""
     if since is None:
         return ()
     recent = sales[bisect_left(sales, since, key=attrgetter("placed_at")) :]

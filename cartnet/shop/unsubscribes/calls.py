@@ -62,7 +62,9 @@ UNSUBSCRIBE_CUSTOMER: Final = Call(
     "staff",
     "Void every marketing consent that an email address has given so far, in any letter"
     " case. The consents are removed from its orders at once, or when their shard is"
-    " available again. The consent in a later order is valid",
+    " available again. The consent in a later order is valid. Repeating the call is"
+    " harmless, but if the shop has had any order since, it updates the record's time"
+    " and tells the owner again",
     http="POST /customers/unsubscribe",
     right="orders",
     group="router",
@@ -103,6 +105,8 @@ class AddressArgs(Arguments, frozen=True):
 
 
 class SweptArgs(AddressArgs, frozen=True):
+    """Names an address, and the last order number whose consent is void."""
+
     last_number: Index
 
 

@@ -53,11 +53,10 @@ class SweepHandler:
         args = context.args
         # A command has no effect if its order has changed, so look until none is left.
         while True:
+            orders = await find_buyer_orders(self._dispatcher, context, args.email)
             consenting = [
                 order
-                for order in await find_buyer_orders(
-                    self._dispatcher, context, args.email
-                )
+                for order in orders
                 if contacts.decode_stored(order.contact).marketing_consent is not None
             ]
             void = [o for o in consenting if o.number and o.number <= args.last_number]

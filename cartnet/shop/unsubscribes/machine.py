@@ -40,7 +40,9 @@ def _create_key(
 def _record(
     tables: Tables, index: int, now: int, command: RecordUnsubscribe
 ) -> Unsubscribe:
-    number = (tables.get(InventoryCountersRow, 1) or InventoryCountersRow()).numbers
+    """Record an address. Repeating this is news only if any order was placed since."""
+    counters = tables.get(InventoryCountersRow, 1) or InventoryCountersRow()
+    number = counters.numbers
     row = tables.get(UnsubscribeRow, command.email)
     if row is None or row.last_number < number:
         at = group.to_wall_time(tables, now)
@@ -72,7 +74,7 @@ def _erase(
 def _remove_consent(
     tables: Tables, index: int, now: int, command: RemoveConsent
 ) -> None:
-    """Remove an order's consent, without a mail, however often it has been changed."""
+    """Remove an order's consent. This sends no mail, and has no limit of changes."""
     order = by_id(tables, command.order)
     if order is None or contacts.digest(order.contact) != command.replaces:
         return

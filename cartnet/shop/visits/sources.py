@@ -37,8 +37,6 @@ _ADVERTS: Final = {
     "msclkid": _BING_ADVERT,
 }
 
-SEARCH_ENGINES: Final = hosts.SEARCH_ENGINES
-
 BUILT_IN: Final = frozenset(
     {DIRECT, OTHER, *_ADVERTS.values(), *map(Source, hosts.SITE_NAMES)}
 )

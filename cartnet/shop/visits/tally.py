@@ -36,10 +36,14 @@ STOP_SECONDS: Final = 2.0
 """The time for which a stopping web server tries to send its last visits."""
 
 NEW_SOURCES_PER_HOUR_MAX: Final = 5
-"""The most sources that one client address can introduce in an hour."""
+"""The most sources that one client address can introduce in an hour, on each web
+server.
+"""
 
 NEW_SOURCES_PER_DAY_MAX: Final = 20
-"""The most sources that one client address can introduce in a day."""
+"""The most sources that one client address can introduce in a day, on each web
+server.
+"""
 
 _HOUR_SECONDS: Final = 3600
 

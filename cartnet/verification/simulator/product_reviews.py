@@ -316,10 +316,10 @@ class _TimedJob(job.ReviewRequestJob):
 
     @override
     async def _compose(
-        self, shard: Client, order_id: str, since: int
+        self, shard: Client, order_id: str, until: int
     ) -> tuple[Order, MailMessage] | None:
         began = self.history.tick()
-        composed = await super()._compose(shard, order_id, since)
+        composed = await super()._compose(shard, order_id, until)
         if composed is not None:
             _, message = composed
             request = _Request(order_id, message.to, began)

@@ -8,6 +8,7 @@ those of the marketing consents. Erasing a guest's data removes the row.
 
 :column Email: The address, in lower case.
 :column Time: The time of unsubscribing, in the shop's time zone, with its UTC offset.
+    Unsubscribing again can update it.
 """
 
 from __future__ import annotations

@@ -10,7 +10,8 @@ import msgspec
 
 from cartnet.shop.orders.holds.kinds import holds_of
 from cartnet.shop.orders.results import DELETED_META
-from cartnet.shop.visits.sources import DIRECT, SEARCH_ENGINES
+from cartnet.shop.visits.hosts import SEARCH_ENGINES
+from cartnet.shop.visits.sources import DIRECT
 from cartnet.web.woocommerce.amounts import LAST_POSITION, part_id
 from cartnet.web.woocommerce.wire import invalid
 

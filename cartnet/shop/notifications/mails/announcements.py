@@ -4,16 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.base.i18n import (
-    _,
-)
+from cartnet.base.i18n import _
 from cartnet.shop.notifications.mails.delay_mail import delay_notice
-from cartnet.shop.notifications.mails.mail_layout import (
-    isolate_bidi,
-)
-from cartnet.shop.notifications.mails.mail_parts import (
-    format_time,
-)
+from cartnet.shop.notifications.mails.mail_layout import isolate_bidi
+from cartnet.shop.notifications.mails.mail_parts import format_time
 from cartnet.shop.notifications.mails.order_parts import (
     Announcement,
     change_time,

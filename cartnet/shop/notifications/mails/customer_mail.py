@@ -6,11 +6,7 @@ import re
 from typing import TYPE_CHECKING
 
 from cartnet.base.contact import labelled_values
-from cartnet.base.i18n import (
-    _,
-    current_locale,
-    use_language,
-)
+from cartnet.base.i18n import _, current_locale, use_language
 from cartnet.base.translations import N_
 from cartnet.shop.notifications.mails.announcements import announce_change
 from cartnet.shop.notifications.mails.mail_layout import (

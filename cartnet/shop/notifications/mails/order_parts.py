@@ -4,18 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from cartnet.base.i18n import (
-    _,
-    format_money,
-)
+from cartnet.base.i18n import _, format_money
 from cartnet.shop.documents.days import date_at
-from cartnet.shop.notifications.mails.mail_layout import (
-    Table,
-    isolate_bidi,
-)
-from cartnet.shop.notifications.mails.mail_parts import (
-    format_time,
-)
+from cartnet.shop.notifications.mails.mail_layout import Table, isolate_bidi
+from cartnet.shop.notifications.mails.mail_parts import format_time
 from cartnet.shop.notifications.mails.mail_tables import (
     MailContext,
     order_rows,

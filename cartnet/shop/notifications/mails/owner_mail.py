@@ -6,9 +6,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from cartnet.base.contact import labelled_values
-from cartnet.base.i18n import (
-    use_language,
-)
+from cartnet.base.i18n import use_language
 from cartnet.shop.notifications.mails.mail_layout import (
     MailMessage,
     break_links,

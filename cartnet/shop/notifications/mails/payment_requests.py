@@ -7,9 +7,7 @@ from typing import TYPE_CHECKING
 
 from typing_extensions import override
 
-from cartnet.base.i18n import (
-    _,
-)
+from cartnet.base.i18n import _
 from cartnet.shop.notifications.mails.mail_layout import (
     Link,
     OwnerText,
@@ -17,10 +15,7 @@ from cartnet.shop.notifications.mails.mail_layout import (
     QrCode,
     isolate_bidi,
 )
-from cartnet.shop.notifications.mails.mail_parts import (
-    format_time,
-    shop_link,
-)
+from cartnet.shop.notifications.mails.mail_parts import format_time, shop_link
 from cartnet.shop.notifications.mails.order_parts import (
     Announcement,
     format_amount,

@@ -5,16 +5,9 @@ from __future__ import annotations
 from itertools import takewhile
 from typing import TYPE_CHECKING
 
-from cartnet.base.i18n import (
-    _,
-)
-from cartnet.shop.notifications.mails.mail_layout import (
-    Table,
-    isolate_bidi,
-)
-from cartnet.shop.notifications.mails.mail_tables import (
-    refund_rows,
-)
+from cartnet.base.i18n import _
+from cartnet.shop.notifications.mails.mail_layout import Table, isolate_bidi
+from cartnet.shop.notifications.mails.mail_tables import refund_rows
 from cartnet.shop.notifications.mails.order_parts import (
     Announcement,
     format_amount,

@@ -6,20 +6,10 @@ import re
 from typing import TYPE_CHECKING, Final
 from urllib.parse import quote
 
-from cartnet.base.i18n import (
-    _,
-)
-from cartnet.shop.notifications.mails.mail_layout import (
-    Link,
-    isolate_bidi,
-)
-from cartnet.shop.notifications.mails.order_parts import (
-    Announcement,
-    staff_note,
-)
-from cartnet.shop.notifications.mails.payment_requests import (
-    amount_due,
-)
+from cartnet.base.i18n import _
+from cartnet.shop.notifications.mails.mail_layout import Link, isolate_bidi
+from cartnet.shop.notifications.mails.order_parts import Announcement, staff_note
+from cartnet.shop.notifications.mails.payment_requests import amount_due
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -112,7 +112,7 @@ class ReviewRequestJob(ShardJob):
         has_more = await self._queue_shipments(shard, since, until)
         find = partial(machine.find_due, shard=name, now=now)
         if request := await self.in_time(self._store.read(find)):
-            await self._attempt(shard, request, since)
+            await self._attempt(shard, request, until)
             return False
         if not has_more:
             await pause(self._clock, IDLE_SECONDS)
@@ -156,7 +156,7 @@ class ReviewRequestJob(ShardJob):
         return page.has_more
 
     async def _attempt(
-        self, shard: Client, request: ReviewRequestRow, since: int
+        self, shard: Client, request: ReviewRequestRow, until: int
     ) -> None:
         order = request.order_id
         taking = self._store.propose(commands.TakeReviewRequest(order))
@@ -164,7 +164,7 @@ class ReviewRequestJob(ShardJob):
         if isinstance(taken, CommandRejected):
             return
         try:
-            if composed := await self._compose(shard, order, since):
+            if composed := await self._compose(shard, order, until):
                 await self._send_while_consenting(shard, *composed)
         except _NotDue as wait:
             # The time for retries starts anew, since no attempt has failed.
@@ -205,22 +205,26 @@ class ReviewRequestJob(ShardJob):
             if has_consent:
                 raise
         finally:
+            # Without consent, this runs inside the watcher's call of `cancel`.
             if has_consent:
                 watching.cancel()
 
     async def _has_consent(self, shard: Client, order: Order) -> bool:
-        # Read the record first, because an unsubscribe also works without the shard.
-        if await self.in_time(self._store.read(partial(is_void, order=order))):
+        if await self._has_unsubscribed(order):
             return False
         found = await self.send(shard, calls.READ_CONSENTING_ORDER(order.id))
         return found.order is not None
 
+    async def _has_unsubscribed(self, order: Order) -> bool:
+        """Ask the inventory, since the order's shard may be down or not yet swept."""
+        return await self.in_time(self._store.read(partial(is_void, order=order)))
+
     async def _compose(
-        self, shard: Client, order_id: str, since: int
+        self, shard: Client, order_id: str, until: int
     ) -> tuple[Order, MailMessage] | None:
         """Return an order with its request, or None if it must not get one now.
 
-        :param since: The time of the oldest shipment that is not too late.
+        :param until: The time of the latest shipment whose request is due.
         :raises _NotDue: If the shipment is taken back, or was repeated only recently.
         """
         # Imported here because it is slow to import.
@@ -229,7 +233,7 @@ class ReviewRequestJob(ShardJob):
         order = (await self.send(shard, calls.READ_CONSENTING_ORDER(order_id))).order
         if order is None or order.status == "cancelled" or find_refusal(order):
             return None
-        overdue = since + REQUEST_LATE_SECONDS_MAX - (shipped_at(order) or 0)
+        overdue = until - (shipped_at(order) or 0)
         if overdue > REQUEST_LATE_SECONDS_MAX:
             return None
         if order.delivery in TAKEN_BACK:
@@ -244,8 +248,7 @@ class ReviewRequestJob(ShardJob):
         assert email is not None, "consent is stored only with an email address"
         making = make_token(self._store, self._environment, email)
         token = await self.in_time(ensureDeferred(making))
-        # The shard may not have been swept yet.
-        if await self.in_time(self._store.read(partial(is_void, order=order))):
+        if await self._has_unsubscribed(order):
             return None
         return order, request_mail(
             self._settings,

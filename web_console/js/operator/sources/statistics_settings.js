@@ -81,7 +81,8 @@ export function statisticsSection({ draft }) {
   return {
     description:
       "See under Overview how many visits your shop gets, and which newsletters, posts and " +
-      "adverts bring orders. Nothing is reported to Google or Meta.",
+      "adverts bring orders. Nothing is reported to Google or Meta. Visits are counted only if " +
+      "your shop's address begins with https://.",
     fields: [choice],
     content: [choice.element, consent, links],
     update(/** @type {Api.Settings | null} */ saved) {
