@@ -43,13 +43,14 @@ class Palette(NamedTuple):
 
 def palettes(accent: str) -> tuple[Palette, Palette]:
     """Return the palettes of the light and the dark theme."""
-    # The surfaces are --surface and --surface-3 in css/base.css.
+    # `surface` is the storefront's --surface, in css/shop/page.css. `greyest_surface`
+    # is --surface-3 in css/base.css, which leaves less contrast than the storefront's.
     return (
         _palette(
             accent, _darken, _WHITE, "#e7eaf0", fill_contrast=1.25, grey_chroma=10
         ),
         _palette(
-            accent, _lighten, "#151920", "#262c37", fill_contrast=3, grey_chroma=40
+            accent, _lighten, "#161616", "#262c37", fill_contrast=3, grey_chroma=40
         ),
     )
 

@@ -13,7 +13,8 @@ from cartnet.web.pages.accent_styles import accent_styles
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import ORIGIN, PagesTestCase
 
-BASE = (resource("web_console") / "css" / "base.css").read_text()
+CSS = resource("web_console") / "css"
+BASE = (CSS / "base.css").read_text() + (CSS / "shop" / "page.css").read_text()
 SURFACES = "bg surface surface-2 surface-3 accent-soft ok-soft warn-soft bad-soft"
 READABLE = {
     "accent": SURFACES,
@@ -73,6 +74,11 @@ def test_accent_changes_only_as_far_as_it_must() -> None:
 def test_black_and_white_buttons_never_turn_grey(accent: str) -> None:
     for theme in themes(accent):
         assert contrast(theme["accent-fill"], theme["surface"]) >= 12
+
+
+def test_black_accent_marks_a_selection_in_a_neutral_grey() -> None:
+    for theme in themes("#000000"):
+        assert len(set(bytes.fromhex(theme["accent-soft"][1:]))) == 1
 
 
 def test_cream_and_dark_green_are_not_inverted() -> None:
