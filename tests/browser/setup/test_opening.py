@@ -121,6 +121,20 @@ def test_the_guide_outlasts_a_trial_order_but_not_the_opening(shop, browsers):
     expect(guide).to_have_count(0)
 
 
+def test_new_browser_takes_a_closed_shop_with_many_orders_for_a_holiday(shop, browsers):
+    shop.put_item("MUG", "Mug", stock=10)
+    with shop.customer(shop.create_account()) as customer:
+        for _ in range(10):
+            customer.call("add_to_cart", {"item": "MUG", "quantity": 1})
+            customer.call("checkout")
+    change_settings(shop, {"closed": True})
+
+    page = open_page(browsers, shop, "settings?show=brand")
+
+    page.wait_for_function("() => localStorage.getItem('cartnet.setup.opened')")
+    expect(page.get_by_role("navigation", name="Setup")).to_be_hidden()
+
+
 def test_warning_needs_an_open_shop_with_products_and_no_payment(shop, browsers):
     page = open_page(browsers, shop, "")
     warning = page.get_by_role("link", name=WARNING)

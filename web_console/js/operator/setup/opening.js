@@ -81,6 +81,7 @@ export function trialButton() {
           "p",
           { class: "muted" },
           `It allows one order within ${TRIAL_SECONDS / 60} minutes, and replaces any earlier link. `,
+          "A link that no longer works is refused only when you place the order. ",
           "The order is real: it takes stock, and gets an invoice like any other.",
         ),
       ],

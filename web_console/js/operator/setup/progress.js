@@ -9,6 +9,9 @@ import { getItems, getStockSummary } from "../items/item_api.js";
 import { attempt, RequestSequence } from "../widgets/requests.js";
 import { sendsMail } from "../widgets/shop.js";
 
+/** A closed shop with more orders than this has been open before. */
+const TRIAL_ORDERS_MAX = 9;
+
 /**
  * @typedef {{ isOperator: boolean, hasPermission(name: string): boolean }} Account
  * @typedef {Awaited<ReturnType<typeof loadSetup>>} Setup
@@ -56,7 +59,7 @@ async function hasOptions() {
 export class SetupProgress extends Store {
   /** @type {Setup | null} */
   setup = null;
-  hasOrders = false;
+  #orderCount = 0; // Counted only until it exceeds TRIAL_ORDERS_MAX.
   /** @type {(() => boolean)[]} */
   #needs = [];
   #loads = new RequestSequence();
@@ -81,9 +84,13 @@ export class SetupProgress extends Store {
     this.subscribe(draw);
   }
 
+  get hasOrders() {
+    return this.#orderCount > 0;
+  }
+
   /**
-   * Whether this browser has seen the shop open and with orders. That tells a holiday from a shop
-   * that has yet to open. Orders alone do not, because they may be trial orders.
+   * Whether the shop has been open, which tells a holiday from a shop that has yet to open. It has
+   * if this browser has seen it open and with orders, or with more orders than trials can explain.
    */
   get hasOpened() {
     return readStored("setup.opened", false);
@@ -101,18 +108,20 @@ export class SetupProgress extends Store {
     await attempt(async () => {
       const setup = await loadSetup(this.account);
       const { version, closed } = setup.settings;
-      if (version === 0) await this.#checkOrders();
-      else if (!closed && !this.hasOpened) await attempt(() => this.#checkOrders());
+      if (version === 0) await this.#countOrders();
+      else if (!this.hasOpened) await attempt(() => this.#countOrders());
       if (isOutdated()) return;
-      if (version > 0 && !closed && this.hasOrders) writeStored("setup.opened", true);
+      const hasCustomers = this.#orderCount > (closed ? TRIAL_ORDERS_MAX : 0);
+      if (version > 0 && hasCustomers) writeStored("setup.opened", true);
       this.setup = setup;
       this.changed();
     });
   }
 
-  async #checkOrders() {
-    if (this.hasOrders || !this.account.hasPermission("orders")) return;
-    this.hasOrders = (await api("GET", "/orders/search?limit=1")).orders.length > 0;
+  async #countOrders() {
+    if (this.#orderCount > TRIAL_ORDERS_MAX || !this.account.hasPermission("orders")) return;
+    const { orders } = await api("GET", `/orders/search?limit=${TRIAL_ORDERS_MAX + 1}`);
+    this.#orderCount = orders.length;
   }
 
   /** Whether no step about products is left, so that counting them would be wasted. */
