@@ -407,6 +407,19 @@ def test_options_have_a_line_of_their_own(
     expect(page.locator(".receipt .line-options")).to_have_text("Red / M")
 
 
+@pytest.mark.parametrize(("product", "lines"), [("Shirt", ["Red M"]), ("Tops", [])])
+def test_spaces_set_options_apart_only_after_the_products_name(
+    browsers: Browsers, shop: ShopHelper, product: str, lines: list[str]
+) -> None:
+    options = {"Colour": "Red", "Size": "M"}
+    shop.put_item("TEE", "Shirt Red M", group=product, options=options)
+
+    page = open_guest_checkout(browsers.page(), {"TEE": 1})
+
+    expect(page.locator(".review-name")).to_have_text("Shirt Red M")
+    expect(page.locator(".review .line-options")).to_have_text(lines)
+
+
 def test_replaced_order_is_not_offered_again(
     browsers: Browsers, shop: ShopHelper
 ) -> None:

@@ -42,14 +42,18 @@ export function lineName(inventory, id, firstName) {
  * brackets, as in "Shirt (Red / M)", unless the item's name contains them.
  *
  * @param {string} name
- * @param {{ option?: string | null, options?: Record<string, string> | null } | null} [item]
+ * @param {Partial<Api.Item> | null} [item]
  * @returns {[string, string, string]}
  */
 function splitLineName(name, item) {
   const suffix = `${OPENING}${item?.option})`;
   if (item?.option && name.endsWith(suffix))
     return [name.slice(0, -suffix.length), OPENING, item.option];
-  return splitName(name, Object.values(item?.options ?? {}));
+  const values = Object.values(item?.options ?? {});
+  // A space counts only after the product's name, or "Little Red" would lose its last word.
+  const atSpaces = splitName(name, values, [...SEPARATORS, " "]);
+  const isProductName = atSpaces[0].toLowerCase() === (item?.title || item?.group)?.toLowerCase();
+  return isProductName ? atSpaces : splitName(name, values, SEPARATORS);
 }
 
 /**
@@ -58,15 +62,16 @@ function splitLineName(name, item) {
  *
  * @param {string} name
  * @param {string[]} values the values of the item's options
+ * @param {string[]} separators
  * @returns {[string, string, string]}
  */
-function splitName(name, values) {
+function splitName(name, values, separators) {
   for (const value of values) {
-    const separator = SEPARATORS.find((each) => name.endsWith(each + value));
+    const separator = separators.find((each) => name.endsWith(each + value));
     if (separator === undefined) continue;
     const rest = name.slice(0, -(separator + value).length);
     const others = values.filter((_, n) => n !== values.indexOf(value));
-    const [title, first, options] = splitName(rest, others);
+    const [title, first, options] = splitName(rest, others, separators);
     return options === "" ? [rest, separator, value] : [title, first, options + separator + value];
   }
   return [name, "", ""];
