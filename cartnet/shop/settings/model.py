@@ -270,7 +270,7 @@ class Settings(msgspec.Struct, frozen=True):
         that prefers dark colours. The footer then has no switch for the theme.
     :ivar hide_sold_out: Whether the storefront's lists and search leave out products
         that are sold out. Their pages, the sitemap, the product feed and ``find_items``
-        still have them.
+        still have them, and the menu keeps their categories.
     :ivar low_stock_mail: Whether the owner gets an email when an order or a swap takes
         a tracked item from above ``low_stock`` to that number or less, or to 0. She
         gets at most one in 24 hours, with those of the items that are still low.

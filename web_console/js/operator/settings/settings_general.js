@@ -160,7 +160,7 @@ export function stockSection({ draft, account }) {
       "Anyone who uses the shop's API can still read the numbers.",
   });
   const hides = new CheckboxField("hide_sold_out", "Hide sold-out products", {
-    hint: "Lists and the search leave them out until they are back. Links to them still work.",
+    hint: "Lists and the search leave them out until they are back. Links to them still work, and the menu keeps a category that is sold out.",
   });
   return {
     description: "Each product's own stock is under Products.",

@@ -12,6 +12,9 @@ import { FieldGroup, FieldList, fieldRow, moneyField, SelectField } from "../wid
  * @typedef {{ kind: Kind, class: string, amount?: number }} Rule
  */
 
+const SURCHARGE_HINT =
+  "It is charged even if shipping is free. Customers see one price for shipping, and only the checkout names the products that cost extra.";
+
 /** The label and the explanation of each kind of rule. */
 const KINDS = {
   excluded_classes: ["Never carries", "It is not offered if the cart has such a product."],
@@ -25,9 +28,9 @@ const KINDS = {
   ],
   per_order: [
     "Costs extra per order",
-    "Only the highest such charge in a cart counts. It is charged even if shipping is free.",
+    `Only the highest such charge in a cart counts. ${SURCHARGE_HINT}`,
   ],
-  per_unit: ["Costs extra per unit", "It is charged even if shipping is free."],
+  per_unit: ["Costs extra per unit", SURCHARGE_HINT],
 };
 const LISTS = /** @type {const} */ (["excluded_classes", "only_classes", "required_classes"]);
 
