@@ -202,6 +202,13 @@ def test_pickup_only_cart_opens_on_the_pickup(browsers: Browsers) -> None:
     assert violations(page) == []
 
 
+def test_cart_too_heavy_to_ship_opens_on_the_pickup(browsers: Browsers) -> None:
+    page = open_guest_checkout(browsers.page(), {"LAMP": 6})
+
+    expect(page.get_by_role("radio", name="Pick up")).to_be_checked()
+    expect(page.locator("#delivery-mode")).to_contain_text("too heavy to ship.")
+
+
 def test_pickup_only_cart_names_its_product(browsers: Browsers) -> None:
     page = open_guest_checkout(browsers.page(), {"BOOK": 1, "PIANO": 1})
 

@@ -468,7 +468,7 @@ def test_order_too_heavy_to_ship_is_picked_up(
     page = open_guest_checkout(browsers.page(), {"LAMP": 6})
     fill_address(page, BERLIN)
     methods = page.get_by_role("radiogroup", name="Shipping method")
-    expect(methods).to_contain_text("too heavy")
+    expect(methods).to_contain_text("too heavy to ship to your address. Choose “Pick")
     page.locator("#confirm").click()
     expect(methods).to_be_focused()
 

@@ -1,5 +1,5 @@
 // @ts-check
-// The sentences that name the products which cause a surcharge, or which rule out shipping.
+// The sentences that explain a surcharge, or why a cart must be picked up.
 
 import { isolateText } from "../../lib/format.js";
 import { gettext, interpolate } from "../../lib/i18n.js";
@@ -36,7 +36,7 @@ export function surchargeNote(method, lines) {
 }
 
 /**
- * Return why the lines must be picked up, if no delivery accepts their classes. Otherwise "".
+ * Return why the lines must be picked up, if no delivery to any country can carry them. Otherwise "".
  *
  * @param {Partial<Api.ShippingMethod>[]} methods
  * @param {Line[]} lines
@@ -45,12 +45,14 @@ export function pickupReason(methods, lines) {
   if (lines.some(({ item }) => item === UNKNOWN_ITEM)) return "";
   const shipped = lines.filter(({ item }) => isShipped(item));
   const deliveries = methods.filter((method) => !method.pickup);
+  if (shipped.length === 0 || deliveries.length === 0) return "";
+  const able = methods.filter((method) => canCarry(method, shipped));
+  if (able.length === 0 || able.some((method) => !method.pickup)) return "";
+
   /** @param {Line[]} some */
-  const isRefused = (some) => !deliveries.some((method) => fitsClasses(method, some));
-  const hasPickup = methods.some((method) => method.pickup && canCarry(method, shipped));
-  if (shipped.length === 0 || deliveries.length === 0 || !hasPickup || !isRefused(shipped))
-    return "";
-  const refused = shipped.filter((line) => isRefused([line]));
+  const acceptsClasses = (some) => deliveries.some((method) => fitsClasses(method, some));
+  if (acceptsClasses(shipped)) return gettext("This order is too heavy to ship.");
+  const refused = shipped.filter((line) => !acceptsClasses([line]));
   // If each product can be shipped alone, the mix of classes is the cause.
   const causes = refused.length > 0 ? refused : shipped.filter(({ item }) => item.shipping_class);
   return interpolate(gettext("We cannot ship this order, because it contains %(names)s."), {

@@ -56,7 +56,7 @@ export function deliverySection(settings, draft, countries, earlier, setPhone) {
     if (target.id === "address-country") forgetMethod();
   });
   let isPickup = false;
-  let isPickupOnly = false; // Whether no delivery accepts the classes of the goods.
+  let isPickupOnly = false; // Whether no delivery can carry the goods.
   let goods = [];
   let hasAddress = false;
   let hasMethods = false;
@@ -227,9 +227,14 @@ export function deliverySection(settings, draft, countries, earlier, setPhone) {
  */
 function noMethodText(declined, quote) {
   const { reason, item } = declined.details;
+  const hasPickup = quote.shipping_options.some((option) => option.pickup);
+  if (reason === "too_heavy" && hasPickup)
+    return gettext(
+      "This order is too heavy to ship to your address. Choose “Pick up”, or order fewer items.",
+    );
   const line = quote.lines.find((each) => each.item === item);
   if (reason !== "not_shippable" || line === undefined) return declineText(declined);
-  const message = quote.shipping_options.some((option) => option.pickup)
+  const message = hasPickup
     ? gettext(
         "We cannot ship this order to your address, because it contains “%(name)s”. Choose “Pick up”, or remove that item from your cart.",
       )

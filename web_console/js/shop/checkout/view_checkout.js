@@ -89,7 +89,7 @@ export function checkoutView(shop) {
     earlierAddresses.load();
     const wasPickupOnly = form.isPickupOnly;
     form.draw();
-    // The items' classes may arrive after the first quote. That is no change of price.
+    // The items' classes and weights may arrive after the first quote. That is no change of price.
     if (form.isPickupOnly && !wasPickupOnly) agreement.acceptNextCharges();
     if (quotes.isUnsupported || !cart.settled || !form.isReady) quotes.expire();
     else quotes.request(form.choices);
