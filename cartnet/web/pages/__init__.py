@@ -19,8 +19,8 @@ Read in this order::
     templates.py         the Jinja2 environment
     option_filters.py    the filters by size or colour, and swatches
     product_reviews.py   the ratings on cards, and an item's reviews
-    listings.py          the home, category and search pages
-    menu.py              leaves links to empty categories out of the menu
+    lists/               the home, category and search pages
+    menu.py              the header's menu, with its subcategories
     variants.py          the links that choose a variant
     related_products.py  more products of an item's category
     identifiers.py       the ids and barcodes that Google is given

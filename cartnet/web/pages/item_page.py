@@ -15,7 +15,7 @@ from cartnet.shop.catalogue.calls import GET_ITEM, GET_ITEMS
 from cartnet.shop.search.calls import FIND_ITEMS, RESULTS_PER_PAGE_MAX
 from cartnet.shop.settings.option_aliases import resolve_aliases
 from cartnet.web.pages.catalogue import DisplayItem, DisplayItems, is_outage
-from cartnet.web.pages.listings import breadcrumbs
+from cartnet.web.pages.lists.listings import breadcrumbs
 from cartnet.web.pages.option_filters import Swatches
 from cartnet.web.pages.prices import delivery_time_note, list_price_note, price_note
 from cartnet.web.pages.product_reviews import read_reviews, with_ratings

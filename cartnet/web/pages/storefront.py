@@ -32,7 +32,7 @@ from cartnet.web.pages.catalogue import (
 )
 from cartnet.web.pages.content_page import content_page
 from cartnet.web.pages.item_page import item_page
-from cartnet.web.pages.listings import (
+from cartnet.web.pages.lists.listings import (
     category_index,
     category_page,
     home_page,

@@ -6,11 +6,14 @@ import re
 from typing import TYPE_CHECKING, Final
 from urllib.parse import parse_qsl, quote, urlencode
 
+from cartnet.base.categories import category_url
 from cartnet.base.errors import ApiError
 from cartnet.base.path_segments import encode_segment
 from cartnet.web.http.requests import header, is_proxied
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from cartnet.config.shop import ShopConfig
     from cartnet.shop.settings.model import Settings
     from cartnet.web.http.channel import HttpRequest
@@ -39,6 +42,11 @@ def all_products_url(shop: Settings) -> str:
     """Return the path of the list of all products, which may be the home page."""
     is_separate = shop.home_category or shop.home_categories or shop.home_offers
     return "/products" if is_separate else "/"
+
+
+def list_url(shop: Settings, levels: Sequence[str]) -> str:
+    """Return the path of a category's page, or of all products without ``levels``."""
+    return category_url(levels) if levels else all_products_url(shop)
 
 
 def with_query(path: str, **parameters: str | None) -> str:

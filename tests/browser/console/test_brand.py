@@ -9,7 +9,7 @@ import pytest
 from PIL import Image
 from playwright.sync_api import Browser, Page, expect
 
-from cartnet.web.pages.listings import PRODUCTS_PER_PAGE
+from cartnet.web.pages.lists.listings import PRODUCTS_PER_PAGE
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
 from tests.browser.keyboard import press
 from tests.browser.operator_page import open_page

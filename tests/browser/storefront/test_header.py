@@ -81,6 +81,16 @@ def test_header_is_one_row_with_one_menu_at_every_width(
         expect_to_fit(page)
 
 
+def test_search_results_leave_the_brand_its_room_on_a_phone(browsers: Browsers) -> None:
+    page = open_home(browsers.page(width=320))
+    brand = page.locator("#brand").bounding_box()
+
+    page.goto("/search?q=item")
+
+    expect(page.locator("h1")).to_have_text("Search for “item”")
+    assert page.locator("#brand").bounding_box() == brand
+
+
 def test_mouse_opens_subcategories(browsers: Browsers) -> None:
     page = open_home(browsers.page())
     link(page, "Men").hover()

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser, Page, Response, expect
 
-from cartnet.web.pages.listings import PRODUCTS_PER_PAGE
+from cartnet.web.pages.lists.listings import PRODUCTS_PER_PAGE
 from tests.browser.browsers import (
     UNREPLICATED,
     Browsers,

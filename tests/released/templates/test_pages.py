@@ -21,7 +21,8 @@ from cartnet.shop.settings.entries import (
     ShopPage,
     Swatch,
 )
-from cartnet.web.pages import item_page, listings, menu
+from cartnet.web.pages import item_page, menu
+from cartnet.web.pages.lists import listings
 from cartnet.web.pages.templates import Page
 from cartnet.web.pages.theme import Theme
 from tests.released.templates.coverage import Coverage, each_release

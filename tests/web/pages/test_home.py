@@ -9,7 +9,7 @@ from twisted.internet.defer import fail
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.redirects.routes import REDIRECT_DELAY_SECONDS_MAX
-from cartnet.web.pages import listings
+from cartnet.web.pages.lists import listings
 from cartnet.web.pages.templates import Templates
 from tests.web.pages.documents import Document, sitemap_urls
 from tests.web.pages.shop_fixture import ORIGIN, PICTURES, PagesTestCase
@@ -222,6 +222,13 @@ class MenuTests(HomeTestCase):
         self.assertEqual(
             self.page("/categories/Drink").texts(CHIPS)[1:], ["Tea", "Wine"]
         )
+
+    def test_search_offers_the_categories_of_the_menu_too(self) -> None:
+        self.change(menu=[{"label": "Lamps", "path": "/categories/Light"}])
+
+        links = self.page("/search?q=sofa").texts(CHIPS)
+
+        self.assertEqual(links, ["All", "Kitchen", "Light"])
 
     def test_every_page_has_the_menu_as_text(self) -> None:
         paths = ['/search?q="><b>', "/offers"]

@@ -7,7 +7,8 @@ from msgspec.structs import replace
 
 from cartnet.shop.search import finder
 from cartnet.shop.search.schema import too_much_work
-from cartnet.web.pages.listings import CATEGORY_LINKS_MAX, PRODUCTS_PER_PAGE
+from cartnet.web.pages.lists.category_links import CATEGORY_LINKS_MAX
+from cartnet.web.pages.lists.listings import PRODUCTS_PER_PAGE
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import ORIGIN, PICTURES, PagesTestCase
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from cartnet.shop.search.calls import OPTION_FILTERS_MAX
 from cartnet.shop.search.options import OPTION_NAMES_MAX
 from cartnet.shop.settings.entries import OptionAlias, Swatch
-from cartnet.web.pages import listings
+from cartnet.web.pages.lists import listings
 from cartnet.web.pages.urls import parse_query
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import PagesTestCase

@@ -19,6 +19,7 @@ from cartnet.shop.search.calls import (
 )
 from cartnet.shop.search.results import OptionValues
 from cartnet.web.pages.catalogue import DisplayItem, DisplayItems
+from cartnet.web.pages.lists.category_links import CategoryLinks
 from cartnet.web.pages.option_filters import Checkbox, OptionSelection, Swatches
 from cartnet.web.pages.prices import list_price_note
 from cartnet.web.pages.product_reviews import with_ratings
@@ -27,7 +28,7 @@ from cartnet.web.pages.templates import Link, Page
 from cartnet.web.pages.urls import (
     OFFERS_PATH,
     OPTIONS_SEPARATOR,
-    all_products_url,
+    list_url,
     picture_url,
     with_query,
 )
@@ -39,10 +40,6 @@ if TYPE_CHECKING:
     from cartnet.web.pages.storefront import Visit
 
 PRODUCTS_PER_PAGE: Final = 24
-CATEGORY_LINKS_MAX: Final = 12
-"""The most categories that appear above a list of products. A link leads to the rest.
-"""
-
 CATEGORIES_PER_PAGE: Final = 120
 
 HOME_CATEGORIES_MAX: Final = 6
@@ -98,7 +95,7 @@ async def category_page(
     visit: Visit, levels: Sequence[str], *, is_home: bool = False
 ) -> Page:
     """Build the page of a category, or of all products if ``levels`` is empty."""
-    path = "/" if is_home else _list_url(visit, levels)
+    path = "/" if is_home else list_url(visit.shop, levels)
     category = CATEGORY_SEPARATOR.join(levels) or None
     if category_levels(category or "") != list(levels):
         raise _no_such_category()
@@ -124,9 +121,10 @@ async def category_page(
     is_first = is_home and not visit.query.get("after")
     has_hero = is_first and bool(visit.shop.headline or visit.shop.home_picture)
     has_tiles = is_first and visit.shop.home_categories
-    kept = _with_options(filters, selection)
-    links, listed = await _category_links(visit, levels, kept, is_home, has_tiles)
-    tiles = await _home_tiles(visit, listed) if has_tiles else []
+    # The home page links to the top level, whichever category it shows.
+    nearby = await CategoryLinks.read(visit, () if is_home else levels, has_tiles)
+    links = nearby.beside_menu(levels, _with_options(filters, selection), is_home)
+    tiles = await _home_tiles(visit, nearby.categories) if has_tiles else []
     offers = await _home_offers(visit) if is_first and visit.shop.home_offers else []
     text = visit.shop.home_text if is_first else None
     heading = _("Products") if has_hero or text or tiles or offers else title
@@ -185,14 +183,15 @@ async def search_page(visit: Visit) -> Page:
     text = words.strip()[:SEARCH_CHARACTERS_MAX]
     selection = OptionSelection(visit.shop, visit.query)
     found, filters = await _find(visit, selection, text=text or None)
-    links, _listed = await _category_links(visit, (), _with_options(filters, selection))
+    top_level = await CategoryLinks.read(visit, ())
+    title = _("Search for “%(text)s”") % {"text": text} if text else _("Search results")
     return Page(
         "listing.html",
-        _("Search for “%(text)s”") % {"text": text} if text else _("Search results"),
+        title,
         {
             **_listing_values(visit, "/search", filters, selection, found, text),
-            "heading": _("Search results"),
-            "categories": [link._replace(is_current=False) for link in links],
+            "heading": title,
+            "categories": top_level.all(_with_options(filters, selection)),
         },
         status=selection.status,
     )
@@ -418,59 +417,3 @@ def _chips(
         url = with_query(path, **{**query, "in_stock": ""})
         chips.append(_Chip(_("Available"), "1", url))
     return chips
-
-
-def _list_url(visit: Visit, levels: Sequence[str]) -> str:
-    return category_url(levels) if levels else all_products_url(visit.shop)
-
-
-async def _category_links(
-    visit: Visit,
-    levels: Sequence[str],
-    filters: Mapping[str, str],
-    is_home: bool = False,
-    pictures: bool = False,
-) -> tuple[list[Link], Sequence[Category]]:
-    """Return links to a category's subcategories, or else to its siblings.
-
-    The home page links to the top level, whichever category it shows. The second result
-    is the linked categories themselves. Top-level categories get no link if the menu
-    has one.
-    """
-
-    async def children(parent: Sequence[str]) -> Sequence[Category]:
-        found = await visit.catalogue.read_optional(
-            LIST_CATEGORIES(
-                parent=CATEGORY_SEPARATOR.join(parent),
-                limit=CATEGORY_LINKS_MAX + 1,
-                pictures=pictures,
-            )
-        )
-        return found.categories if found else ()
-
-    def link(name: str, *target: str) -> Link:
-        url = with_query(_list_url(visit, target), **filters)
-        return Link(name, url, is_current=target == tuple(levels))
-
-    parent = () if is_home else levels
-    listed = await children(parent)
-    if parent and not listed:
-        parent = levels[:-1]
-        listed = await children(parent)
-    if not listed:
-        return [], ()
-    shown = [each.name for each in listed[:CATEGORY_LINKS_MAX]]
-    if len(parent) < len(levels) and levels[len(parent)] not in shown:
-        shown.insert(0, levels[len(parent)])
-    if not parent:
-        menu_paths = {each.path for each in visit.shop.menu}
-        shown = [name for name in shown if category_url([name]) not in menu_paths]
-        is_page_in_menu = bool(levels) and not is_home and levels[0] not in shown
-        has_links = bool(shown) or len(listed) > CATEGORY_LINKS_MAX
-        if is_page_in_menu or not has_links:
-            return [], listed
-    links = [link(_("All"), *parent), *(link(name, *parent, name) for name in shown)]
-    if len(listed) > CATEGORY_LINKS_MAX:
-        index = with_query("/categories", parent=CATEGORY_SEPARATOR.join(parent))
-        links.append(Link(_("More categories"), index))
-    return links, listed
