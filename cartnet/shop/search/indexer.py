@@ -307,8 +307,7 @@ class Indexer:
         step = await self._store.read(require_initialised(query), stale=True)
         if step.state.pass_after == "" and self._index.draft is None:
             # A pass corrects every text. Only a build renews SQLite's tokens.
-            step.state.text_version = TEXT_VERSION
-            step.state.has_reductions = step.state.has_options = True
+            step.state.mark_rows_current()
         if step.page is not None and await self._is_build_better(before):
             assert self._index.draft is not None
             self._builder = Builder(
@@ -330,7 +329,7 @@ class Indexer:
         return state
 
     def _plan_repair(self, state: State) -> None:
-        """Ask for a pass if an older process has written items without their options.
+        """Ask for a pass if an older process has written, whose rows may lack options.
 
         During an upgrade, an older process does so with every order. Passes therefore
         have a pause between them, which grows with the catalogue.
@@ -338,10 +337,10 @@ class Indexer:
         now = self._clock.seconds()
         if state.pass_after is not None:
             self._repairs_after = now + state.items * _REPAIR_PAUSE_SECONDS_PER_ITEM
-        elif not state.has_options and now >= self._repairs_after:
+        elif not state.has_text_version_2 and now >= self._repairs_after:
             self._needs_pass = True
         # Look again later, even if the catalogue does not change.
-        self._is_due |= not state.has_options
+        self._is_due |= not state.has_text_version_2
 
     async def _open(self) -> None:
         """Open the index, and allow queries without waiting for a slow first update."""

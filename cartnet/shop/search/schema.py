@@ -147,6 +147,8 @@ class State(msgspec.Struct):
         current pass. Only PostgreSQL needs it. Releases up to 0.8.0 drop it likewise.
     :ivar has_options: Whether the columns of the options are right, or will be after
         the current pass. Releases up to 0.10.0 drop this field whenever they write.
+    :ivar has_text_version_2: Whether no process with an older ``TEXT_VERSION`` has
+        written since the last pass began. Releases up to 0.12.0 drop it likewise.
     :ivar rewritten_at: The revision since which only stock levels have changed,
         without any item selling out or returning. None if an older release wrote last.
     """
@@ -166,12 +168,18 @@ class State(msgspec.Struct):
     text_version: int = 0
     has_reductions: bool = False
     has_options: bool = False
+    has_text_version_2: bool = False
     rewritten_at: int | None = None
 
     @property
-    def row_format(self) -> tuple[int, bool, bool]:
+    def row_format(self) -> tuple[int, bool, bool, bool]:
         """The fields that tell whether an older release has written rows."""
-        return self.text_version, self.has_reductions, self.has_options
+        return (
+            self.text_version,
+            self.has_reductions,
+            self.has_options,
+            self.has_text_version_2,
+        )
 
     @property
     def has_older_rows(self) -> bool:
@@ -180,8 +188,12 @@ class State(msgspec.Struct):
         Its rows can then lack reductions or options, or have outdated search text.
         This becomes false when the rewriting starts, not when it ends.
         """
-        is_current = self.text_version == TEXT_VERSION
-        return not (is_current and self.has_reductions and self.has_options)
+        return self.row_format != (TEXT_VERSION, True, True, True)
+
+    def mark_rows_current(self) -> None:
+        """Record that all rows have this release's format, or will after this pass."""
+        self.text_version = TEXT_VERSION
+        self.has_reductions = self.has_options = self.has_text_version_2 = True
 
 
 class IndexDamaged(Exception):
@@ -321,7 +333,9 @@ def read_state(sql: Sql) -> State:
     """
     rows = sql.rows("SELECT state FROM search_state")
     if not rows:
-        return State(text_version=TEXT_VERSION, has_reductions=True, has_options=True)
+        state = State()
+        state.mark_rows_current()
+        return state
     try:
         state = msgspec.json.decode(rows[0][0], type=State)
     except (msgspec.MsgspecError, TypeError):

@@ -173,6 +173,7 @@ class DatabaseIndexTests(ModelCase):
             " UPDATE it.search_items SET options = '', option_labels = '';"
             " UPDATE it.search_state"
             " SET state = state::jsonb - 'has_options' - 'rewritten_at'"
+            " - 'has_text_version_2'"
         )
         await searcher.put("mug", "Mug")
         await searcher.settle()
@@ -186,6 +187,20 @@ class DatabaseIndexTests(ModelCase):
         page = await searcher.ask("find_items", with_options=True)
         self.assertEqual(page["option_values"], [{"name": "Size", "values": ["M"]}])
         self.assertFalse(await searcher.index.open())
+
+    async def test_a_name_with_a_colon_that_0_12_0_left_out_is_restored(self) -> None:
+        searcher = await self.start()
+        await searcher.put("cap", "Cap", options={"Size:": "M"})
+        await searcher.settle()
+        self.sql(
+            f"SET {VERSION_SETTING} = {versions.NEWEST};"
+            " UPDATE it.search_items SET options = '', option_labels = '';"
+            " UPDATE it.search_state SET state = state::jsonb - 'has_text_version_2'"
+        )
+
+        await searcher.put("mug", "Mug")
+
+        await until(lambda: searcher.ids(options=["Size:M"]))
 
     async def test_processes_take_turns(self) -> None:
         self.shrink_limits()
