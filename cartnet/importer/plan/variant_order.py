@@ -9,7 +9,7 @@ from operator import itemgetter
 from typing import TYPE_CHECKING, Final
 
 from cartnet.shop.search.size_order import SizeOrder, main_sizes
-from cartnet.shop.search.text import option_key
+from cartnet.shop.search.text import variant_key
 
 if TYPE_CHECKING:
     from collections.abc import Container
@@ -34,7 +34,7 @@ def number_variants(scratch: Connection) -> bool:
     nobody has chosen that order. Nor has anybody chosen jumbled sizes, such as XL, S,
     M, so such a product keeps only the order of its other options.
     """
-    has_positions, sort_key = False, lru_cache(maxsize=1024)(option_key)
+    has_positions, sort_key = False, lru_cache(maxsize=1024)(variant_key)
     for _, rows in groupby(scratch.execute(_VARIANTS), itemgetter(0)):
         labels = {rowid: label for _, rowid, label in rows}
         listed = list(labels.values())

@@ -90,9 +90,10 @@ class FindItemsArgs(Arguments, frozen=True):
     """Selects a page of products.
 
     :ivar group: Lists only the variants in this product group, each as a separate
-        result. Sizes, such as ``XS`` or ``X-Small``, and amounts sort from small to
-        large. With ``all``, the response lists every variant that the product had at
-        the response's ``revision``, which is 0 while the index lags.
+        result. Without a ``variant_position``, amounts and sizes such as ``XS`` or
+        ``2 XL`` sort from small to large, but children's ages may not. With ``all``,
+        the response lists every variant that the product had at the response's
+        ``revision``, which is 0 while the index lags.
     :ivar ungrouped: Lists each variant of every group as a result of its own.
     :ivar all: Includes hidden items. It needs the right ``catalogue``.
     :ivar hidden: With ``all``, lists only hidden items.

@@ -1,6 +1,6 @@
 """Sorts the values of an option for display, with sizes from small to large.
 
-This adds children's ages, fractions and sizes such as "2 XL" to
+This adds children's ages, fractions and sizes such as "2X" to
 :func:`~cartnet.shop.search.text.option_key`. That key cannot learn them: it is stored
 in an index that older releases share, and it sees one value at a time, although only
 its neighbours tell whether "6M" is an age.

@@ -61,6 +61,8 @@ _OPTION_PART: Final = re.compile(
     rf"|(?P<amount>[0-9]+(?:[.,][0-9]+)?)(?:\s*(?P<unit>{'|'.join(_UNITS)}))?(?![^\W_])"
     r"|(?P<word>-?[^-\s,;:/|()]+)-?"
 )
+_SPACED_SIZE: Final = re.compile(r"(?:\A|(?<=[/,] ))([2-6]) (?=x-?l)", re.IGNORECASE)
+"""Matches the start of "2 XL". In "8 XL", the number is usually a size itself."""
 
 
 def search_words(text: str) -> tuple[str, ...]:
@@ -99,6 +101,11 @@ def option_key(option: str) -> str:
     """
     parts = _OPTION_PART.finditer(fold(option))
     return " ".join(map(_option_part_key, parts))[:_KEY_CHARACTERS]
+
+
+def variant_key(label: str) -> str:
+    """Return a variant's :func:`option_key`, with "2 XL" read as "2XL"."""
+    return option_key(_SPACED_SIZE.sub(r"\1", label))
 
 
 def _option_part_key(part: re.Match[str]) -> str:

@@ -15,7 +15,7 @@ from cartnet.base.categories import (
 from cartnet.base.folded_text import fold
 from cartnet.shop.search.options import encode_options
 from cartnet.shop.search.schema import Availability, Text
-from cartnet.shop.search.text import category_key, name_key, option_key
+from cartnet.shop.search.text import category_key, name_key, variant_key
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
@@ -140,11 +140,11 @@ def _details(item: Item, category: str, description: str) -> str:
     return " ".join(details)
 
 
-def _variant_key(item: Item) -> str:
+def _order_key(item: Item) -> str:
     """Return a variant's sort key. Positions sort before the keys of options."""
     if item.variant_position:
         return f"{item.variant_position:07}"
-    return option_key(item.option or item.name)
+    return variant_key(item.option or item.name)
 
 
 def make_entry(item: Item, description: str) -> Entry:
@@ -159,7 +159,7 @@ def make_entry(item: Item, description: str) -> Entry:
         int(item.track_stock),
         int(bool(item.group and item.picture)),
         category,
-        _variant_key(item) if item.group else "",
+        _order_key(item) if item.group else "",
         item.position or 0,
         int(item.former_price is not None),
         *encode_options(item.options or {}, item.filter_values or ()),

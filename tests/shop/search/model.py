@@ -11,7 +11,7 @@ from typing import Any
 
 from cartnet.base.folded_text import fold
 from cartnet.shop.search.languages import Language
-from cartnet.shop.search.text import name_key, option_key
+from cartnet.shop.search.text import name_key, variant_key
 
 Item = dict[str, Any]
 
@@ -115,7 +115,7 @@ def _availability(item: Item) -> tuple[Any, ...]:
 
 
 def _variant_order(item: Item) -> tuple[str, str]:
-    return option_key(item.get("option") or item["name"]), item["id"]
+    return variant_key(item.get("option") or item["name"]), item["id"]
 
 
 def _name(item: Item) -> str:

@@ -148,6 +148,15 @@ def test_listed_values_are_in_the_order_of_the_storefront(market):
     assert sizes["values"] == ["6 months", "2 years"]
 
 
+def test_a_size_with_a_space_is_listed_after_the_smaller_ones(market):
+    for size in ("3 XL", "2 XL", "S", "XL"):
+        put(market, f"Shirt-Red-{size}", option=f"Red / {size}")
+
+    variants = find(market, group="Shirt")["items"]
+
+    assert [each["options"]["Size"] for each in variants] == ["S", "XL", "2 XL", "3 XL"]
+
+
 def test_a_name_in_another_language_is_suggested_for_merging(market):
     put(market, "Shirt-Red-M")
     put(market, "Shirt-Red-S")

@@ -74,5 +74,10 @@ def test_sizes_sort_from_small_to_large(sizes: str) -> None:
         assert sorted(options, key=text.option_key, reverse=True) == options[::-1]
 
 
+def test_numbered_sizes_of_variants_sort_by_their_numbers() -> None:
+    labels = ["2 XS", "4 S", "8 XL", "10 XXL"]
+    assert sorted(labels, key=text.variant_key, reverse=True) == labels[::-1]
+
+
 def test_words_that_start_like_sizes_are_none() -> None:
     assert not any(map(text.is_size, ["Smaller", "Extra", "X", "L'or", "Max-Large"]))
