@@ -18,7 +18,8 @@ it has no filter values yet. Of Shopify's colours, the first also becomes an opt
 Shopify's linked options hold handles such as ``navy-blue``, which are made readable. A
 colour such as ``black-1`` loses its number, unless the product has another black. In
 the metafield, a numbered handle that names no colour, such as ``jumper-1``, is left out
-and reported.
+and reported. One without a number becomes a colour, because ``fern`` may be one. No
+import removes a wrong colour that the shop already has. Correct it in the product form.
 
 A product that is already in the shop without such options or variants stays as it is,
 and so do its new rows. ``--update-options`` changes that. If it splits an item, that

@@ -16,7 +16,9 @@ class Product(Item, frozen=True, omit_defaults=True):
     represent the group, or count for ``price_max``, ``group_stock`` and
     ``variant_ids``.
 
-    :ivar variants: The number of variants, if there are several.
+    :ivar variants: The number of variants, if there are several. Among equal prices,
+        the lowest id represents a group of more than 250. It may also do so if the
+        variants differ in ``title``, or only some are reduced.
     :ivar price_max: The highest price among the variants.
     :ivar group_stock: The sum of the variants' stock.
     :ivar variant_ids: The variants' ids, sorted, unless there are more than 100.

@@ -115,7 +115,8 @@ overlong name, description, category or option is shortened.
 :column filter_values: Further values by which filters find the item, such as
     ``Colour:Red``, one on each line of the cell.
 :column seo_title, seo_description: The title and the description for search engines.
-    Only cartnet's own export replaces a text that the item already has.
+    Only cartnet's own export replaces a text that the item already has. Any file fills
+    an empty one, even if you have cleared it. To prevent that, ignore the column.
 :column brand: The brand's name.
 :column gtin: The barcode, such as ``4006381333931``. Leading zeros that a spreadsheet
     has dropped are restored. An invalid barcode is left out.
