@@ -352,6 +352,9 @@ START_INDEXES: Final = Capability(V14)
 ORDER_CHANGES: Final = Capability(V14)
 """Staff can swap an order's items, add to it, and send its confirmation again."""
 
+ERASED_MESSAGES: Final = Capability(V14)
+"""Erasing a customer also erases the messages that staff wrote to that customer."""
+
 DELIVERY_TIMES: Final = Capability(V14)
 """An order keeps the delivery time of its shipping method."""
 

@@ -19,7 +19,10 @@ from cartnet.shop.checkout import clients
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.orders import contacts
+from cartnet.shop.orders.results import RELEASED
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
+from cartnet.shop.refunds.disputes import EVENT_KINDS
+from cartnet.shop.refunds.history import MOVED
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
@@ -85,6 +88,9 @@ _IS_SWAPPED: Final = (
 Those are being swapped, or are unshipped and were swapped or released after a time, or
 wait for a pre-order. ``_WAS_WAITING`` finds only orders that began as pre-orders.
 """
+
+_KINDS_WITH_REFERENCE: Final = ("paid", "settled", MOVED, RELEASED, *EVENT_KINDS)
+"""The kinds of event whose note identifies a payment, order, holder or dispute."""
 
 _OLDEST: Final = "username = ? ORDER BY log_index LIMIT ?"
 
@@ -169,7 +175,8 @@ def anonymise(tables: Tables, orders: Sequence[OrderRow]) -> None:
 def _anonymise_events(tables: Tables, orders: Sequence[OrderRow], version: int) -> None:
     """Remove the customer's name and notes from the events of some orders.
 
-    The staff's internal notes are removed too, because they may name the customer.
+    The staff's internal notes and their messages to the customer are removed too,
+    because they may name the customer.
     """
     users = {order.log_index: order.username for order in orders if order.changes}
     if not users:
@@ -181,8 +188,15 @@ def _anonymise_events(tables: Tables, orders: Sequence[OrderRow], version: int) 
             erased = replace(erased, by=GUEST_PREFIX, note=None)
         if versions.CORRECTIONS.is_available(version):
             erased = replace(erased, internal_note=None)
+        if versions.ERASED_MESSAGES.is_available(version) and _has_message(event):
+            erased = replace(erased, note=None)
         if erased != event:
             tables.put(erased)
+
+
+def _has_message(event: OrderEventRow) -> bool:
+    """Return whether an event's note, if any, is free text that a person wrote."""
+    return event.by is not None and event.what not in _KINDS_WITH_REFERENCE
 
 
 def _anonymise_keys(tables: Tables, orders: Sequence[OrderRow]) -> None:

@@ -217,6 +217,24 @@ def test_erasure_removes_notes_from_idempotency_keys(request, version, is_guest)
         shop.staff("refund_order", key="k", amount=200, **notes)
 
 
+@pytest.mark.parametrize(
+    ("version", "left"), [(versions.V13, "Dear Ada"), (versions.V14, None)]
+)
+def test_erasure_removes_the_staffs_messages_but_no_reference(request, version, left):
+    shop = Bookshop(version=version)
+    request.addfinalizer(shop.stop)
+    paid = shop.pay(buy(shop, new_guest(shop)))
+    order, message = {"order": paid["id"]}, {"note": "Dear Ada"}
+    shop.staff("mark_order", **order, delivery="shipped", **message)
+    shop.staff("cancel_order", **order, reason="Dear Ada")
+    shop.staff("confirm_refund", **order, **message)
+
+    shop.staff("erase_guest", email=EMAIL)
+
+    notes = [each["note"] for each in shop.staff("get_order", **order)["changes"]]
+    assert notes == [paid["payment"]["reference"], left, left, left]
+
+
 @pytest.mark.parametrize("version", [versions.V11, versions.V12])
 def test_erasure_removes_the_texts_in_the_guests_cart(version):
     shop = Bookshop(version=version)

@@ -567,6 +567,14 @@ class ShardOrdersModel:
             kind = "corrected" if new != old else "text_corrected"
             self.record(command["order"], date, kind, by, None)
 
+    def erase_messages(self, order: str) -> None:
+        """Remove the notes that people wrote in an order's events."""
+        references = ("paid", "settled", "refund_moved", "released", "dispute_")
+        for at, event in enumerate(self.events):
+            is_message = event.by is not None and not event.what.startswith(references)
+            if event.order == order and is_message:
+                self.events[at] = event._replace(note=None)
+
     def _add_note(
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
     ) -> None:

@@ -107,7 +107,7 @@ class ShardModel(LogModel):
                     self.changes.resend(self.date, command, self.outcome.result)
             case "erase_guest_order":
                 if getattr(self.outcome.result, "erased", 0):
-                    self._erase(self.orders.known[command["order"]])
+                    self._erase(command["order"])
             case "remove_consent":
                 self.orders.remove_consent(self.date, **command)
             case "finish_checkout":
@@ -150,8 +150,11 @@ class ShardModel(LogModel):
         self.keys[key] = call
         return True
 
-    def _erase(self, order: OrderModel) -> None:
+    def _erase(self, name: str) -> None:
+        order = self.orders.known[name]
         order.is_erased = True
+        if versions.ERASED_MESSAGES.is_available(self.version):
+            self.orders.erase_messages(name)
         cart = self.carts.get(order.user, CartModel())
         has_texts = any(cart.texts.get(item) for item in cart.lines)
         if has_texts and versions.ERASED_CART_TEXTS.is_available(self.version):
