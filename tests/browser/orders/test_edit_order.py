@@ -321,6 +321,33 @@ def test_another_price_is_shown_as_soon_as_its_item_is_chosen(visit, shop):
     expect(modal).not_to_contain_text("costs")
 
 
+def test_every_price_that_differs_is_named(browsers, visit, shop):
+    browsers.allow_error("409")
+    shop.put_item("RING-Silver", "Ring", 7000)
+    modal = start_swap(visit(place(shop, line("SHIRT-M"), line("RING-Gold"))))
+    for product, variant in ("Shirt", "Shirt (XL)"), ("Ring", "Ring (Silver)"):
+        modal.locator("summary", has_text=product).click()
+        choose(modal, variant)
+    both = re.compile("costs €24.00 today.* costs €70.00 today")
+    expect(modal).to_contain_text(both)
+
+    submit(modal)
+
+    expect(modal).to_contain_text("Nothing is swapped yet")
+    expect(modal).to_contain_text(both)
+
+
+def test_a_swap_to_a_preorder_warns_of_paying_later_through_stripe(visit, shop):
+    shop.put_item("VASE", "Vase", 2000, preorder_date="2099-03-01")
+    search = {"text": "Vase"}
+    eventually(lambda: shop.operator.call("find_items", search)["items"], "it is found")
+    modal = start_swap(visit(place(shop, is_paid=False, payment_method="stripe")))
+
+    search_for(modal, "Vase")
+
+    expect(modal).to_contain_text("Klarna and Afterpay do not allow")
+
+
 def test_an_unpaid_order_has_no_price_that_was_paid(visit, shop):
     page = visit(place(shop, is_paid=False))
     wishes = open_wishes(page)

@@ -27,6 +27,8 @@ import { SwapShipping } from "./swap_shipping.js";
  *   startsWithSearch: boolean }} Context
  */
 
+/** @typedef {{ item: string, to: string, price: number, to_price: number }} PriceDifference */
+
 /** @param {Api.Order} order @param {import("./edit_dialog.js").Done} done @param {Context} context */
 export function openSwapDialog(order, done, context) {
   const form = new SwapForm(order, context);
@@ -93,6 +95,10 @@ class SwapForm {
     return this.lines.flatMap(({ swap }) => swap ?? []);
   }
 
+  get #priceDifferences() {
+    return this.lines.flatMap((line) => line.priceDifference ?? []);
+  }
+
   /** Whether any units stay. An order whose units are all refunded cannot ship with an addition. */
   get #keepsUnits() {
     return this.lines.some(({ line, swap }) => line.quantity > (swap?.quantity ?? 0));
@@ -106,12 +112,12 @@ class SwapForm {
     return null;
   }
 
-  /** Ask about the price if it differs. An earlier refusal or answer was for other items. */
+  /** Ask about prices that differ. An earlier refusal or answer was for other items. */
   #onEdit(/** @type {Event} */ { target }) {
-    const [difference] = this.lines.flatMap((line) => line.priceDifference ?? []);
+    const differences = this.#priceDifferences;
     this.anyPrice.showValue(false);
     this.shipping.draw();
-    setChildren(this.refusal, difference && this.#priceQuestion(difference));
+    setChildren(this.refusal, differences.length > 0 && this.#priceQuestion(differences));
     // Scrolling must not move a field away while somebody types in it.
     const isChoice = target instanceof HTMLInputElement && target.type === "radio";
     for (const notices of isChoice ? [this.refusal, this.shipping.element] : [])
@@ -127,7 +133,11 @@ class SwapForm {
         { class: "field-error" },
         "Nothing is swapped yet, because the prices differ.",
       );
-      this.#show(h("div", { class: "stack-s" }, this.#priceQuestion(error.details), outcome));
+      // The server names only the first difference, but its prices are the newest.
+      const { item, to, price, to_price: toPrice } = error.details;
+      const others = this.#priceDifferences.filter((each) => each.item !== item);
+      const question = this.#priceQuestion([{ item, to, price, to_price: toPrice }, ...others]);
+      this.#show(h("div", { class: "stack-s" }, question, outcome));
     } else {
       const mayRefund = Boolean(this.order.payment) && this.#keepsUnits;
       const text = explainRefusal(error, mayRefund, (id) => this.#nameOf(id));
@@ -147,10 +157,15 @@ class SwapForm {
     return isolateText(chosen ? variantName(chosen) : (ordered?.name ?? id));
   }
 
-  #priceQuestion(/** @type {ApiError["details"]} */ { item, to, price, to_price: toPrice }) {
-    const title =
+  #describePrices(/** @type {PriceDifference} */ { item, to, price, to_price: toPrice }) {
+    return (
       `${this.#nameOf(to)} costs ${formatMoney(toPrice)} today, ` +
-      `and ${this.#nameOf(item)} costs ${formatMoney(price)}`;
+      `and ${this.#nameOf(item)} costs ${formatMoney(price)}`
+    );
+  }
+
+  #priceQuestion(/** @type {PriceDifference[]} */ differences) {
+    const title = differences.map((each) => this.#describePrices(each)).join(". ");
     if (!this.context.account.hasPermission("payments"))
       return warningNotice(title, "Ask someone with the Payments permission to swap these items.");
     const choices = h("div", { class: "stack-s" }, this.anyPrice.element, this.#offerNewPrice());

@@ -24,6 +24,7 @@ export class SwapShipping {
    */
   constructor(order, lines, methods, seesHidden) {
     this.option = order.shipping_method;
+    this.usesStripe = order.payment_method?.id === "stripe";
     this.method = methods.find(({ id }) => id === this.option?.id);
     this.lines = lines;
     const country = order.address?.country;
@@ -45,7 +46,10 @@ export class SwapShipping {
     const added = this.lines.flatMap(({ to, swap }) =>
       to && swap?.quantity ? { item: to, quantity: swap.quantity } : [],
     );
-    setChildren(this.element, added.length > 0 && [this.#checkMethod(added), this.#checkDays()]);
+    setChildren(
+      this.element,
+      added.length > 0 && [this.#checkMethod(added), this.#checkDays(), this.#checkPreorder()],
+    );
   }
 
   /** Return the ordered lines, less some units of each. An item that is gone is left out. */
@@ -67,7 +71,8 @@ export class SwapShipping {
       return warningNotice(
         `${name} is not offered for these items`,
         `${explainRefusal(method, after)} ${nameFitting(this.candidates, after)} ` +
-          `If you swap, the order still keeps ${name} and its shipping price.`,
+          `If you swap, the order still keeps ${name} and its shipping price. ` +
+          "The packing slip will not warn about this, so tell whoever packs the order.",
       );
     const extra = surchargeFor(method, after) - surchargeFor(method, before);
     return (
@@ -87,6 +92,16 @@ export class SwapShipping {
     if (!this.option?.max_days || extra <= 0) return null;
     const title = `The order will take ${plural(extra, "working day")} longer`;
     return warningNotice(title, "The order's page and the email state the new time.");
+  }
+
+  /** The shop does not know which of Stripe's payment methods a customer has chosen. */
+  #checkPreorder() {
+    if (!this.usesStripe || !this.lines.some(({ to }) => to?.preorder_date)) return null;
+    return warningNotice(
+      "The order becomes a pre-order",
+      "Klarna and Afterpay do not allow payment for pre-orders. Check in Stripe's dashboard " +
+        "that the customer pays in another way.",
+    );
   }
 }
 
