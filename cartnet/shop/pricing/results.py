@@ -139,9 +139,9 @@ class ShippingOption(msgspec.Struct, frozen=True, omit_defaults=True):
     lead_days: Annotated[int, Since(versions.V14)] = 0
 
     def with_lead_days(self, days: int) -> ShippingOption:
-        """Extend the delivery time, if there is one, to cover a longer lead time."""
+        """Replace the lead time that the delivery time includes, if there is one."""
         extra = days - self.lead_days
-        if extra <= 0 or self.min_days is None or self.max_days is None:
+        if extra == 0 or self.min_days is None or self.max_days is None:
             return self
         return replace(
             self,

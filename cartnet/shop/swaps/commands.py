@@ -85,23 +85,25 @@ class SwappedItem(
 
     :ivar name: The name for the order's line, with the item's options.
     :ivar text_max_length: The longest personal text that it takes, or 0 for none.
-    :ivar lead_days: The working days that it adds to the delivery time.
     """
 
     item: str
     name: str
     preorder_date: str | None = None
     text_max_length: int = 0
-    lead_days: int = 0
 
 
 class Swapped(msgspec.Struct, frozen=True, forbid_unknown_fields=True, tag="swapped"):
     """The inventory's decision that the stock of a swap has moved.
 
     :ivar items: One entry for each distinct new item.
+    :ivar new_lead_days: The longest lead time among the new items.
+    :ivar kept_lead_days: Today's longest lead time among the units that stay.
     """
 
     items: tuple[SwappedItem, ...]
+    new_lead_days: int = 0
+    kept_lead_days: int = 0
 
 
 class SwapRefused(

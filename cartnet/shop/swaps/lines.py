@@ -1,7 +1,7 @@
 """Computes an order's lines after a swap. Their amounts add up to what they did before.
 
 New units inherit the old units' price, discount, tax rate and tax class. Nothing is
-priced again. Goods that are made to order extend the order's delivery time.
+priced again.
 """
 
 from __future__ import annotations
@@ -88,9 +88,6 @@ def swap_lines(
         if rejection := _move(lines, swap, given, described[swap.to]):
             return rejection
     swapped = _with_lines(order, sorted(lines.values(), key=lambda ln: ln.position))
-    kept = [each for each in described.values() if each.item in lines]
-    if lead_days := max([each.lead_days for each in kept], default=0):
-        swapped = _with_lead_days(swapped, lead_days)
     return _check_limits(swapped.lines) or swapped
 
 
@@ -212,13 +209,3 @@ def _with_lines(order: OrderRow, lines: Sequence[_Line]) -> OrderRow:
     return msgspec.structs.replace(
         order, lines=rows, breakdown=encode_breakdown(breakdown)
     )
-
-
-def _with_lead_days(order: OrderRow, days: int) -> OrderRow:
-    """Extend an order's delivery time, unless it includes as many days already."""
-    breakdown = decode_breakdown(order.breakdown)
-    if breakdown is None or breakdown.shipping_method is None:
-        return order
-    extended = breakdown.shipping_method.with_lead_days(days)
-    breakdown = msgspec.structs.replace(breakdown, shipping_method=extended)
-    return msgspec.structs.replace(order, breakdown=encode_breakdown(breakdown))

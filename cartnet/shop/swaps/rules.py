@@ -26,6 +26,7 @@ from cartnet.shop.orders.swap_history.reads import (
 )
 from cartnet.shop.orders.swap_history.tables import IS_PENDING, OrderSwapRow
 from cartnet.shop.orders.tables import PREORDER_HOLDER, OrderRow, ShardCountersRow
+from cartnet.shop.pricing.order_prices import decode_breakdown, encode_breakdown
 from cartnet.shop.refunds.disputes import is_disputed_after
 from cartnet.shop.sessions.users import GUEST_PREFIX
 from cartnet.shop.swaps import rejections
@@ -157,7 +158,7 @@ def finish(
     # The order may have been paid meanwhile, so it is read again.
     order = replace(_order_of(tables, row), pending_swap=None)
     if isinstance(decision, Swapped):
-        return _replace_items(tables, index, now, order, row, decision.items)
+        return _replace_items(tables, index, now, order, row, decision)
     refusal = _encode(rejections.from_decision(decision))
     refused = replace(row, state="refused", note=None, texts=None, refusal=refusal)
     tables.put(order)
@@ -171,13 +172,15 @@ def _replace_items(
     now: int,
     before: OrderRow,
     row: OrderSwapRow,
-    items: Sequence[SwappedItem],
+    decision: Swapped,
 ) -> OrderSwapRow:
     """Rewrite an order's lines, record the event, and replace any invoice."""
     assert row.texts is not None, "the swap is pending"
-    order = swap_lines(before, _requested(row), _decode_texts(row.texts), items)
+    texts = _decode_texts(row.texts)
+    order = swap_lines(before, _requested(row), texts, decision.items)
     assert isinstance(order, OrderRow), "the lines have not changed since the check"
-    order = _with_preorders(tables, order, before, items)
+    order = _with_preorders(tables, order, before, decision.items)
+    order = _with_delivery_time(order, decision)
     names = {line.item: line.name for line in order.lines}
     swaps = [replace(each, to_name=names[each.to]) for each in decode_swaps(row.swaps)]
     done = replace(
@@ -209,6 +212,19 @@ def _with_preorders(
     if new and order.invoice_at == "shipment" and invoices_in_advance(tables):
         order = replace(order, invoice_at="payment")  # A checkout does the same.
     return replace(order, held_by="\n".join(dict.fromkeys(new + kept)) or None)
+
+
+def _with_delivery_time(order: OrderRow, decision: Swapped) -> OrderRow:
+    """Fit an order's delivery time to the items that it now has."""
+    breakdown = decode_breakdown(order.breakdown)
+    if breakdown is None or breakdown.shipping_method is None:
+        return order
+    method = breakdown.shipping_method
+    # Units that stay never take longer than promised, even if their item now does.
+    kept_days = min(decision.kept_lead_days, method.lead_days)
+    method = method.with_lead_days(max(kept_days, decision.new_lead_days))
+    breakdown = replace(breakdown, shipping_method=method)
+    return replace(order, breakdown=encode_breakdown(breakdown))
 
 
 def _assign_slots(tables: Tables, order: OrderRow, before: OrderRow) -> dict[str, int]:

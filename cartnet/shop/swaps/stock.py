@@ -17,6 +17,7 @@ from cartnet.shop.carts.texts import TextLimits
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.fields import line_name
+from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout import low_stock
 from cartnet.shop.checkout.commands import OutOfStock, Shortage
 from cartnet.shop.checkout.tables import (
@@ -28,6 +29,7 @@ from cartnet.shop.checkout.tables import (
 from cartnet.shop.checkout.units import add_units, sum_rows, to_rows, units_of
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.pricing.order_prices import at_sale_prices
+from cartnet.shop.pricing.shipping_rules import longest_lead_days
 from cartnet.shop.swaps.commands import (
     SwapDecision,
     Swapped,
@@ -37,7 +39,6 @@ from cartnet.shop.swaps.commands import (
 )
 
 if TYPE_CHECKING:
-    from cartnet.shop.catalogue.tables import ItemRow
     from cartnet.shop.swaps.commands import RequestedSwap
 
 _RECORD_MISSING: Final = SwapRefused("stock_record_missing")
@@ -93,7 +94,8 @@ def _evaluate(tables: Tables, now: int, command: SwapStock) -> SwapDecision:
 
     As in a checkout, stock is checked before prices, and an unknown item has no stock.
     """
-    if not _can_give_back(tables, command):
+    allocation = tables.get(AllocationRow, (command.group_id, command.index))
+    if allocation is None or not _can_give_back(tables, allocation, command):
         return _RECORD_MISSING
     wanted = _new_units(command)
     present = view.get_many(tables, list(wanted))
@@ -105,21 +107,25 @@ def _evaluate(tables: Tables, now: int, command: SwapStock) -> SwapDecision:
     for swap in command.swaps:
         if refusal := _compare(tables, now, swap, any_price=command.any_price):
             return refusal
-    return Swapped(tuple([_describe(item) for item in present]))
+    kept = units_of(allocation) - _old_units(command)
+    return Swapped(
+        tuple([_describe(item) for item in present]),
+        new_lead_days=_lead_days(tables, wanted),
+        kept_lead_days=_lead_days(tables, kept),
+    )
 
 
-def _can_give_back(tables: Tables, command: SwapStock) -> bool:
+def _can_give_back(
+    tables: Tables, allocation: AllocationRow, command: SwapStock
+) -> bool:
     """Return whether the order holds the old units, and has restocked nothing.
 
     The shard has checked that, so it fails only if a group's files are outdated.
     """
-    order = command.group_id, command.index
-    allocation = tables.get(AllocationRow, order)
     return (
-        allocation is not None
-        and not allocation.restocked_units
+        not allocation.restocked_units
         and allocation.exchanged is None
-        and tables.get(RestockRow, order) is None
+        and tables.get(RestockRow, (command.group_id, command.index)) is None
         and _old_units(command) <= units_of(allocation)
     )
 
@@ -146,8 +152,14 @@ def _describe(item: ItemRow) -> SwappedItem:
     max_length = 0
     if item.text_field:
         max_length = msgspec.json.decode(item.text_field, type=TextLimits).max_length
-    lead_days = (item.lead_days or 0) if item.requires_shipping else 0
-    return SwappedItem(item.item, name, item.preorder_date, max_length, lead_days)
+    return SwappedItem(item.item, name, item.preorder_date, max_length)
+
+
+def _lead_days(tables: Tables, units: Counter[str]) -> int:
+    """Return the longest lead time of some items, which may have been removed."""
+    tables.load(ItemRow, list(units))
+    lines = [(view.get(tables, item), quantity) for item, quantity in units.items()]
+    return longest_lead_days([(row, quantity) for row, quantity in lines if row])
 
 
 def _old_units(command: SwapStock) -> Counter[str]:

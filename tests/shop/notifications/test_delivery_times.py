@@ -29,8 +29,8 @@ def times(shop, order):
     return [each and each[0] for each in found]
 
 
-def swap(shop, order, item, to):
-    units = {"item": item, "quantity": 2, "to": to}
+def swap(shop, order, item, to, quantity=2):
+    units = {"item": item, "quantity": quantity, "to": to}
     return shop.staff("swap_items", order=order, swaps=[units])
 
 
@@ -115,20 +115,44 @@ class TestSwaps:
 
         assert times(shop, order) == [USUAL, EXTENDED]
 
-    def test_the_lead_time_counts_once_and_never_shrinks(self, shop):
+    def test_the_lead_time_ends_with_the_last_unit_that_needs_it(self, shop):
         order = shop.check_out("sofa")
 
-        swap(shop, order, "sofa", "mug")
-        swap(shop, order, "mug", "sofa")
+        swap(shop, order, "sofa", "mug", 1)
+        swap(shop, order, "sofa", "mug", 1)
 
-        assert times(shop, order) == [EXTENDED] * 3
+        assert times(shop, order) == [EXTENDED, EXTENDED, USUAL]
 
-    def test_an_unchanged_time_is_not_repeated(self, shop):
+    def test_the_lead_time_counts_once(self, shop):
         order = shop.check_out("mug")
 
-        swap(shop, order, "mug", "bowl")
+        swap(shop, order, "mug", "sofa", 1)
+        swap(shop, order, "mug", "sofa", 1)
 
-        assert times(shop, order) == [USUAL, None]
+        assert times(shop, order) == [USUAL, EXTENDED, EXTENDED]
+
+    def test_an_item_that_stays_keeps_its_promised_time(self, shop):
+        order = shop.check_out("mug")
+        shop.staff("change_item", item="mug", lead_days=30)
+
+        swap(shop, order, "mug", "bowl", 1)
+
+        assert times(shop, order) == [USUAL, USUAL]
+
+    def test_an_item_that_stays_counts_even_if_it_is_no_longer_sold(self, shop):
+        order = shop.check_out("sofa")
+        shop.staff("remove_item", item="sofa")
+
+        swap(shop, order, "sofa", "mug", 1)
+
+        assert times(shop, order) == [EXTENDED, EXTENDED]
+
+    def test_a_new_preorder_counts_from_its_date(self, shop):
+        order = shop.check_out("mug")
+
+        swap(shop, order, "mug", "vase")
+
+        assert re.fullmatch(f"{USUAL} from .*Mar.* 2099", times(shop, order)[-1])
 
 
 def test_an_addition_does_not_promise_an_earlier_day_than_its_original(shop):

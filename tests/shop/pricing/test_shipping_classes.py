@@ -150,10 +150,11 @@ def test_method_without_days_promises_no_time():
     assert chosen == ShippingOption("freight", "Freight", 4_900)
 
 
-def test_another_lead_time_extends_the_time_but_never_shortens_it():
+def test_another_lead_time_replaces_the_earlier_one():
     option = quote([(VASE, 1)], SHOP, GERMANY).shipping.chosen
 
-    assert option.with_lead_days(1) == option
+    shorter = option.with_lead_days(1)
+    assert (shorter.min_days, shorter.max_days, shorter.lead_days) == (3, 5, 1)
     assert option.with_lead_days(5) == replace(
         option, min_days=7, max_days=9, lead_days=5
     )

@@ -126,15 +126,14 @@ def announce_change(shop: SettingsCache, order: Order) -> Announcement | None:
 
 
 def _swap_announcement(shop: SettingsCache, order: Order) -> Announcement:
-    """Say what has been swapped, and repeat any request to pay."""
+    """Say what was swapped and when it will arrive, and repeat any request to pay."""
     blocks: list[Block] = [*swap_notice((order.changes or ())[-1])]
     if order.status == "unpaid" and (reminder := payment_reminder(shop, order)):
         blocks += reminder.blocks
     blocks += amount_due(shop, order, is_first=True)
     if len(order.lines) > 1:
         blocks += preorder_notice(order)
-    if order.shipping_method and order.shipping_method.lead_days:
-        blocks += time_notice(shop, order)
+    blocks += time_notice(shop, order)
     return Announcement(_("We have changed your order %(number)s"), blocks)
 
 
