@@ -93,6 +93,13 @@ class TestRequestToPay:
             in mail_after(change, **BY_CARD | {"payment_method": method}).text
         )
 
+    def test_own_method_is_named(self, change):
+        method = PaymentMethod("bank_transfer", name="Venmo", instructions="@hudson")
+
+        text = mail_after(change, **BY_CARD | {"payment_method": method}).text
+
+        assert " via Venmo\n\n    @hudson" in text
+
     def test_card_payment_has_a_link(self, change):
         text = mail_after(change, access_key="secret", **BY_CARD).text
 

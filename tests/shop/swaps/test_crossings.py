@@ -1,0 +1,16 @@
+"""Swaps work together with shipping rules, reviews, sources, expiry and erasure."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.shop.swaps.crossings import Crossings, FurnitureShop
+
+
+@pytest.mark.standard
+class TestCrossings(Crossings):
+    @pytest.fixture
+    def shop(self):
+        shop = FurnitureShop()
+        yield shop
+        shop.stop()
