@@ -352,6 +352,14 @@ DETAILS: Final = tuple(_describe(*each) for each in get_type_hints(ItemDetails).
 SALES_DETAILS: Final = tuple(each for each in DETAILS if each.since > versions.V6)
 """The optional item fields that were added after release 0.5.0."""
 
+VERSIONED_FIELDS: Final = {
+    each.name: each.since for each in DETAILS if each.name != "variant_position"
+} | dict.fromkeys(SEO_FIELDS, versions.V14)
+"""The optional item fields, each with the format version that setting it needs.
+
+For ``variant_position``, the inventory decides whether it is worth the version.
+"""
+
 
 def required_version(
     changes: Sequence[ItemChange], *, above: int, as_rows: bool = False
@@ -364,18 +372,16 @@ def required_version(
         themselves. Clearing a field of version 11 or later then needs no version.
     """
 
-    def is_used(detail: Detail, change: ItemChange) -> bool:
-        if detail.name == "variant_position":
-            return False  # The inventory decides whether it is worth the version.
-        value = getattr(change, detail.name)
-        if as_rows and detail.since >= versions.V11:
-            return bool(value)
-        return value is not None
+    def is_used(name: str, since: int) -> bool:
+        values = (getattr(change, name) for change in changes)
+        if as_rows and since >= versions.V11:
+            return any(values)
+        return any(value is not None for value in values)
 
     needed = [
-        detail.since
-        for detail in DETAILS
-        if detail.since > above and any(is_used(detail, change) for change in changes)
+        since
+        for name, since in VERSIONED_FIELDS.items()
+        if since > above and is_used(name, since)
     ]
     if above < versions.SALES_FIELDS.since and any(map(exceeds_v6_limits, changes)):
         needed.append(versions.SALES_FIELDS.since)
@@ -385,12 +391,6 @@ def required_version(
         needed.append(versions.PRODUCT_FIELDS.since)
     if above < versions.V9 and any(each.regular_price is not None for each in changes):
         needed.append(versions.V9)
-    if above < versions.V14 and any(
-        text or (text is not None and not as_rows)
-        for change in changes
-        for text in (change.seo_title, change.seo_description)
-    ):
-        needed.append(versions.V14)
     return max(needed, default=0)
 
 

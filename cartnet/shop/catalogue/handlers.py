@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from msgspec.structs import replace
 from typing_extensions import override
@@ -41,7 +41,7 @@ from cartnet.shop.catalogue.commands import (
 )
 from cartnet.shop.catalogue.details import (
     DETAILS,
-    SEO_FIELDS,
+    VERSIONED_FIELDS,
     ItemChange,
     expected_price_version,
     required_version,
@@ -70,15 +70,6 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.results import DescribedItem
 
 T = TypeVar("T")
-
-_DROPPED_IF_EMPTY: Final = {
-    each.name: each.since
-    for each in DETAILS
-    if each.since >= versions.V11 and each.name != "variant_position"
-} | dict.fromkeys(SEO_FIELDS, versions.V14)
-"""The item fields that an import can clear without shutting out an older release, each
-with its format version.
-"""
 
 
 class CatalogueHandlers(Listener):
@@ -304,8 +295,8 @@ class CatalogueHandlers(Listener):
 
         Until that release is shut out, no item has a value that they would clear.
         """
-        if _without_empty_fields(command, 0) == command:
-            return command
+        if _without_empty_fields(command, versions.FIRST) == command:
+            return command  # No field is empty, so the version does not matter.
         read = self._dispatcher.read_linearizable
         _, minimum = await read(context, group.read_versions)
         return _without_empty_fields(command, minimum)
@@ -386,8 +377,12 @@ def require_initialised(query: Callable[[Tables], T]) -> Callable[[Tables], T]:
 def _without_empty_fields(
     command: StageItems | AddImportItems, version: int
 ) -> StageItems | AddImportItems:
-    """Drop the empty ones among the ``_DROPPED_IF_EMPTY`` that ``version`` lacks."""
-    names = [name for name, since in _DROPPED_IF_EMPTY.items() if since > version]
+    """Drop the empty fields of version 11 and later that ``version`` lacks."""
+    names = [
+        name
+        for name, since in VERSIONED_FIELDS.items()
+        if since > version and since >= versions.V11
+    ]
     items = [
         replace(item, **{name: getattr(item, name) or None for name in names})
         for item in command.items
