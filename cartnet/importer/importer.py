@@ -238,7 +238,7 @@ class Importer:
         version = FIELD_VERSIONS["shipping_class"]
         if version not in summary.field_versions:
             return
-        # This call is as old as those fields.
+        # A shop knows this call exactly if it can store those fields.
         if await self._send_if_known(LIST_SHIPPING_CLASSES()) is None:
             await self._plan.run(ImportPlan.drop_fields, version)
 

@@ -24,18 +24,22 @@ if TYPE_CHECKING:
 _BYTE_ORDER_MARK: Final = "\ufeff"
 """Spreadsheet programs need a byte order mark to recognise UTF-8."""
 
+_LARGE_WIDTH_MIN: Final = EXPORTED_FIELDS.index("extra_categories")
+_WITH_EXTRA_CATEGORIES: Final = EXPORTED_FIELDS.index("preorder_date")
+_WITH_SELLING_FIELDS: Final = EXPORTED_FIELDS.index("shipping_class")
+_WITH_SHIPPING_FIELDS: Final = EXPORTED_FIELDS.index("filter_values")
+_WITH_SEARCH_FIELDS: Final = len(EXPORTED_FIELDS)
+
 _WIDTHS: Final = (
     EXPORTED_FIELDS.index("tax_class"),
     EXPORTED_FIELDS.index("title"),
-    EXPORTED_FIELDS.index("extra_categories"),
-    EXPORTED_FIELDS.index("preorder_date"),
-    EXPORTED_FIELDS.index("shipping_class"),
-    EXPORTED_FIELDS.index("filter_values"),
-    len(EXPORTED_FIELDS),
+    _LARGE_WIDTH_MIN,
+    _WITH_EXTRA_CATEGORIES,
+    _WITH_SELLING_FIELDS,
+    _WITH_SHIPPING_FIELDS,
+    _WITH_SEARCH_FIELDS,
 )
 """The numbers of columns that an export can have."""
-
-_LARGE_WIDTH_MIN: Final = _WIDTHS[2]
 
 
 class CsvExport:
@@ -72,17 +76,8 @@ class CsvExport:
         items, self._held = [*self._held, *page.items], []
         text = ""
         if not self._columns:
-            self._needed = max(self._needed, self._width_for(page.items))
-            if page.has_search_fields:
-                self._needed = _WIDTHS[-1]
-            elif page.has_shipping_fields:
-                self._needed = max(self._needed, _WIDTHS[-2])
-            elif page.has_selling_fields:
-                self._needed = max(self._needed, _WIDTHS[-3])
-            elif page.has_extra_categories:
-                self._needed = max(self._needed, _WIDTHS[-4])
-            elif len(items) > SMALL_CATALOGUE_ITEMS_MAX:
-                self._needed = max(self._needed, _LARGE_WIDTH_MIN)
+            announced = _announced_width(page, len(items))
+            self._needed = max(self._needed, self._width_for(page.items), announced)
             if self._needed < _LARGE_WIDTH_MIN and page.next is not None:
                 self._held = items
                 return b""
@@ -163,3 +158,16 @@ def _text(text: str | None) -> str:
 
 def _flag(value: bool) -> str:
     return "yes" if value else "no"
+
+
+def _announced_width(page: DescribedItems, item_count: int) -> int:
+    """Return the number of columns that the items on later pages may need."""
+    if page.has_search_fields:
+        return _WITH_SEARCH_FIELDS
+    if page.has_shipping_fields:
+        return _WITH_SHIPPING_FIELDS
+    if page.has_selling_fields:
+        return _WITH_SELLING_FIELDS
+    if page.has_extra_categories:
+        return _WITH_EXTRA_CATEGORIES
+    return _LARGE_WIDTH_MIN if item_count > SMALL_CATALOGUE_ITEMS_MAX else 0

@@ -129,10 +129,16 @@ def test_a_numbered_handle_that_names_no_colour_is_left_out(shop, handles, optio
     assert 'such as "shirt-1"' in texts(report)
 
 
-def test_colour_words():
-    colours = ["sky-blue", "dunkelgrün", "bleu-ciel", "rojo", "czarny", "чёрный"]
-    assert all(map(has_colour_word, colours))
-    assert not any(map(has_colour_word, ["tailored", "carrot", "tank-top", "shirt"]))
+@pytest.mark.parametrize(
+    "text", ["sky-blue", "dunkelgrün", "bleu-ciel", "rojo", "czarny", "чёрный"]
+)
+def test_colours_are_recognised_in_several_languages(text):
+    assert has_colour_word(text)
+
+
+@pytest.mark.parametrize("text", ["tailored", "carrot", "tank-top", "shirt"])
+def test_other_words_are_not_taken_for_colours(text):
+    assert not has_colour_word(text)
 
 
 @pytest.mark.parametrize(

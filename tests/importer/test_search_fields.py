@@ -52,12 +52,17 @@ def test_export_has_the_columns_for_an_item_on_a_later_page() -> None:
     assert [item.seo_title for item in items(data)] == ["", "Sofa"]
 
 
-def test_empty_cells_of_an_export_clear_only_what_is_set() -> None:
+@pytest.mark.parametrize(
+    ("old", "cleared"),
+    [
+        (PLAIN, {}),
+        (SOFA, {"filter_values": (), "seo_title": "", "seo_description": ""}),
+    ],
+)
+def test_empty_cells_of_an_export_clear_only_what_is_set(old, cleared) -> None:
     data = CsvExport(2).format(DescribedItems((PLAIN,), None, has_search_fields=True))
-    cleared = StagedItem("sofa", filter_values=(), seo_title="", seo_description="")
 
-    assert changes(data, [PLAIN]) == [StagedItem("sofa")]
-    assert changes(data, [SOFA]) == [cleared]
+    assert changes(data, [old]) == [StagedItem("sofa", **cleared)]
 
 
 def test_only_the_edited_cell_of_an_export_is_imported() -> None:
@@ -66,7 +71,6 @@ def test_only_the_edited_cell_of_an_export_is_imported() -> None:
 
     edited = data.replace(b'"Soft"', b'"Firm"')
 
-    assert changes(data, [PLAIN]) == [StagedItem("sofa")]
     assert changes(edited, [PLAIN]) == [StagedItem("sofa", seo_description="Firm")]
 
 

@@ -225,21 +225,16 @@ class ItemChecker:
         self, row: int, old: DescribedItem, item: StagedItem
     ) -> StagedItem:
         """Keep the filter values and SEO texts, which staff may have set."""
-        if (
-            old.filter_values
-            and item.filter_values not in (None, old.filter_values)
-            and not self._parsed.options.update_options
-        ):
+        may_replace = self._parsed.options.update_options
+        if _would_replace(old.filter_values, item.filter_values) and not may_replace:
             self.findings.add(_KEPT_FILTER_VALUES, row)
             item = replace(item, filter_values=None)
-        if not (old.seo_title or old.seo_description):
-            return item
-        if kept := [
+        kept = [
             name
             for name in SEO_FIELDS
-            if getattr(old, name)
-            and getattr(item, name) not in (None, getattr(old, name))
-        ]:
+            if _would_replace(getattr(old, name), getattr(item, name))
+        ]
+        if kept:
             self.findings.add(_KEPT_SEO_TEXTS, row)
             item = replace(item, **dict.fromkeys(kept))
         return item
@@ -348,6 +343,11 @@ class ItemChecker:
 
     def _header(self, row: int) -> Header:
         return self._parsed.tables[self._parsed.sheet_index(row)].header
+
+
+def _would_replace(stored: object, given: object) -> bool:
+    """Return whether the shop has a value, and the file gives another."""
+    return bool(stored) and given not in (None, stored)
 
 
 def _keep_options(old: DescribedItem, item: StagedItem) -> StagedItem:

@@ -29,10 +29,13 @@ _COMPARED_OPTIONS: Final = 50
 """The most options whose sizes are compared with each other."""
 
 _SIZE_COUNTS: Final = range(3, 101)
-"""The numbers of values with which an option's sizes are compared."""
+"""An option's sizes are compared only if the number of its values is in this range."""
 
 _SIZE_FILLER: Final = re.compile(rf"\A(?:{SIZE_NAMES})[- ]|(?<=[0-9])-(?=[a-z])")
 """Matches the word in "Size 7", and the second hyphen in "6-12-months"."""
+
+_Texts = dict[str, bool]
+"""Names or values, each with whether the import adds it to some item."""
 
 
 class OptionSpellings:
@@ -41,7 +44,7 @@ class OptionSpellings:
     def __init__(self) -> None:
         # For each name and value, whether the import adds it to some item.
         self._pairs: dict[tuple[str, str], bool] = {}
-        # The names of the options of each item that had a pair first.
+        # The names that occur together. Only an item that brings a pair is sampled.
         self._name_sets: set[frozenset[str]] = set()
 
     def add(self, options: Mapping[str, str] | None, *, is_new: bool = False) -> None:
@@ -63,61 +66,69 @@ class OptionSpellings:
             self.add({name.strip(): value.strip()}, is_new=is_new)
 
     def notices(self) -> Iterator[Notice]:
-        """Yield notices if the import adds a second spelling, or name for sizes."""
+        """Yield advice on the names and values that the owner may want to merge."""
         # No filter can have a name with a colon inside it.
         pairs = [
             (filter_name(name), value, is_new)
             for (name, value), is_new in self._pairs.items()
             if ":" not in filter_name(name)
         ]
-        names: dict[str, bool] = {}
+        names: _Texts = {}
         for name, _, is_new in pairs:
             names[name] = is_new or names.get(name, False)
         name_groups = find_name_spellings(names)
         # The values of Color and of Colour are compared as those of one option.
-        main_names = {
-            fold_option(name): spellings[0]
-            for spellings in name_groups
-            for name in spellings
-        }
-        shown_names = {
-            name: main_names.setdefault(fold_option(name), name) for name in names
-        }
-        values: dict[str, dict[str, bool]] = {}
+        main_names = _choose_main_names(names, name_groups)
+        options: dict[str, _Texts] = {}
         for name, value, is_new in pairs:
-            known = values.setdefault(shown_names[name], {})
-            known[value] = is_new or known.get(value, False)
-        groups = [(names, name_groups)]
-        groups += ((texts, find_spellings(texts)) for texts in values.values())
-        found = [
-            " = ".join(map(quoted, spellings))
-            for texts, alike in groups
-            for spellings in alike
-            if any(texts[each] for each in spellings)
-        ]
-        if found:
+            values = options.setdefault(main_names[name], {})
+            values[value] = is_new or values.get(value, False)
+
+        spellings = _describe_new(name_groups, names)
+        for values in options.values():
+            spellings += _describe_new(find_spellings(values), values)
+        if spellings:
             yield Notice(
                 "Filters list these spellings separately, unless you merge them in"
-                f" Settings, under Filters: {abbreviate(found, len(found))}"
+                f" Settings, under Filters: {abbreviate(spellings, len(spellings))}"
             )
-        # Options of one item, such as Waist and Length, mean different things.
-        name_sets = [
-            {shown_names.get(filter_name(name)) for name in name_set}
-            for name_set in self._name_sets
-        ]
-        alike_sizes = [
-            f"{quoted(first)} and {quoted(second)}"
-            for first, second in _find_alike_sizes(values)
-            if any(values[first].values()) or any(values[second].values())
-            if not any({first, second} <= name_set for name_set in name_sets)
-        ]
-        if alike_sizes:
+        if alike := self._describe_alike_sizes(options, main_names):
             yield Notice(
                 "These options have mostly the same sizes, but a filter finds only the"
                 " products with its own option. If they mean the same, use Merge by"
-                " hand in Settings, under Filters:"
-                f" {abbreviate(alike_sizes, len(alike_sizes))}"
+                f" hand in Settings, under Filters: {abbreviate(alike, len(alike))}"
             )
+
+    def _describe_alike_sizes(
+        self, options: Mapping[str, _Texts], main_names: Mapping[str, str]
+    ) -> list[str]:
+        """Name the pairs of options with similar sizes, if the import adds to one."""
+        # Options of one item, such as Waist and Length, mean different things.
+        used_together = [
+            {main_names.get(filter_name(name)) for name in names}
+            for names in self._name_sets
+        ]
+        return [
+            f"{quoted(first)} and {quoted(second)}"
+            for first, second in _find_alike_sizes(options)
+            if any(options[first].values()) or any(options[second].values())
+            if not any({first, second} <= names for names in used_together)
+        ]
+
+
+def _choose_main_names(names: Iterable[str], groups: list[list[str]]) -> dict[str, str]:
+    """Map each name to the first of its spellings."""
+    first = {fold_option(name): group[0] for group in groups for name in group}
+    return {name: first.setdefault(fold_option(name), name) for name in names}
+
+
+def _describe_new(groups: list[list[str]], is_new: _Texts) -> list[str]:
+    """Describe the groups of spellings to which the import adds one."""
+    return [
+        " = ".join(map(quoted, group))
+        for group in groups
+        if any(is_new[text] for text in group)
+    ]
 
 
 def _find_alike_sizes(
@@ -129,7 +140,7 @@ def _find_alike_sizes(
     for first, second in combinations(sizes, 2):
         shared = len(sizes[first] & sizes[second])
         most = max(len(sizes[first]), len(sizes[second]))
-        if shared in _SIZE_COUNTS and 3 * shared >= 2 * most:
+        if shared >= _SIZE_COUNTS.start and 3 * shared >= 2 * most:
             yield first, second
 
 

@@ -73,7 +73,12 @@ def _find_jumbled_sizes(labels: list[str]) -> dict[int, SizeOrder]:
 
 
 def _rank_other_options(labels: list[str], sizes: Container[int]) -> dict[str, int]:
-    """Rank labels by where their values first appear, ignoring the places ``sizes``."""
+    """Number the labels' combinations of other options in the order they first appear.
+
+    "Red / M", "Blue / S" and "Red / S" get 0, 1 and 0.
+
+    :param sizes: the places in a label that hold sizes, and are ignored.
+    """
     seen: dict[tuple[str, ...], int] = {}
     ranks = {}
     for label in labels:

@@ -57,6 +57,7 @@ class FixedOptionReader:
     def __init__(self, header: Header) -> None:
         self._header = header
         self._source = header.source
+        # All rows share one note, which quotes the first such handle.
         self._unclear_note: Note | None = None
 
     def read(
@@ -102,15 +103,14 @@ class FixedOptionReader:
         colour that an option such as Style names, or else the first.
         """
         for title, cell in product.titled("standard attribute", self._header):
-            if "color-pattern" in title:
-                handles = self._read_handles(item, cell) if needs_colour else []
+            name = title.partition("(")[0].strip()
+            if "color-pattern" not in title:
+                if is_handle(cell):
+                    yield name, make_readable(cell)
+            elif needs_colour and (handles := self._read_handles(item, cell)):
                 if len(handles) > 1:
-                    yield _metafield_name(title), ";".join(map(make_readable, handles))
-                    cell = _chosen_colour(item, handles) or handles[0]
-                else:
-                    cell = "".join(handles)
-            if is_handle(cell):
-                yield _metafield_name(title), make_readable(cell)
+                    yield name, ";".join(map(make_readable, handles))
+                yield name, make_readable(_chosen_colour(item, handles) or handles[0])
 
     def _read_handles(self, item: ItemRow, cell: str) -> list[str]:
         """Return the handles of a product's colours, without their copy numbers.
@@ -144,10 +144,6 @@ class FixedOptionReader:
             return colours
         is_sentence = any(len(each.split()) > _COLOUR_WORDS for each in colours)
         return [] if is_sentence else colours
-
-
-def _metafield_name(title: str) -> str:
-    return title.partition("(")[0].strip()
 
 
 def _chosen_colour(item: ItemRow, colours: Iterable[str]) -> str | None:

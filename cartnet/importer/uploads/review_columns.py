@@ -71,6 +71,8 @@ _YOTPO_SIGNS: Final = frozenset(
         "reviewstatus",
     }
 )
+"""The titles of which any one shows that a table is Yotpo's."""
+
 _WORDPRESS_SIGNS: Final = frozenset({"commentpostid", "commentauthor"})
 
 _NEEDED: Final = {
@@ -93,8 +95,8 @@ class Columns(NamedTuple):
 
     :ivar positions: The index of each column that is read, such as ``text``.
     :ivar has_full_names: Whether the previous shop showed only a part of the names.
-    :ivar old_positions: The same as release 0.12.0 found them, or nothing if they
-        do not differ.
+    :ivar old_positions: The positions that release 0.12.0 found. Empty if they are the
+        same.
     """
 
     positions: dict[str, int]
@@ -108,7 +110,7 @@ class Columns(NamedTuple):
 
 
 def find_columns(row: Sequence[str]) -> Columns:
-    """Recognise a row of titles. Of two that rank equally, the left one counts."""
+    """Find the columns that a row of titles names."""
     titles = list(map(_simplify, row))
     # At Yotpo, a comment is the shop's reply. In WordPress, it is the review itself.
     is_yotpo = bool(_YOTPO_SIGNS & set(titles)) and _WORDPRESS_SIGNS.isdisjoint(titles)
@@ -119,6 +121,7 @@ def find_columns(row: Sequence[str]) -> Columns:
 
 
 def _find_positions(titles: Sequence[str], *ranks: dict[str, str]) -> dict[str, int]:
+    """Return each column's index. An earlier rank wins, and then the left title."""
     positions: dict[str, int] = {}
     for known in ranks:
         for at, title in enumerate(titles):

@@ -90,7 +90,7 @@ async def store(shop: Shop, reviews: list[UploadedReviewArgs]) -> None:
 
 
 async def _find_misread(shop: Shop, reviews: list[PlannedReview]) -> set[str]:
-    """Return the reviews' old fingerprints that the shop has."""
+    """Return the fingerprints under which 0.12.0 stored misreadings of the reviews."""
     old = {each.old_fingerprint for each in reviews if each.old_fingerprint}
     # A row with only stars can equal the misreading of another row.
     old.difference_update(each.fingerprint for each in reviews)

@@ -103,7 +103,7 @@ def encode_options(
     options: Mapping[str, str], filter_values: Iterable[str] = ()
 ) -> tuple[str, str]:
     """Return an item's columns ``options`` and ``option_labels``."""
-    lines, labels, further = "\n", {}, []
+    lines, labels, entries = "\n", {}, []
     for spelled, value in options.items():
         name = filter_name(spelled)
         if line := _fold_line(name, value):
@@ -113,9 +113,9 @@ def encode_options(
         name, _, value = entry.partition(":")
         if (line := _fold_line(name, value)) and f"\n{line}\n" not in lines:
             lines += f"{line}\n"
-            further.append(f"{name.strip()}:{value.strip()}")
-    if further:
-        labels[_FILTER_VALUES_KEY] = "\n".join(further)
+            entries.append(f"{name.strip()}:{value.strip()}")
+    if entries:
+        labels[_FILTER_VALUES_KEY] = "\n".join(entries)
     return (lines, msgspec.json.encode(labels).decode()) if labels else ("", "")
 
 
@@ -132,9 +132,9 @@ def _fold_line(name: str, value: str) -> str:
 def _list_pairs(labels: str) -> Iterator[tuple[str, str]]:
     """Yield the name and value of each option and filter value in ``option_labels``."""
     options = _decode_labels(labels)
-    further = options.pop(_FILTER_VALUES_KEY, None)
+    entries = options.pop(_FILTER_VALUES_KEY, None)
     yield from options.items()
-    for entry in further.split("\n") if further else ():
+    for entry in entries.split("\n") if entries else ():
         name, _, value = entry.partition(":")
         yield name, value
 

@@ -68,12 +68,12 @@ class SizeOrder:
         # Beside "5/6", "7/8" is a double size.
         self._has_double_sizes = not all(map(_is_fraction, pairs))
         # Beside "4 S", "2 XS" is a size 2. Beside "1.5x", "2x" is a factor.
-        self._counts_xs = not any(map(_OTHER_NUMBER.search, texts))
+        self._numbers_count_xs = not any(map(_OTHER_NUMBER.search, texts))
 
     def key(self, value: str) -> str:
         """Return the sort key of a value."""
         text, keys, start = self._with_decimals(value), [], 0
-        if self._counts_xs:
+        if self._numbers_count_xs:
             text = _with_plain_xs(text)
         if self._has_bare_years and _YEARS.fullmatch(text):
             text += "y"

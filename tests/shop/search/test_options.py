@@ -102,14 +102,23 @@ def test_a_product_lists_its_options_up_to_a_limit(market, monkeypatch):
     assert "variant_options" not in find(market)["items"][0]
 
 
-def test_an_item_is_found_by_each_of_its_filter_values(market):
-    put(market, "Shirt-Red-M", filter_values=["colour: Blue", "Colour:RED", "Fit:1:2"])
+FILTER_VALUES = ["colour: Blue", "Colour:RED", "Fit:1:2"]
+
+
+@pytest.mark.parametrize(
+    "filters", [["Colour:Blue", "Size:M"], ["Colour:Red", "Fit:1:2"]]
+)
+def test_an_item_is_found_by_each_of_its_filter_values(market, filters):
+    put(market, "Shirt-Red-M", filter_values=FILTER_VALUES)
     put(market, "Coat-Red-M")
 
-    for filters in (["Colour:Blue", "Size:M"], ["Colour:Red", "Fit:1:2"]):
-        assert [card["id"] for card in find(market, *filters)["items"]] == [
-            "Shirt-Red-M"
-        ]
+    assert [card["id"] for card in find(market, *filters)["items"]] == ["Shirt-Red-M"]
+
+
+def test_filter_values_are_listed_with_the_options(market):
+    put(market, "Shirt-Red-M", filter_values=FILTER_VALUES)
+    put(market, "Coat-Red-M")
+
     assert find(market, with_options=True)["option_values"] == [
         {"name": "Colour", "values": ["Blue", "Red"]},
         {"name": "Fit", "values": ["1:2"]},

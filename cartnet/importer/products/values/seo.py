@@ -57,7 +57,10 @@ _PLUGIN: Final = re.compile("wpseo|rank.?math", re.IGNORECASE)
 _NAMED_PLACEHOLDER: Final = re.compile(
     r"sitename|sitedesc|focuskw|keywords|seo_title|wc_price|wc_sku|current(year|month)"
 )
-"""Matches the placeholders that the report names. Each name takes a line of its own."""
+"""Matches the unsupported placeholders that the report names.
+
+Each name gets its own notice, so a file must not be able to add any number of them.
+"""
 
 
 def seo_fields(item: ItemRow, context: Context) -> dict[str, str]:
@@ -79,9 +82,10 @@ def seo_fields(item: ItemRow, context: Context) -> dict[str, str]:
 
 
 def _read_text(name: str, plural: str, item: ItemRow, header: Header) -> str:
+    """Return a cell as one plain line, with its placeholders replaced."""
     cell = item.row.text(name)
     is_wordpress = header.source == "WooCommerce"
-    text = _line(cell, is_wordpress)
+    text = _to_line(cell, is_wordpress)
     if "%" not in text or not (is_wordpress or _PLUGIN.search(header.title_of(name))):
         return text
     try:
@@ -97,13 +101,13 @@ def _read_text(name: str, plural: str, item: ItemRow, header: Header) -> str:
 
 
 @lru_cache(maxsize=8)  # A product's variants repeat its cells.
-def _line(cell: str, is_wordpress: bool) -> str:
+def _to_line(cell: str, is_wordpress: bool) -> str:
     text = cell.replace("\\n", " ") if is_wordpress else cell
     return plain_line(text)[:_CHARACTERS_READ].rstrip()
 
 
 @lru_cache(maxsize=8)
-def _summary(description: str) -> str:
+def _summarise(description: str) -> str:
     return one_line(plain_text(description.replace("\\n", "\n")))[:_CHARACTERS_READ]
 
 
@@ -119,10 +123,10 @@ def _placeholder_value(item: ItemRow, header: Header, name: str) -> str | None:
         case "page":
             return ""
         case "wc_shortdesc" | "excerpt_only":
-            return _summary(product.text("short"))
+            return _summarise(product.text("short"))
         case "excerpt":
-            return _summary(product.text("short")) or shorten_at_word(
-                _summary(product.text("description")), _EXCERPT_CHARACTERS
+            return _summarise(product.text("short")) or shorten_at_word(
+                _summarise(product.text("description")), _EXCERPT_CHARACTERS
             )
         case "wc_brand":
             return _last_level(product.text("brand"), header)

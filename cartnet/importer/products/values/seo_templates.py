@@ -24,6 +24,7 @@ _SEPARATOR: Final = re.compile(
     rf"( ?(?:{_SEP}|(?<!\S){_SIGN}(?!\S)|(?<={_SITE_NAME}){_SIGN}"
     rf"|{_SIGN}(?= ?{_SITE_NAME})) ?)"
 )
+"""Matches ``sep``, or a sign that stands alone or next to the site's name."""
 
 
 class UnknownPlaceholder(Exception):
@@ -71,6 +72,7 @@ def resolve_template(template: str, value_of: Callable[[str], str | None]) -> st
 
 
 def _mark(found: re.Match[str]) -> str:
+    """Return a placeholder's name between control characters."""
     # The arguments, as in "%date(F j, Y)%", are dropped. They may contain separators.
-    name, bracket, _ = (found[1] or found[2]).partition("(")
-    return f"\x02{name}{bracket and '(…)'}\x03"
+    name = re.sub(r"\(.*", "(…)", found[1] or found[2])
+    return f"\x02{name}\x03"
