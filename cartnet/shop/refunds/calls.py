@@ -52,9 +52,9 @@ class RefundOrderArgs(Arguments, frozen=True):
     :ivar lines: The units to refund.
     :ivar shipping: The part of the shipping cost to refund, or true for all of it.
     :ivar amount: An extra sum to refund, in addition to ``lines`` and ``shipping``.
-    :ivar restock: Whether the refunded units go back into stock. That includes units
-        that came back in an exchange without ``restock_returned``, so send false if you
-        have restocked those yourself.
+    :ivar restock: Whether the refunded units go back into stock. Send false for units
+        that came back in an exchange, and were restocked then. After an exchange with
+        ``restock_returned``, the shop restocks no more units than were ordered.
     :ivar note: A message for the customer, who sees it in the order's history and in
         the email about the refund. Staff, and programs that read the order, see it too.
         Use ``internal_note`` for anything else. It is not printed on the credit note.

@@ -100,6 +100,8 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
     :ivar restock_returned: Restocks the ``returned`` units once the exchange is placed.
         Later refunds and cancellations of the original then restock an item only until
         all its ordered units are back. Cancelling the exchange does not undo this.
+        Equal units are not told apart, so do not ask to restock the same units again,
+        in a refund or in another exchange.
     :ivar ships_with: Makes this order an addition to the unshipped order
         ``copied_from``, whose id it must repeat. Each of the two then has the hold
         ``ships_with``. An unpaid addition gets at least a day to pay. The argument

@@ -486,11 +486,11 @@ def test_an_order_without_an_email_address_offers_its_data(visit, shop):
         expect(customer.get_by_role("button", name=" data")).to_have_count(count)
 
 
-def exchange_by_api(shop, original, old="RED", new="BLUE", units=2):
+def exchange_by_api(shop, original, old="RED", new="BLUE", units=2, **more):
     returned, lines = ([{"item": item, "quantity": units}] for item in (old, new))
     arguments = {"order": original["id"], "returned": returned, "lines": lines}
     quote = shop.operator.call("quote_exchange", arguments)
-    return shop.operator.call("create_order", quote["arguments"])
+    return shop.operator.call("create_order", quote["arguments"] | more)
 
 
 def test_refunding_an_original_offers_to_cancel_its_exchange(visit, shop):
@@ -742,6 +742,67 @@ def test_a_program_that_restocks_exchanged_units_causes_a_warning(
         expect(warning).to_have_count(warnings)
 
 
+def restock_by_exchange(shop, original):
+    return exchange_by_api(shop, original, units=1, restock_returned=True)
+
+
+def refund_one(shop, original, restock=True):
+    lines = [{"item": "RED", "quantity": 1}]
+    refund = {"order": original["id"], "lines": lines, "restock": restock}
+    shop.operator.call("refund_order", refund)
+
+
+@pytest.mark.parametrize("restock_again", [restock_by_exchange, refund_one])
+def test_restocking_after_a_cancelled_exchange_causes_a_warning(
+    visit, shop, restock_again
+):
+    original = ship(shop)
+    free = restock_by_exchange(shop, original)
+    shop.operator.call("cancel_order", {"order": free["id"]})
+
+    restock_again(shop, original)
+
+    expect(visit(original).get_by_text("Check the stock of 1")).to_be_visible()
+
+
+def test_restocking_the_unit_that_was_not_exchanged_causes_no_warning(visit, shop):
+    original = ship(shop)
+    restock_by_exchange(shop, original)
+
+    refund_one(shop, original)
+
+    expect(visit(original).get_by_text("Check the stock of")).to_have_count(0)
+
+
+def test_refunding_one_of_two_equal_units_mentions_the_exchanged_one(visit, shop):
+    original = ship(shop)
+    restock_by_exchange(shop, original)
+
+    refund = open_refund_dialog(visit(original), original)
+    refund.get_by_label("Red cap").fill("1")
+
+    expect(refund).to_contain_text("Untick this if the refund is for those")
+
+
+def test_an_unsellable_unit_is_not_restocked_in_place_of_an_exchanged_one(visit, shop):
+    original = ship(shop)
+    refund_one(shop, original, restock=False)
+    restock_by_exchange(shop, original)
+    page = visit(original)
+
+    click_action(page, "Mark as returned")
+
+    expect(dialog(page, "as returned").get_by_label("Restock")).not_to_be_checked()
+
+
+def test_cancelling_an_exchange_says_that_the_returned_units_stay_in_stock(visit, shop):
+    page = visit(restock_by_exchange(shop, ship(shop)))
+
+    click_action(page, "Cancel order")
+
+    expect(dialog(page, "Cancel order")).to_contain_text("stay in stock")
+
+
 def test_a_program_that_cancels_an_exchanged_order_causes_a_warning(visit, shop):
     original = ship(shop)
     exchange_by_api(shop, original)
@@ -769,6 +830,15 @@ def test_the_customers_pages_name_the_other_order_of_an_exchange(browsers, shop,
         page = visit_as_customer(browsers, smtp, order)
         expect(page.get_by_text(text)).to_be_visible()
         check_accessibility(page)
+
+
+def test_the_customers_page_of_an_addition_names_the_first_order(browsers, shop, smtp):
+    first = place(shop)
+    addition = copy_order(shop, first, ships_with=first["id"])
+
+    page = visit_as_customer(browsers, smtp, addition)
+
+    expect(page.get_by_text(f"an addition to order {first['number']}.")).to_be_visible()
 
 
 def test_staff_can_leave_an_exchange_as_it_is(visit, shop):

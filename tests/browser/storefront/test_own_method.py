@@ -79,3 +79,20 @@ def test_new_order_offers_no_bank(browsers: Browsers, shop: ShopHelper) -> None:
 
     choices = page.get_by_label("Paid by").locator("option")
     expect(choices).to_have_text(["Cash", "Card terminal", "Transfer", "Other"])
+
+
+def test_order_entered_as_paid_by_transfer_names_no_bank(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    sale = {
+        "lines": [{"item": "LAMP", "quantity": 1, "price": 1000}],
+        "handed_over": True,
+        "paid": {"by": "transfer"},
+        "expected_total": 1000,
+    }
+    order = shop.operator.call("create_order", sale)
+
+    page = open_page(browsers, shop, f"orders/{order['id']}")
+
+    expect(page.get_by_text("Paid: Transfer")).to_be_visible()
+    expect(page.get_by_text("Bank transfer")).to_have_count(0)

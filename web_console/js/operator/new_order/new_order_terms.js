@@ -5,17 +5,9 @@ import { CONTACT_CHARACTERS_MAX } from "../../../generated/constants.js";
 import { setText } from "../../lib/dom.js";
 import { formatAmount, formatMoney } from "../../lib/format.js";
 import { paymentMethodName } from "../../lib/invoice.js";
-import { isOwnMethod } from "../../lib/own_method.js";
+import { transferLabel } from "../orders/order_labels.js";
 import { moneyField, percentField, SelectField } from "../widgets/fields.js";
 import { CheckboxField, TextField } from "../widgets/form_dialog.js";
-
-/** @type {Record<string, string>} */
-const PAID_BY = {
-  cash: "Cash",
-  card: "Card terminal",
-  transfer: "Bank transfer",
-  other: "Other",
-};
 
 /** The delivery, discount and payment of a new order. */
 export class OrderTerms {
@@ -36,9 +28,13 @@ export class OrderTerms {
   constructor(/** @type {import("./new_order.js").Context} */ { shop, mayCharge }) {
     this.mayCharge = mayCharge;
     this.shop = shop;
-    const hasOwnMethod = shop.info.payment_methods?.some(isOwnMethod);
     /** @type {Record<string, string>} */
-    this.paidByLabels = hasOwnMethod ? { ...PAID_BY, transfer: "Transfer" } : PAID_BY;
+    this.paidByLabels = {
+      cash: "Cash",
+      card: "Card terminal",
+      transfer: transferLabel(shop.info),
+      other: "Other",
+    };
     this.paidBy.setChoices(Object.entries(this.paidByLabels));
     this.price = moneyField("shipping_price", "Shipping price", shop.info);
     const { handedOver, method, price, code, percent, paidBy, reference, payment } = this;

@@ -20,9 +20,10 @@ import {
   sendExchange,
   showExchange,
 } from "./exchange_request.js";
-import { listUnits, RestockField } from "./order_copies.js";
+import { listUnits } from "./order_copies.js";
 import { awaitsPaymentOnDelivery, exchangesOf, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
+import { RestockField } from "./restocking.js";
 
 /**
  * `refund` opens the refund dialog for some units, and calls `next` once they are refunded.

@@ -1,21 +1,18 @@
 // @ts-check
-// An order's copies: their links, and what they mean for cancelling, refunding and restocking it.
+// An order's copies: their links, and what they mean for cancelling and refunding it.
 // A copy may replace a cancelled order. One that is given for returned units is an exchange, and one
 // that ships with its original is an addition.
 
-import { h, icon, setChildren, setText } from "../../lib/dom.js";
+import { h, icon, setChildren } from "../../lib/dom.js";
 import { formatMoney, isolateText, plural } from "../../lib/format.js";
 import { warningNotice } from "../widgets/error_notice.js";
-import { CheckboxField } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
 import { todoRow } from "../widgets/todo.js";
 import { findOrders } from "./order_api.js";
-import { exchangesOf, listOrders, orderName } from "./order_labels.js";
-import { extraAmountOf, Refundable } from "./refund_amounts.js";
+import { exchangesOf, orderName } from "./order_labels.js";
+import { extraAmountOf } from "./refund_amounts.js";
 
 const PROBLEMS_LISTED_MAX = 20;
-const SPLIT_ADVICE =
-  " It applies to all of these items. To restock only some, refund those first, on their own.";
 
 /** @typedef {Pick<Api.Order, "id" | "number"> & Partial<Api.Order>} RelatedOrder */
 
@@ -129,8 +126,10 @@ export function exchangeNotices(order, original = { id: order.staff_entry?.copie
     );
   if (!order.staff_entry?.returned) return notices;
   const title = `This is a free exchange for ${relatedOrderName(original)}`;
-  const text =
+  let text =
     "If the customer keeps nothing of this order, you can refund that one in the next step.";
+  if (order.staff_entry.restock_returned)
+    text += " The returned items stay in stock. If they never came back, correct their stock.";
   return [warningNotice(title, text, view(original)), ...notices];
 }
 
@@ -187,111 +186,5 @@ export class UnsettledExchanges {
     });
     setChildren(this.element, orders.length > 0 && row);
     this.element.hidden = orders.length === 0;
-  }
-}
-
-function countUnits(/** @type {Api.RequestedLine[]} */ units, /** @type {string} */ item) {
-  return units.reduce((sum, each) => sum + (each.item === item ? each.quantity : 0), 0);
-}
-
-/**
- * Create a warning if a refund or cancellation may have restocked units that came back in an
- * exchange. Programs restock by default, and may have restocked the exchange's units by hand.
- */
-export function doubleRestockNotice(/** @type {Api.Order} */ order) {
-  const exchanges = exchangesOf(order).filter((each) => !each.restock_returned);
-  const returned = exchanges.flatMap((each) => each.returned ?? []);
-  // After a cancelled exchange, it is probably the same units that are refunded.
-  const wasCancelled = exchanges.some(({ status }) => status === "cancelled");
-  const doubtful = order.lines.flatMap(({ item, quantity: ordered }) => {
-    const exchanged = Math.min(ordered, countUnits(returned, item));
-    const kept = wasCancelled ? 0 : ordered - exchanged;
-    const quantity = Math.min(exchanged, countRestocked(order, item) - kept);
-    return quantity > 0 ? [{ item, quantity }] : [];
-  });
-  if (doubtful.length === 0) return null;
-  return warningNotice(
-    `Check the stock of ${listUnits(doubtful, order.lines)}`,
-    "These items came back in an exchange, and were also refunded or marked as returned. If both " +
-      "steps restocked them, they were counted twice, and the stock needs correcting once.",
-  );
-}
-
-/** Count an item's restocked units. A cancellation counts, as it may not say if it restocked. */
-function countRestocked(/** @type {Api.Order} */ order, /** @type {string} */ item) {
-  const refunded = (/** @type {boolean} */ wasRestocked) =>
-    (order.refunds ?? []).flatMap(({ restock, lines }) => (restock === wasRestocked ? lines : []));
-  if (order.status !== "cancelled") return countUnits(refunded(true), item);
-  return countUnits(order.lines, item) - countUnits(refunded(false), item);
-}
-
-/** The checkbox that restocks an order's units. It starts unticked if that is likely to be wrong. */
-export class RestockField extends CheckboxField {
-  #isTouched = false;
-  #canRefundSome;
-
-  /**
-   * @param {string} label @param {Api.Order} order
-   * @param {Api.ListedCopy[]} [exchanges] those whose returned units may be in stock. A cancelled
-   *   one counts, because cancelling does not take them out of stock again.
-   *   Give them only in the dialog of a new exchange, which refunds nothing.
-   */
-  constructor(label, order, exchanges) {
-    super("restock", label, { hint: " " }); // This creates the element that `suggestFor` fills.
-    this.order = order;
-    this.exchanges = exchanges ?? exchangesOf(order);
-    this.#canRefundSome = !exchanges && Boolean(order.payment || !order.payment_method);
-    this.input.addEventListener("input", () => {
-      this.#isTouched = true;
-    });
-    /** @type {Api.RequestedLine[]} */
-    this.unrefunded = new Refundable(order).units;
-    this.suggestFor(this.unrefunded);
-  }
-
-  /** Advise whether to restock `units`, and set the checkbox unless staff have changed it. */
-  suggestFor(/** @type {Api.RequestedLine[]} */ units) {
-    const reason = this.#reasonNotToRestock(units);
-    const hint = reason
-      ? `This starts unticked because ${reason}.`
-      : "Untick this if the items cannot be sold again.";
-    const isSeveral = units.length > 1 || units.some(({ quantity }) => quantity > 1);
-    const advice = isSeveral && this.#canRefundSome ? SPLIT_ADVICE : "";
-    setText(this.element.querySelector(".hint"), hint + advice);
-    if (!this.#isTouched) this.showValue(!reason);
-  }
-
-  /**
-   * Return whether the server keeps exchanged units of an item from being restocked again. It only
-   * knows of exchanges with `restock_returned`, and only stops once all ordered units are back.
-   * @param {string} item @param {number} quantity the units to restock now
-   */
-  #isCapped(item, quantity) {
-    const isAll = quantity >= countUnits(this.unrefunded, item);
-    return this.exchanges
-      .filter(({ returned = [] }) => countUnits(returned, item) > 0)
-      .every((each) => each.restock_returned && (each.status !== "cancelled" || isAll));
-  }
-
-  #reasonNotToRestock(/** @type {Api.RequestedLine[]} */ units) {
-    const { order, exchanges } = this;
-    const returned = exchanges.flatMap((each) => each.returned ?? []);
-    // After a cancelled exchange, it is probably the same units that come back.
-    const wasCancelled = exchanges.some(({ status }) => status === "cancelled");
-    const includesReturned = units.some(({ item, quantity }) => {
-      const exchanged = countUnits(returned, item);
-      const kept = countUnits(this.unrefunded, item) - exchanged;
-      return !this.#isCapped(item, quantity) && (wasCancelled || quantity > kept);
-    });
-    if (includesReturned) {
-      const items = listUnits(returned, order.lines);
-      return `${items} came back in an exchange (${listOrders(exchanges)}), and may be in stock already`;
-    }
-    // An item has probably not been personalised until its order is packed.
-    const wasPacked = (order.delivery ?? "open") !== "open";
-    const personal = order.lines.find(
-      ({ item, texts }) => texts && units.some((each) => each.item === item),
-    );
-    return wasPacked && personal && `${isolateText(personal.name)} has a personal text`;
   }
 }

@@ -22,13 +22,7 @@ import { attempt, Submission } from "../widgets/requests.js";
 import { orderWithdrawals } from "../withdrawals/withdrawals.js";
 import { requestName, resumeExchange } from "./exchange_request.js";
 import { getOrder } from "./order_api.js";
-import {
-  copiesNotice,
-  doubleRestockNotice,
-  exchangeProblems,
-  listUnits,
-  problemNotice,
-} from "./order_copies.js";
+import { copiesNotice, exchangeProblems, listUnits, problemNotice } from "./order_copies.js";
 import {
   consentSteps,
   customerSteps,
@@ -50,13 +44,14 @@ import {
   mayNotBeOwed,
   orderName,
   otherHolds,
-  PAID_BY,
+  paidByLabel,
   paymentBadge,
   refundLabel,
   statusBadges,
 } from "./order_labels.js";
 import { describeWaiting, paymentNotices } from "./order_payment_notices.js";
 import { extraAmountOf, Refundable } from "./refund_amounts.js";
+import { doubleRestockNotice } from "./restocking.js";
 import { holdWarning } from "./shipping_dialog.js";
 import { holdsOf, problemHolds } from "./shipping_holds.js";
 import { mainSteps, problemSteps, refundSteps } from "./steps/order_steps.js";
@@ -552,7 +547,7 @@ export class OrderDetail {
 
   #payment(order) {
     const { payment, pay_by: payBy, payment_method: method } = order;
-    const methodName = method ? paymentMethodName(method) : PAID_BY[order.staff_entry?.paid_by];
+    const methodName = method ? paymentMethodName(method) : paidByLabel(order, this.shop.info);
     const reference = payment?.reference !== order.staff_entry?.paid_by && payment?.reference;
     const text = payment
       ? [formatMoney(payment.amount, order), reference && [", reference ", h("bdi", {}, reference)]]

@@ -8,7 +8,7 @@ import {
   changeLabels,
   DISPUTED_REFUND_LABELS,
   displayName,
-  PAID_BY,
+  paidByLabel,
 } from "./order_labels.js";
 import { HOLD_TEXTS } from "./shipping_holds.js";
 
@@ -76,7 +76,12 @@ export function historyList(order, shop, original) {
         ),
       ),
     order.staff_entry
-      ? entry(placedAt, "Entered by staff", order.staff_entry.by, describeEntry(order, original))
+      ? entry(
+          placedAt,
+          "Entered by staff",
+          order.staff_entry.by,
+          describeEntry(order, shop.info, original),
+        )
       : entry(placedAt, "Ordered", displayName(user), null),
   );
 }
@@ -100,7 +105,11 @@ function describeSwap(/** @type {Api.Swap} */ { quantity, name, to_name: toName 
 }
 
 /** List the choices with which staff entered an order, one on each line. */
-function describeEntry(/** @type {Api.Order} */ order, /** @type {Api.Order=} */ original) {
+function describeEntry(
+  /** @type {Api.Order} */ order,
+  /** @type {Api.ShopInfo | null} */ info,
+  /** @type {Api.Order=} */ original,
+) {
   const { staff_entry: entry, discount = 0 } = order;
   if (!entry) return null;
   const [prices, shipping] = [entry.prices ?? {}, entry.shipping_price];
@@ -115,7 +124,7 @@ function describeEntry(/** @type {Api.Order} */ order, /** @type {Api.Order=} */
   const isShippingKept = original && !entry.ships_with && shipping === (original.shipping ?? 0);
   const isDiscounted = discount > 0 && !order.discount_code && discount !== original?.discount;
   const lines = [
-    entry.paid_by && `Paid: ${PAID_BY[entry.paid_by]}`,
+    entry.paid_by && `Paid: ${paidByLabel(order, info)}`,
     entry.handed_over && "Handed over",
     ...changed.map(
       ({ item, name }) =>

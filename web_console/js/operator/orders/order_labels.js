@@ -2,6 +2,7 @@
 
 import { GUEST_PREFIX } from "../../../generated/constants.js";
 import { h } from "../../lib/dom.js";
+import { isOwnMethod } from "../../lib/own_method.js";
 import { distinctHolds, holdsOf, partnersOf, textsOf } from "./shipping_holds.js";
 
 const PREORDER_HOLDER = "preorder:";
@@ -30,13 +31,25 @@ const DELIVERY_LABELS = {
 /** The labels that replace “Packed” and “Shipped” if the customer collects the order. */
 const PICKUP_LABELS = { packed: "Ready to collect", shipped: "Collected" };
 
-/** @type {Record<string, string>} The ways in which an order that staff entered was paid. */
-export const PAID_BY = {
-  cash: "Cash",
-  card: "Card",
-  transfer: "Bank transfer",
-  other: "Other method",
-};
+/** Return the name for a transfer, which may not be a bank's if the shop has a method of its own. */
+export function transferLabel(/** @type {Api.ShopInfo | null} */ info) {
+  return info?.payment_methods?.some(isOwnMethod) ? "Transfer" : "Bank transfer";
+}
+
+/**
+ * Return how an order was paid at the moment when staff entered it, or undefined if it was not.
+ * @param {Api.Order} order @param {Api.ShopInfo | null} info
+ */
+export function paidByLabel({ staff_entry: entry }, info) {
+  /** @type {Record<string, string>} */
+  const labels = {
+    cash: "Cash",
+    card: "Card",
+    transfer: transferLabel(info),
+    other: "Other method",
+  };
+  return labels[entry?.paid_by ?? ""];
+}
 
 /** Return whether the customer collects an order. */
 export function isPickup(/** @type {Api.Order} */ { shipping_method: method }) {

@@ -6,9 +6,10 @@ import { parseAmount, parseInteger } from "../../lib/input.js";
 import { fieldRow } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { updateOrder } from "./order_api.js";
-import { exchangeNotices, otherMoneyNotices, RestockField } from "./order_copies.js";
+import { exchangeNotices, otherMoneyNotices } from "./order_copies.js";
 import { orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
+import { RestockField } from "./restocking.js";
 
 /** Return the sentence that says how the money of a new refund gets to the customer. */
 export function refundRoute(/** @type {Api.Order} */ { total, payment, disputes = [] }) {
