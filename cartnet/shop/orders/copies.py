@@ -54,6 +54,13 @@ def find_additions(tables: Tables, original: OrderRow) -> list[OrderRow]:
     return [row for row in rows if row is not None and row.status != "cancelled"]
 
 
+def original_of(tables: Tables, copy: OrderRow) -> OrderRow:
+    """Return the order from which a follow-up or an addition was copied."""
+    original = tables.get(OrderRow, copy.copied_from)
+    assert original is not None, "only a pending order is ever deleted"
+    return original
+
+
 def is_addition(order: OrderRow) -> bool:
     return order.copied_from is not None and _describe(order).ships_with
 
@@ -105,13 +112,16 @@ def with_exchanges(tables: Tables, order: OrderRow, response: Order) -> Order:
     return replace(response, exchanged_in=tuple(numbers))
 
 
+def with_added_to(tables: Tables, order: OrderRow, response: Order) -> Order:
+    """Add the number of an addition's original to the addition's response."""
+    if not is_addition(order):
+        return response
+    return replace(response, addition_to=original_of(tables, order).number)
+
+
 def find_exchanged_number(tables: Tables, order: OrderRow) -> int | None:
     """Return the number of the order that ``order`` is an exchange for, if any."""
-    if not is_exchange(order):
-        return None
-    original = tables.get(OrderRow, order.copied_from)
-    assert original is not None, "a shipped order is never deleted"
-    return original.number
+    return original_of(tables, order).number if is_exchange(order) else None
 
 
 def successors_of(tables: Tables, order: OrderRow) -> Iterator[ListedCopy]:
@@ -120,9 +130,7 @@ def successors_of(tables: Tables, order: OrderRow) -> Iterator[ListedCopy]:
     Each of them stands for the same purchase, so at most one may be uncancelled.
     """
     while order.is_follow_up and _describe(order).replaces:
-        original = tables.get(OrderRow, order.copied_from)
-        assert original is not None, "a cancelled order is never deleted"
-        order = original
+        order = original_of(tables, order)
     originals = deque([order])
     while originals:
         for row in find_copies(tables, originals.popleft()):

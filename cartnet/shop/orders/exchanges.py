@@ -16,7 +16,7 @@ from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.orders import events
-from cartnet.shop.orders.copies import find_copies
+from cartnet.shop.orders.copies import find_copies, original_of
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.results import ExchangeProblem
 from cartnet.shop.orders.tables import ALL_ORDERS, UNSHIPPED, OrderEventRow, OrderRow
@@ -81,7 +81,7 @@ def with_problem(tables: Tables, row: OrderRow, order: Order) -> Order:
         copies = [replace(c, exchange_problem=found.get(c.id)) for c in order.copies]
         order = replace(order, copies=tuple(copies))
     if row.is_follow_up and _returned_for(order):
-        found = _Exchanges(tables, _original_of(tables, row)).find_problems()
+        found = _Exchanges(tables, original_of(tables, row)).find_problems()
         order = replace(order, exchange_problem=found.get(order.id))
     return order
 
@@ -90,13 +90,7 @@ def has_problem(tables: Tables, row: OrderRow) -> bool:
     """Return whether an order is the free order of an exchange that is not settled."""
     if not row.is_follow_up:
         return False
-    return row.order_id in _Exchanges(tables, _original_of(tables, row)).find_problems()
-
-
-def _original_of(tables: Tables, free: OrderRow) -> OrderRow:
-    original = tables.get(OrderRow, free.copied_from)
-    assert original is not None, "a shipped order is never deleted"
-    return original
+    return row.order_id in _Exchanges(tables, original_of(tables, row)).find_problems()
 
 
 def _units_by_item(lines: Iterable[RequestedLine | RefundedLine]) -> Counter[str]:
@@ -183,7 +177,7 @@ class _Exchanges:
         while not _is_paid_back(order):
             if not (returned := _returned_for(order)):
                 return False
-            row = _original_of(self._tables, row)
+            row = original_of(self._tables, row)
             order = to_response(self._tables, row)
             if not any(line.item in returned for line, _ in order.unrefunded_units()):
                 break

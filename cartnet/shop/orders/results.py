@@ -389,6 +389,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
         Only its customer gets it, from ``get_order`` and ``view_order``.
     :ivar exchanged_in: The numbers of the uncancelled exchanges for this order's items.
         Only its customer gets them, from ``get_order`` and ``view_order``.
+    :ivar addition_to: The number of the order to which staff have added this one. Only
+        its customer gets it, from ``get_order`` and ``view_order``.
     :ivar exchange_problem: Set on the free order of an exchange that staff must settle.
         Only ``get_order`` and ``find_orders`` have it, and only for staff.
     :ivar shipping_holds: The reasons not to ship it, the most severe first. An
@@ -458,6 +460,7 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     exchanged_in: tuple[int, ...] = ()
     at_checkout: AtCheckout | None = None
     source: Source | None = None
+    addition_to: int | None = None
 
     def paid_at(self) -> int | None:
         """Return the time at which its payment was recorded, if it has been."""

@@ -53,14 +53,14 @@ def browsers(chromium, shop):
         yield browsers
 
 
-def place(shop, item):
+def place(shop, item, **more):
     arguments = {
         "lines": [{"item": item, "quantity": 1}],
         "contact": {"name": "Ada", "email": "ada@example.org"},
         "address": BERLIN,
         "payment_method": "bank_transfer",
     }
-    return shop.operator.call("create_order", arguments)["id"]
+    return shop.operator.call("create_order", arguments | more)["id"]
 
 
 def open_form(browsers, shop, item, **query):
@@ -99,6 +99,16 @@ def test_an_addition_warns_of_a_surcharge_until_it_is_charged(browsers, shop):
 
 def test_a_surcharge_that_the_original_has_paid_is_not_due_again(browsers, shop):
     page = open_form(browsers, shop, "CHAIR", add=place(shop, "CHAIR"))
+
+    expect(create_button(page, "80.00")).to_be_visible()
+    expect(page.get_by_text("shipping surcharge")).to_be_hidden()
+
+
+def test_a_surcharge_that_an_earlier_addition_has_paid_is_not_due_again(browsers, shop):
+    original = place(shop, "LAMP")
+    place(shop, "CHAIR", copied_from=original, ships_with=original)
+
+    page = open_form(browsers, shop, "CHAIR", add=original)
 
     expect(create_button(page, "80.00")).to_be_visible()
     expect(page.get_by_text("shipping surcharge")).to_be_hidden()

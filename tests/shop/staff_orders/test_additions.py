@@ -8,7 +8,14 @@ from cartnet.base import versions
 from cartnet.base.limits import ADDITIONS_MAX
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.refusals import code_of, reason_of, refusal
-from tests.shop.staff_orders.entries import MUG, PHONE_ORDER, cancel, enter, reread
+from tests.shop.staff_orders.entries import (
+    MUG,
+    PHONE_ORDER,
+    cancel,
+    enter,
+    link,
+    reread,
+)
 
 
 @pytest.fixture
@@ -17,8 +24,8 @@ def original(shop):
 
 
 def add_to(shop, order, **changes):
-    link = {"copied_from": order["id"], "ships_with": order["id"]}
-    return enter(shop, PHONE_ORDER | link, **changes)
+    ids = {"copied_from": order["id"], "ships_with": order["id"]}
+    return enter(shop, PHONE_ORDER | ids, **changes)
 
 
 def partners(shop, order):
@@ -40,6 +47,14 @@ def test_each_order_names_the_other(shop, original):
         ]
     assert addition["staff_entry"]["ships_with"]
     assert [each["ships_with"] for each in reread(shop, original)["copies"]] == [True]
+
+
+def test_customer_sees_the_number_of_the_original(shop, original):
+    addition = add_to(shop, original)
+
+    seen = shop.ask("view_order", **link(shop, addition))
+
+    assert seen["addition_to"] == original["number"]
 
 
 def test_original_keeps_its_money_and_history(shop, original):
@@ -158,6 +173,54 @@ def test_pending_addition_is_not_named_yet(shop, original):
 
     assert [each["status"] for each in read["copies"]] == ["pending"]
     assert read["shipping_holds"] == []
+
+
+@pytest.mark.usefixtures("true_wall_clock")
+def test_revenue_counts_as_entered_by_staff_and_not_for_the_originals_source(shop):
+    shop.change_settings(statistics="all")
+    original = shop.pay(shop.buy(arrival={"query": "utm_source=news"}))
+
+    shop.pay(add_to(shop, original))
+
+    figures = shop.staff("get_sources", days=1)
+    assert [(each["name"], each["orders"]) for each in figures["sources"]] == [
+        ("news", 1)
+    ]
+    assert figures["staff"]["orders"] == 1
+
+
+def test_addition_without_a_shipping_price_pays_for_its_own_class(shop, original):
+    surcharges = [{"class": "Bulky", "amount": 1000}]
+    parcel = {"id": "parcel", "name": "Parcel", "price": 490, "countries": ["*"]}
+    shop.change_settings(shipping_methods=[parcel | {"surcharges": surcharges}])
+    shop.staff("change_item", item="mug", shipping_class="Bulky")
+
+    assert add_to(shop, original)["shipping"] == 1490
+
+
+@pytest.mark.parametrize("swaps_original", [False, True])
+def test_swap_keeps_the_orders_together(shop, original, swaps_original):
+    shop.staff("put_item", item="cup", name="Cup", price=1990, stock=9)
+    addition = shop.pay(add_to(shop, original))
+    swapped = original if swaps_original else addition
+
+    swaps = [{**MUG, "to": "cup"}]
+    shop.ask("swap_items", shop.operator, key="k", order=swapped["id"], swaps=swaps)
+
+    assert partners(shop, original) == [addition["number"]]
+    assert partners(shop, addition) == [original["number"]]
+
+
+def test_addition_is_erased_as_a_guests_order_and_not_with_the_account(shop, original):
+    addition = shop.pay(add_to(shop, original))
+    for order in original, addition:
+        mark(shop, order, "shipped")
+
+    shop.ask("delete_account", shop.ada, password="correct horse")
+    assert ["address" in reread(shop, e) for e in (original, addition)] == [False, True]
+
+    shop.staff("erase_guest", email=addition["contact"]["email"])
+    assert "address" not in reread(shop, addition)
 
 
 def test_new_arguments_begin_nothing_until_the_inventory_is_upgraded():

@@ -28,7 +28,7 @@ from cartnet.shop.refunds.commands import RefundOrder
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.entries import PaymentMethod, ShippingMethod, TaxRate
 from cartnet.shop.settings.model import Settings
-from cartnet.shop.staff_orders.machine import BeginFollowUp
+from cartnet.shop.staff_orders.machine import BeginAddition, BeginFollowUp
 from cartnet.shop.swaps import messages as swaps
 from cartnet.shop.swaps.commands import BeginSwap, RequestedSwap, SwapBegun
 from tests.verification.offline.cluster_files import ClusterFiles
@@ -183,6 +183,23 @@ class Trade:
 
     def exchange(self, order: str, item: str, quantity: int, to: str) -> Any:
         begun = self.begin_exchange(order, item, quantity, to)
+        return self.finish(begun, self.allocate(begun))
+
+    def add_to(self, order: str, item: str) -> Any:
+        """Add one free unit to an order, in an order of its own."""
+        key = next(self._keys)
+        command = BeginAddition(
+            session=None,
+            key=key,
+            expected_total=None,
+            decimals=2,
+            choice=Choice(staff=StaffChoice((0,), None, False, "Handed over", False)),
+            username=f"~{key}",
+            lines=(RequestedLine(item, 1),),
+            entry=StaffEntry("boss", copied_from=order, ships_with=True),
+            arguments="",
+        )
+        begun = self.shard_of(order)(command)
         return self.finish(begun, self.allocate(begun))
 
 

@@ -7,7 +7,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.shop.orders.copies import find_additions, is_addition, is_exchange
+from cartnet.shop.orders.copies import (
+    find_additions,
+    is_addition,
+    is_exchange,
+    original_of,
+)
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.refunds import disputes
@@ -21,7 +26,7 @@ def find_partners(tables: Tables, order: OrderRow) -> list[OrderRow]:
     if not _awaits_shipping(tables, order):
         return []
     if is_addition(order):
-        linked = [_original_of(tables, order)]
+        linked = [original_of(tables, order)]
     else:
         linked = find_additions(tables, order)
     return [each for each in linked if _awaits_shipping(tables, each)]
@@ -31,17 +36,11 @@ def find_disputed_originals(tables: Tables, order: OrderRow) -> list[OrderRow]:
     """Return the disputed orders that an order is an exchange for, at any depth."""
     disputed = []
     while is_exchange(order):
-        order = _original_of(tables, order)
+        order = original_of(tables, order)
         rows = disputes.rows_of(tables, order.log_index)
         if any(each.status != "won" for each in rows):
             disputed.append(order)
     return disputed
-
-
-def _original_of(tables: Tables, copy: OrderRow) -> OrderRow:
-    original = tables.get(OrderRow, copy.copied_from)
-    assert original is not None, "only a pending order is ever deleted"
-    return original
 
 
 def _awaits_shipping(tables: Tables, order: OrderRow) -> bool:

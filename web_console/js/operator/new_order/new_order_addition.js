@@ -9,8 +9,21 @@ import { getItems } from "../items/item_api.js";
 import { getOrder } from "../orders/order_api.js";
 import { droppedCodeNote, orderLink } from "../orders/order_copies.js";
 import { orderName } from "../orders/order_labels.js";
+import { loadPartners } from "../orders/order_partners.js";
+import { Refundable } from "../orders/refund_amounts.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { parseLines } from "./new_order_copy.js";
+
+/** Fetch the units that an order and its earlier additions will ship, with today's items. */
+async function loadParcel(/** @type {Api.Order} */ original, /** @type {boolean} */ seesHidden) {
+  const orders = [original, ...(await loadPartners(original))];
+  const units = orders.flatMap((order) => new Refundable(order).units);
+  const items = await getItems([...new Set(units.map(({ item }) => item))], seesHidden);
+  return units.flatMap(({ item: id, quantity }) => {
+    const item = items.get(id);
+    return item ? [{ item, quantity }] : [];
+  });
+}
 
 /** A form's link to the order that it adds to, and the notice about that order. */
 export class OrderAddition {
@@ -19,7 +32,7 @@ export class OrderAddition {
   original = null;
   /** The warning about the shipping method, which the form shows beside that field. */
   warning = h("div", { role: "status", hidden: true });
-  /** @type {{ item: Api.Item, quantity: number }[]} The original's lines, with today's items. */
+  /** @type {{ item: Api.Item, quantity: number }[]} The result of `loadParcel`. */
   #earlierLines = [];
 
   constructor(/** @type {import("./new_order_form.js").OrderForm} */ form) {
@@ -43,13 +56,8 @@ export class OrderAddition {
       getOrder(id),
       getItems(ids, lines.context.seesHidden),
     ]);
-    const earlierIds = original.lines.map(({ item }) => item);
-    const earlier = await getItems(earlierIds, lines.context.seesHidden);
+    this.#earlierLines = await loadParcel(original, lines.context.seesHidden);
     this.original = original;
-    this.#earlierLines = original.lines.flatMap(({ item: id, quantity }) => {
-      const item = earlier.get(id);
-      return item ? [{ item, quantity }] : [];
-    });
     for (const { item, quantity, texts } of wanted) {
       const found = items.get(item);
       const row = found && lines.add(found, quantity);

@@ -321,12 +321,19 @@ function refundSummary(order) {
   ];
 }
 
-/** Create the notice that names the other orders of an order's exchanges, if it has any. */
-export function exchangeNotice(order) {
+/** Create the notice that names the orders related to an order by an exchange or an addition. */
+export function relatedOrdersNotice(order) {
+  const addition =
+    order.addition_to &&
+    interpolate(gettext("This order is an addition to order %(number)s."), {
+      number: order.addition_to,
+    });
   const later = (order.exchanged_in ?? []).map((number) =>
     interpolate(gettext("Order %(number)s is an exchange for items of this order."), { number }),
   );
-  const texts = [exchangeNote(order), ...later].filter(Boolean).map((text) => h("p", {}, text));
+  const texts = [addition, exchangeNote(order), ...later]
+    .filter(Boolean)
+    .map((text) => h("p", {}, text));
   if (texts.length === 0) return null;
   return h("div", { class: "notice accent" }, icon("info"), h("div", {}, texts));
 }

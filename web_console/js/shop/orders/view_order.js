@@ -23,7 +23,12 @@ import { accessKey, fetchOrder, orderUrl } from "./order_api.js";
 import { documentsCard } from "./order_documents.js";
 import { isExpired, orderHistory, orderTitle, timeLeftText } from "./order_labels.js";
 import { orderLoader, pollDelay } from "./order_loader.js";
-import { cancellationPanel, exchangeNotice, paymentPanel, thankYouPanel } from "./order_panels.js";
+import {
+  cancellationPanel,
+  paymentPanel,
+  relatedOrdersNotice,
+  thankYouPanel,
+} from "./order_panels.js";
 import { orderProgress } from "./order_progress.js";
 import { refundsCard } from "./order_refunds.js";
 import { productReviewsCard } from "./product_reviews.js";
@@ -148,7 +153,7 @@ export function orderView(shop) {
       body,
       testPaymentNote(order, "notice warn"),
       statusPanel(),
-      exchangeNotice(order),
+      relatedOrdersNotice(order),
       hasGoods && orderProgress(order),
       shipsTogetherNotice(shownDates, order.shipping_method?.pickup),
       receipt(order, settings, products, shownDates),
