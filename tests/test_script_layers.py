@@ -28,7 +28,7 @@ OPERATOR_LAYERS = (
 
 SHOP_LAYERS = (
     ("main.js",),
-    ("additions.js", "header.js", "pages.js"),
+    ("cart_adder.js", "header.js", "pages.js"),
     ("views.js",),
     ("catalogue", "checkout", "orders"),
     ("cart",),

@@ -50,7 +50,9 @@ def record_exchange(
         return Counter()
     left = units_left(tables, original)
     exchanged = add_units(original.exchanged, dict(returned.lines))
-    added = (decode_units(exchanged) & left) - (decode_units(original.exchanged) & left)
+    # The intersection of two counters has the smaller count of each item.
+    old_share = decode_units(original.exchanged) & left
+    added = (decode_units(exchanged) & left) - old_share
     tables.put(replace(original, exchanged=exchanged))
     _add_row(tables, original, exchange_index, added)
     return added
@@ -66,7 +68,8 @@ def record_restock(
     if allocation.exchanged is None:
         return units
     exchanged, left = decode_units(allocation.exchanged), units_left(tables, allocation)
-    already_back = (exchanged & left) - (exchanged & (left - units))
+    old_share, new_share = exchanged & left, exchanged & (left - units)
+    already_back = old_share - new_share
     change = Counter({item: -count for item, count in already_back.items()})
     _add_row(tables, allocation, cause, change)
     return units - already_back

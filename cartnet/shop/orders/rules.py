@@ -52,7 +52,7 @@ RESTOCKS_AT_ONCE_MAX: Final = 256
 """The most orders awaiting restocking that a shard's leader reads in one scan."""
 
 _ADDITION_PAYMENT_SECONDS: Final = 24 * 3600
-"""The least time to pay for an addition, whose buyer must first read a mail."""
+"""The shortest time to pay for an addition, whose buyer must first read a mail."""
 
 INDEX_MAX: Final = 2**63 - 1
 

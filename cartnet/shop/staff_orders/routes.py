@@ -196,8 +196,8 @@ def _refuse_bad_link(args: StaffOrderArgs) -> None:
         _refuse("restock_returned", "is for an exchange: omit it, or send returned")
     if args.ships_with not in (None, args.copied_from):
         _refuse("ships_with", "differs from copied_from: send the same id in both")
-    for name in ("replaces", "returned", "handed_over") if args.ships_with else ():
-        if getattr(args, name):
+    for name in ("replaces", "returned", "handed_over"):
+        if args.ships_with and getattr(args, name):
             _refuse(name, "is not for an addition: omit it, or omit ships_with")
 
 

@@ -39,8 +39,11 @@ def list_parcel_orders(order: Order, known: Mapping[str, Order]) -> list[Order]:
     if order.staff_entry and order.staff_entry.ships_with:
         original = next(iter(_list_partners(order, known)), order)
     # The orders were read at different moments, so the original may not list this one.
-    linked = {e.id: e for e in (original, *_list_partners(original, known), order)}
-    return [e for e in linked.values() if e is order or _can_share_parcel(order, e)]
+    linked = (original, *_list_partners(original, known), order)
+    distinct = {each.id: each for each in linked}.values()
+    return [
+        each for each in distinct if each is order or _can_share_parcel(order, each)
+    ]
 
 
 def _list_partners(order: Order, known: Mapping[str, Order]) -> Iterable[Order]:

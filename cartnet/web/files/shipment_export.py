@@ -112,16 +112,18 @@ async def _find_parcels(
 ) -> AsyncIterator[list[list[Order]]]:
     """Yield pages of parcels, each of which is a list of the orders that it holds."""
     skip_warnings = parse_flag(query, "skip_warnings")
+    is_selection = "orders" in query  # A ticked order is listed even if it has a label.
     seen: set[str] = set()  # An order and its addition can be on different pages.
     async for page in _select(shop, query):
-        known, parcels = await joint_parcels.load_partners(shop, page), []
+        known = await joint_parcels.load_partners(shop, page)
+        parcels = []
         for order in page:
             if order.id in seen:
                 continue
             together = [
                 each
                 for each in joint_parcels.list_parcel_orders(order, known)
-                if each.id not in seen and ("orders" in query or not _has_label(each))
+                if each.id not in seen and (is_selection or not _has_label(each))
             ]
             seen.update(each.id for each in together)
             parcel = _keep_shippable(together, skip_warnings)
@@ -132,8 +134,9 @@ async def _find_parcels(
 
 def _keep_shippable(orders: list[Order], skip_warnings: bool) -> list[Order]:
     """Return those of a parcel's orders that may go now."""
-    holds = (shipment_orders.find_excluding_hold(o, skip_warnings=True) for o in orders)
-    if skip_warnings and any(holds):
+    if skip_warnings and any(
+        shipment_orders.find_excluding_hold(each, skip_warnings=True) for each in orders
+    ):
         return []  # The others wait, or there would be two parcels after all.
     return [each for each in orders if not shipment_orders.reason_not_to_ship(each)]
 

@@ -112,14 +112,22 @@ def test_order_whose_units_are_all_refunded_is_packed_with_none(shop, original):
     assert not any(partners(shop, order) for order in (original, addition))
 
 
-def test_original_must_await_shipping(shop, original):
-    for delivery in "shipped", "returned":
+@pytest.mark.parametrize("deliveries", [["shipped"], ["shipped", "returned"]])
+def test_shipped_original_takes_no_addition(shop, original, deliveries):
+    for delivery in deliveries:
         mark(shop, original, delivery)
-        assert reason_of(add_to, shop, original) == "shipped"
-    cancelled = cancel(shop, shop.buy())
-    assert reason_of(add_to, shop, cancelled) == "cancelled"
+    stock = shop.stock("mug")
+
+    assert reason_of(add_to, shop, original) == "shipped"
+    assert shop.stock("mug") == stock
+
+
+def test_cancelled_original_takes_no_addition(shop, original):
+    assert reason_of(add_to, shop, cancel(shop, original)) == "cancelled"
+
+
+def test_original_must_exist(shop, original):
     assert code_of(add_to, shop, {"id": original["id"] + "000"}) == "not_found"
-    assert shop.stock("mug") == 10_000 - 3
 
 
 def test_addition_takes_no_addition(shop, original):

@@ -58,8 +58,8 @@ class HoldReader:
             return order
         known = _NO_CIRCUMSTANCES
         is_linked = row.copied_from is not None or row.additions is not None
-        may_have_some = is_linked or row.log_index in self._flagged
-        if may_have_some and order.delivery != "shipped":
+        is_flagged = row.log_index in self._flagged
+        if (is_linked or is_flagged) and order.delivery != "shipped":
             known = _read_circumstances(self._tables, row)._replace(
                 partners=linked.find_partners(self._tables, row),
                 disputed_originals=linked.find_disputed_originals(self._tables, row),
