@@ -328,15 +328,12 @@ def _surcharge(method: Json, shipped: Sequence[tuple[Json, int]]) -> int:
 
 def _accepts_classes(method: Json, shipped: Sequence[tuple[Json, int]]) -> bool:
     classes = [item.get("shipping_class") for item, _ in shipped]
-    only, required, excluded = (
-        [name in method.get(f"{kind}_classes", ()) for name in classes]
-        for kind in ("only", "required", "excluded")
-    )
-    return (
-        (all(only) or not method.get("only_classes"))
-        and (any(required) or not method.get("required_classes"))
-        and not any(excluded)
-    )
+    only, required = method.get("only_classes"), method.get("required_classes")
+    if only and any(name not in only for name in classes):
+        return False
+    if required and all(name not in required for name in classes):
+        return False
+    return all(name not in method.get("excluded_classes", ()) for name in classes)
 
 
 def _obstacle(

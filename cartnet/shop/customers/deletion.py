@@ -85,8 +85,9 @@ _IS_SWAPPED: Final = (
 )
 """The SQL condition for the orders that a swap keeps open.
 
-Those are being swapped, or are unshipped and were swapped or released after a time, or
-wait for a pre-order. ``_WAS_WAITING`` finds only orders that began as pre-orders.
+An order is open while a swap is pending. A swapped order that is unshipped is also open
+while it waits for a pre-order, or if it was swapped or released after a given time.
+``_WAS_WAITING`` finds only orders that began as pre-orders.
 """
 
 _KINDS_WITH_REFERENCE: Final = ("paid", "settled", MOVED, RELEASED, *EVENT_KINDS)

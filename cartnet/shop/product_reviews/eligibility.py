@@ -64,6 +64,7 @@ def shipped_at(order: Order) -> int | None:
 def _find_shipment(order: Order, undone_by: tuple[str, ...]) -> int | None:
     """Return the position in an order's history of the shipment that counts.
 
+    That is the first shipment since staff last undid one, or else the very first.
     Further parcels do not count, and an order that was handed over has no shipment.
 
     :param undone_by: The states of delivery after which a new shipment replaces the
@@ -73,6 +74,8 @@ def _find_shipment(order: Order, undone_by: tuple[str, ...]) -> int | None:
         return None
     kinds = [change.what for change in order.changes or ()]
     shipments = [at for at, kind in enumerate(kinds) if kind == "shipped"]
-    start = max((at for at, kind in enumerate(kinds) if kind in undone_by), default=0)
-    later = [at for at in shipments if at >= start]
-    return next(iter(later or shipments), None)
+    if not shipments:
+        return None
+    reversals = [at for at, kind in enumerate(kinds) if kind in undone_by]
+    last_reversal = max(reversals, default=-1)
+    return next((at for at in shipments if at > last_reversal), shipments[0])

@@ -58,10 +58,9 @@ class SwapHandlers:
     async def _run_saga(self, begun: SwapBegun, deadline: float) -> object:
         saga = self._coordinator.run_saga(begun)
         try:
-            outcome = await self._dispatcher.wait_until(deadline, saga, _undecided)
+            return await self._dispatcher.wait_until(deadline, saga, _undecided)
         except LeadershipLostError:
             raise _undecided() from None  # The next leader finishes the swap.
-        return outcome
 
     async def _begin(
         self, context: RequestContext, command: BeginSwap
@@ -120,6 +119,7 @@ def _to_requested(swaps: Iterable[SwappedUnitsArgs]) -> tuple[RequestedSwap, ...
 
 
 def _encode_given_texts(swap: SwapArgs) -> str | None:
+    """Encode a swap's entry of ``BeginSwap.texts``, where ``[]`` differs from null."""
     if swap.texts is None:
         return None
     return encode_texts(swap.texts, swap.quantity) or "[]"

@@ -75,14 +75,15 @@ def swap_lines(
     texts: Sequence[str | None],
     new_items: Iterable[SwappedItem],
 ) -> OrderRow | CommandRejected:
-    """Return a placed order with new lines and a new breakdown, or the obstacle.
+    """Return a placed order with new lines and a new breakdown, or a rejection.
 
     :param texts: See ``BeginSwap.texts``.
     """
     lines = _read_lines(order)
+    ordered = set(lines)
     described = {each.item: each for each in new_items}
     for swap, encoded in zip(swaps, texts, strict=True):
-        if all(line.item != swap.item for line in order.lines):
+        if swap.item not in ordered:
             return rejections.not_ordered(swap.item)
         given = None if encoded is None else decode_texts(encoded)
         if rejection := _move(lines, swap, given, described[swap.to]):
@@ -123,12 +124,27 @@ def _move(
     return None
 
 
-def _split(line: _Line, units: int, named: Texts, position: int) -> tuple[_Line, _Line]:
+def _split(line: _Line, units: int, given: Texts, position: int) -> tuple[_Line, _Line]:
     """Split a line into a new one with ``units`` units, and the rest.
 
-    :param named: Texts that go with the new line's units, if the line's texts differ.
+    :param given: The texts that staff have entered for those units. If the line has
+        several texts, these tell which of them leave it.
     """
-    whole, left = line.charge, line.quantity - units
+    part_charge, rest_charge = _split_charge(line, units)
+    has_one_text = line.texts and line.texts[0].quantity == line.quantity
+    moved = (LineText(line.texts[0].text, units),) if has_one_text else ()
+    kept = _without(line.texts, moved or given)
+    return (
+        replace(
+            line, position=position, quantity=units, charge=part_charge, texts=moved
+        ),
+        replace(line, quantity=line.quantity - units, charge=rest_charge, texts=kept),
+    )
+
+
+def _split_charge(line: _Line, units: int) -> tuple[Charge, Charge]:
+    """Return the charges for ``units`` units of a line, and for the rest."""
+    whole = line.charge
     # Sharing out the amount itself could leave it a cent off the price less the
     # discount. So share out the discount, and any tax that was added to the price.
     added_tax = whole.amount - (line.price * line.quantity - whole.discount)
@@ -136,13 +152,7 @@ def _split(line: _Line, units: int, named: Texts, position: int) -> tuple[_Line,
     amount = line.price * units - discount + divide(added_tax * units, line.quantity)
     part = Charge(amount, whole.rate, discount)
     rest = Charge(whole.amount - amount, whole.rate, whole.discount - discount)
-    moved: Texts = ()
-    if line.texts and line.texts[0].quantity == line.quantity:
-        named = moved = (LineText(line.texts[0].text, units),)
-    return (
-        replace(line, position=position, quantity=units, charge=part, texts=moved),
-        replace(line, quantity=left, charge=rest, texts=_without(line.texts, named)),
-    )
+    return part, rest
 
 
 def _without(texts: Texts, removed: Texts) -> Texts:
@@ -178,7 +188,7 @@ def _read_lines(order: OrderRow) -> dict[str, _Line]:
     breakdown = decode_breakdown(order.breakdown)
     plain = [Charge((row.price or 0) * row.quantity) for row in order.lines]
     charges = breakdown.lines if breakdown else plain
-    classes = (breakdown and breakdown.tax_classes) or repeat(None)
+    classes = breakdown.tax_classes if breakdown else ()
     return {
         row.item: _Line(
             row.position,
@@ -191,15 +201,17 @@ def _read_lines(order: OrderRow) -> dict[str, _Line]:
             charge,
             tax_class,
         )
-        for row, charge, tax_class in zip(order.lines, charges, classes, strict=False)
+        for row, charge, tax_class in zip(
+            order.lines, charges, classes or repeat(None), strict=False
+        )
     }
 
 
 def _with_lines(order: OrderRow, lines: Sequence[_Line]) -> OrderRow:
-    """Replace an order's lines. A missing breakdown or list of classes stays so."""
+    """Replace an order's lines, and their entries in its breakdown if it has one."""
     breakdown = decode_breakdown(order.breakdown)
     if breakdown is not None:
-        classes = [line.tax_class for line in lines if breakdown.tax_classes]
+        classes = [line.tax_class for line in lines] if breakdown.tax_classes else []
         breakdown = msgspec.structs.replace(
             breakdown,
             lines=tuple([line.charge for line in lines]),

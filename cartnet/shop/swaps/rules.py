@@ -87,11 +87,14 @@ def _requested(row: OrderSwapRow) -> tuple[RequestedSwap, ...]:
 def begin(
     tables: Tables, index: int, order: OrderRow, command: BeginSwap
 ) -> SwapBegun | CommandRejected:
-    """Add a pending swap to an order, if nothing but the inventory can refuse it."""
+    """Check a swap, and store it as pending. Only the inventory can still refuse it."""
     if rejection := _check(tables, order, command):
         return rejection
     names = {line.item: line.name or line.item for line in order.lines}
-    swaps = [Swap(s.item, names[s.item], s.quantity, s.to, "") for s in command.swaps]
+    swaps = [
+        Swap(each.item, names[each.item], each.quantity, each.to, to_name="")
+        for each in command.swaps
+    ]
     row = OrderSwapRow(
         order.log_index,
         index,
@@ -126,7 +129,8 @@ def _check(
         return fulfilment.CHANGED_TOO_OFTEN
     if invoicing.has_most_invoices(tables, order):
         return invoicing.REPLACED_TOO_OFTEN
-    # Only the inventory knows the new items. At worst, they take over every text.
+    # Try the swap now, because it must not fail later. Only the inventory knows the new
+    # items, so assume the worst case for the limit on texts: that they accept them all.
     items = [SwappedItem(s.to, "", text_max_length=sys.maxsize) for s in command.swaps]
     trial = swap_lines(order, command.swaps, command.texts, items)
     return trial if isinstance(trial, CommandRejected) else None
@@ -204,7 +208,7 @@ def _replace_items(
 def _with_preorders(
     tables: Tables, order: OrderRow, before: OrderRow, items: Sequence[SwappedItem]
 ) -> OrderRow:
-    """Hold an order for its new pre-ordered items, and not for those that have left."""
+    """Hold an order for its new pre-ordered items, and release it from removed ones."""
     gone = {line.item for line in before.lines} - {line.item for line in order.lines}
     ended = {PREORDER_HOLDER + item for item in gone}
     kept = [str(each) for each in order.holders if str(each) not in ended]
@@ -228,10 +232,10 @@ def _with_delivery_time(order: OrderRow, decision: Swapped) -> OrderRow:
 
 
 def _assign_slots(tables: Tables, order: OrderRow, before: OrderRow) -> dict[str, int]:
-    """Return the slot of each of an order's items. A new line gets an unused one."""
+    """Return each item's ``ShownLine.slot``. A new line gets an unused one."""
     earlier = [slots_after(swap) for swap in done_swaps(tables, before)]
-    first = {line.item: slot for slot, line in enumerate(before.lines)}
-    known = earlier[-1] if earlier else first
+    positions = {line.item: position for position, line in enumerate(before.lines)}
+    known = earlier[-1] if earlier else positions
     used = [slot for slots in earlier for slot in slots.values()]
     unused = count(max([FIRST_NEW_SLOT - 1, *used]) + 1)
     return {

@@ -1,4 +1,7 @@
-"""Makes the inventory's swaps and exchanges in a copy of a shop follow a shard's."""
+"""Reconciles the stock in a copy of a shop with a shard's swaps and exchanges.
+
+The groups may have been copied at different moments. If they disagree, the shard wins.
+"""
 
 from __future__ import annotations
 
@@ -65,9 +68,9 @@ def correct_swaps(
 def _is_kept(shard: GroupCopy, swap: StockSwapRow) -> bool:
     """Return whether the inventory's decision about a swap agrees with the shard."""
     row = shard.objects.get(OrderSwapRow, (swap.order_index, swap.swap))
-    if row is None or not stock.matches(
-        swap, allocations.to_command(swap.group_id, row)
-    ):
+    if row is None:
+        return False
+    if not stock.matches(swap, allocations.to_command(swap.group_id, row)):
         return False
     return row.state == "pending" or (row.state == "done" and bool(swap.lines))
 
@@ -103,14 +106,14 @@ def finish_swaps(shard: GroupCopy, shard_id: str, inventory: GroupCopy) -> None:
         assert isinstance(decision, SwapDecision), "the inventory decides every swap"
         shard.apply(messages.finish_command(begun, decision))
         row = inventory.objects.get(StockSwapRow, (shard_id, begun.index, begun.swap))
-        if row is not None and not row.lines:
+        if row is not None and not row.lines:  # Refusals go, as in `correct_swaps`.
             inventory.objects.remove(row)
 
 
 def correct_exchanges(
     shard: GroupCopy, shard_id: str, inventory: GroupCopy
 ) -> Iterator[Withdrawal]:
-    """Make the stock hold those returned units that the shard's exchanges restock.
+    """Restock the exchanges that the inventory lacks, and undo those only it has.
 
     Call this once the swaps are corrected and the lost restocks undone, because both
     change the limit described in :mod:`cartnet.shop.checkout.exchange_restocks`.
@@ -122,9 +125,9 @@ def correct_exchanges(
         if (allocation := objects.get(AllocationRow, order)) is None:
             continue
         rows = objects.select(ExchangeRestockRow, OF_ORDER, *order)
-        share = returned[index] & units_left(objects, allocation)
+        due = returned[index] & units_left(objects, allocation)
         surplus = sum_rows([line for row in rows for line in row.lines])
-        surplus.subtract(share)
+        surplus.subtract(due)
         exchanged = encode_units(returned[index])
         if exchanged == allocation.exchanged and not any(surplus.values()):
             continue
@@ -133,8 +136,8 @@ def correct_exchanges(
         # exchange or refund has the order's own index.
         for row in rows:
             objects.remove(row)
-        if share:
-            objects.put(ExchangeRestockRow(*order, index, to_rows(share)))
+        if due:
+            objects.put(ExchangeRestockRow(*order, index, to_rows(due)))
         if any(surplus.values()):
             yield _move(inventory, order, surplus, _describe_surplus(surplus))
 

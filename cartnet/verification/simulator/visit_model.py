@@ -16,7 +16,9 @@ _OTHER: Final = ("other", "", "")
 
 
 class VisitModel:
-    """The expected rows of both tables. No run is long enough for a row to expire.
+    """The expected rows of ``visit_counts`` and ``visit_writers``.
+
+    No run is long enough for a row to expire.
 
     :ivar by_writer: the visits that each writer's batches have added.
     :ivar event: describes the effect of the last entry, if that was a batch.

@@ -57,7 +57,9 @@ _SOURCES: Final = (
 
 
 class _WebServer:
-    """One process's real tally, which reaches the inventory through this object.
+    """A simulated web server that counts visits with the real ``VisitTally``.
+
+    It also acts as the tally's client of the inventory, so that it can lose replies.
 
     :ivar writer: the tally's id, once it has sent a batch.
     :ivar arrivals: its visits on open days.

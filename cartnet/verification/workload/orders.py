@@ -44,16 +44,15 @@ def count_swaps(order: dict[str, Any]) -> int:
 
 def comparable_fields(*orders: dict[str, Any]) -> list[dict[str, Any]]:
     """Return the fields in which copies of an order must agree, for each copy."""
-    is_swapped = len({*map(count_swaps, orders)}) > 1
-    ignored: dict[str, Any] = {"lines": []} if is_swapped else {}
+    swaps_differ = len({*map(count_swaps, orders)}) > 1
+    ignored: dict[str, Any] = {"lines": []} if swaps_differ else {}
     return [immutable_fields(order) | ignored for order in orders]
 
 
 def is_same_order(one: dict[str, Any], other: dict[str, Any]) -> bool:
     """Return whether two copies of an order agree in their immutable fields."""
-    is_corrected = _count_changes(one, "corrected") != _count_changes(
-        other, "corrected"
-    )
+    corrections = {_count_changes(order, "corrected") for order in (one, other)}
+    is_corrected = len(corrections) > 1
     fields, other_fields = comparable_fields(one, other)
     return fields == other_fields and (
         is_corrected or one.get("contact") == other.get("contact")

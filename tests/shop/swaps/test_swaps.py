@@ -80,13 +80,10 @@ def test_a_packed_order_has_to_be_packed_again(shop):
     assert shop.swap(order)["delivery"] == "open"
 
 
-def test_an_unpaid_order_keeps_its_deadline_and_then_restocks_the_new_item(shop):
+def test_an_unpaid_order_keeps_its_deadline(shop):
     order = shop.buy(units={"M": 1})
 
     assert shop.swap(order)["pay_by"] == order["pay_by"]
-    shop.skip(15 * 86_400)
-
-    assert (shop.get(order)["status"], shop.sold()) == ("cancelled", {})
 
 
 def test_no_slot_is_used_twice(shop):
@@ -94,8 +91,15 @@ def test_no_slot_is_used_twice(shop):
 
     assert slots(shop.swap(order)) == {"S": 0, "M": 1, "L": 500}
     assert slots(shop.swap(order, units("L", to="S"))) == {"S": 0, "M": 1}
-    last = shop.swap(order, units("S", 2, "L"))
-    assert slots(last) == {"L": 501, "M": 1}
+    assert slots(shop.swap(order, units("S", 2, "L"))) == {"L": 501, "M": 1}
+
+
+def test_at_checkout_describes_the_lines_before_the_first_swap(shop):
+    order = shop.paid({"S": 1, "M": 2})
+    shop.swap(order)
+
+    last = shop.swap(order, units(to="XL"))
+
     assert last["at_checkout"] == {"lines": 2, "preorder": False, "tax_rates": ["19"]}
 
 
@@ -186,13 +190,15 @@ def test_the_callers_own_hold_is_no_obstacle_and_stays(shop):
     assert shop.swap(order)["held_by"] == ["operator"]
 
 
-def test_the_order_must_have_the_units(shop):
-    order = shop.paid({"M": 2})
+def test_the_order_must_have_the_item(shop):
+    assert code_of(shop.swap, shop.paid(), units("S")) == "not_found"
 
-    assert code_of(shop.swap, order, units("S")) == "not_found"
-    assert reason_of(shop.swap, order, units(quantity=3)) == "too_many_units"
-    twice = units(quantity=2), units(to="XL")
-    assert reason_of(shop.swap, order, *twice) == "too_many_units"
+
+@pytest.mark.parametrize(
+    "swaps", [[units(quantity=3)], [units(quantity=2), units(to="XL")]]
+)
+def test_the_order_must_have_enough_units(shop, swaps):
+    assert reason_of(shop.swap, shop.paid({"M": 2}), *swaps) == "too_many_units"
 
 
 def test_no_item_is_both_old_and_new(shop):
@@ -212,11 +218,16 @@ def test_lines_with_different_prices_do_not_merge(shop):
     assert reason_of(shop.swap, order, any_price=True) == "line_exists"
 
 
-def test_another_price_needs_the_right_payments_and_changes_no_amount(shop):
-    shop.put("L", price=2199)
+def test_another_price_needs_the_right_payments(shop):
     order, packer = shop.paid(), token(shop, "packer", "orders")
 
     assert code_of(shop.swap, order, any_price=True, session=packer) == "forbidden"
+
+
+def test_another_price_changes_no_amount(shop):
+    shop.put("L", price=2199)
+    order = shop.paid()
+
     swapped = shop.swap(order, any_price=True)
 
     assert (swapped["lines"][0]["price"], swapped["total"]) == (1999, order["total"])

@@ -65,5 +65,15 @@ def test_retry_swaps_once_after_a_failover(step: str, victim: str) -> None:
     assert units == {"A": (9, 1), "B": (9, 1)}
 
 
+def test_model_follows_the_erasure_of_a_swaps_note() -> None:
+    def swap_and_erase(run: ScriptedRun) -> None:
+        args = swap_scripts.prepare_swap(run)
+        ask(run, "swap_items", "swap", **args, note="As Ann wished")
+        ask(run, "ship_order", "ship", order=args["order"])
+        assert ask(run, "erase_guest", email="ann@example.org") == {"erased": 1}
+
+    assert play(swap_and_erase) == {"A": (9, 1), "B": (9, 1)}
+
+
 def test_next_leader_finishes_a_swap_that_nobody_retries() -> None:
     assert play(swap_scripts.abandon_swap) == {"A": (9, 1), "B": (9, 1)}

@@ -624,7 +624,7 @@ class InventoryModel(LogModel):
         counts: dict[OrderKey, Counter[str]],
         lines: Iterable[tuple[str, int]],
     ) -> None:
-        """Add lines to an order's ``counts``, and restock those that are not back."""
+        """Count returned lines in ``counts``, and restock up to the ordered units."""
 
         def count_back() -> Counter[str]:
             returned = self.restocked_units[order] + self.exchanged_units[order]
@@ -639,7 +639,8 @@ class InventoryModel(LogModel):
             return
         decision = msgspec.json.decode(msgspec.json.encode(self.outcome.result))
         self.verdicts = [swap_rules.judge(self, command, decision)]
-        order, units, dates = (command["group_id"], command["index"]), {}, {}
+        order = command["group_id"], command["index"]
+        units, dates = {}, {}
         if self.verdicts[0].refusal is None:
             units = swap_rules.count_net_units(command["swaps"])
             self.units[order] += Counter(units)

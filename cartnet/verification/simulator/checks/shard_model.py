@@ -137,14 +137,12 @@ class ShardModel(LogModel):
                 self._apply_once(index, kind, command)
 
     def _use_key(self, call: str, command: dict[str, Any]) -> bool:
-        """Use the key of a change to an order, unless it is used or the change waits.
+        """Store a command's idempotency key, and return whether to apply the command.
 
-        :return: whether the command must be applied.
+        A retry is not applied. Nor is a command for an unknown or busy order.
         """
-        key, order = (
-            (command["by"], command["key"]),
-            self.orders.known.get(command["order"]),
-        )
+        key = command["by"], command["key"]
+        order = self.orders.known.get(command["order"])
         if key in self.keys or order is None or order.is_busy:
             return False
         self.keys[key] = call

@@ -122,7 +122,7 @@ class OrderChangesModel:
         self._orders.record(order, date, "swapped", by, note)
 
     def may_add(self, command: Json, result: object) -> bool:
-        """Return whether an addition begins."""
+        """Note a verdict on an addition, and return whether it was accepted."""
         name = command["entry"]["copied_from"]
         original = self._orders.known[name]
         additions = [

@@ -46,8 +46,8 @@ def count_net_units(swaps: list[Json]) -> dict[str, int]:
 def judge(model: InventoryModel, command: Json, decision: Json) -> Verdict:
     """Find the reasons for which the inventory must refuse a swap.
 
-    An order that a shard lets swap always has its units in the inventory, because the
-    simulated groups lose no data.
+    ``stock_record_missing`` is never one of them, because the simulated groups lose no
+    data.
     """
     reasons: set[str] = set()
     doubts: set[str] = set()
