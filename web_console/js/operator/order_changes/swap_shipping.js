@@ -70,7 +70,7 @@ export class SwapShipping {
     if (!canCarry(method, after))
       return warningNotice(
         `${name} is not offered for these items`,
-        `${explainRefusal(method, after)} ${nameFitting(this.candidates, after)} ` +
+        `${explainMismatch(method, after)} ${nameFitting(this.candidates, after)} ` +
           `If you swap, the order still keeps ${name} and its shipping price. ` +
           "The packing slip will not warn about this, so tell whoever packs the order.",
       );
@@ -106,7 +106,7 @@ export class SwapShipping {
 }
 
 /** Return a sentence that says why a method cannot carry some lines. */
-function explainRefusal(/** @type {Api.ShippingMethod} */ method, /** @type {Line[]} */ lines) {
+function explainMismatch(/** @type {Api.ShippingMethod} */ method, /** @type {Line[]} */ lines) {
   if (fitsClasses(method, lines)) return "They are over its weight limit.";
   const refused = lines.filter((line) => !fitsClasses({ ...method, required_classes: [] }, [line]));
   if (refused.length === 0) {
