@@ -189,8 +189,8 @@ def _is_offered(method: ShippingMethod, parcel: Parcel, choice: Choice) -> bool:
 def _decline_goods(deliveries: Sequence[ShippingMethod], lines: Lines) -> Declined:
     """Return the reason why none of the deliveries to an address can carry the goods.
 
-    If it lies in their classes, name the first item that cannot be shipped alone, or
-    else the first that has a class.
+    If the goods' classes are the reason, it names the first item that cannot be shipped
+    alone, or else the first that has a class.
     """
 
     def is_accepted(goods: Lines) -> bool:

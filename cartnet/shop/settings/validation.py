@@ -49,8 +49,13 @@ BANK_TRANSFER_DAYS_DEFAULT: Final = 14
 """The default time allowed for paying by bank transfer."""
 
 _DELIVERY_LISTS: Final = (
-    *("countries", "regions", "excluded_regions"),
-    *("only_classes", "required_classes", "excluded_classes", "surcharges"),
+    "countries",
+    "regions",
+    "excluded_regions",
+    "only_classes",
+    "required_classes",
+    "excluded_classes",
+    "surcharges",
 )
 """The fields of a shipping method that do not apply to a pickup."""
 

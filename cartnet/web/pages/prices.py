@@ -113,8 +113,8 @@ def _methods_note(settings: Settings, item: DisplayItem) -> str:
     rates = {_rate_of(method, item) for method in able if not method.pickup}
     if not rates:
         return _("Pickup only.") if able else _("This cannot be shipped.")
-    rate = rates.pop()
-    if rate is None or rates:
+    rate = rates.pop() if len(rates) == 1 else None
+    if rate is None:
         return _("Shipping is calculated at checkout.")
     return _rate_note(settings, rate)
 

@@ -183,16 +183,21 @@ def test_rules_and_times_are_kept_and_can_be_cleared(open_shipping, shop):
     assert saved_methods(shop)["ground"] == GROUND
 
 
-def test_mistakes_are_shown_at_their_fields(open_shipping):
+def test_contradicting_rule_is_refused_at_its_field(open_shipping):
     page = open_shipping({**GROUND, "excluded_classes": ["Bulky"]})
     add_rule(page, "Carries only", "Bulky")
-    fill(page, {"Shortest time": "3"})
     click(page, "Save")
     expect_error(field(page, "Shipping class").last, "contradicts")
-    expect_error(field(page, "Longest time"), "Enter both times")
-    fill(page, {"Longest time": "2"})
+
+
+@pytest.mark.parametrize(
+    ("longest", "error"), [("", "Enter both times"), ("2", "at least the shortest")]
+)
+def test_wrong_longest_time_is_refused_at_its_field(open_shipping, longest, error):
+    page = open_shipping(GROUND)
+    fill(page, {"Shortest time": "3", "Longest time": longest})
     click(page, "Save")
-    expect_error(field(page, "Longest time"), "at least the shortest")
+    expect_error(field(page, "Longest time"), error)
 
 
 def test_finished_import_names_the_classes_without_rules(browsers, shop):

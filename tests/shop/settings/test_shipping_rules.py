@@ -102,15 +102,18 @@ def test_classes_are_listed_once_and_without_removed_items(market):
     assert staff(market, "list_shipping_classes") == {"classes": ["B", "b"]}
 
 
-@pytest.mark.parametrize("right", ["catalogue", "settings", "orders"])
+@pytest.mark.parametrize("right", ["catalogue", "settings"])
 def test_classes_are_listed_for_staff_who_edit_products_or_settings(market, right):
     token = staff(market, "create_token", name="app", rights=[right])["token"]
 
-    if right == "orders":
-        with pytest.raises(ApiError, match="do not have permission"):
-            market.ask("list_shipping_classes", token)
-    else:
-        assert market.ask("list_shipping_classes", token) == {"classes": []}
+    assert market.ask("list_shipping_classes", token) == {"classes": []}
+
+
+def test_classes_are_not_listed_for_other_staff(market):
+    token = staff(market, "create_token", name="app", rights=["orders"])["token"]
+
+    with pytest.raises(ApiError, match="do not have permission"):
+        market.ask("list_shipping_classes", token)
 
 
 @pytest.mark.parametrize("field", [{"shipping_class": "Bulky"}, {"lead_days": 2}])
@@ -137,10 +140,10 @@ def test_empty_values_shut_out_no_older_release(market):
 @pytest.mark.parametrize(
     "changes",
     [
-        *(
-            {"shipping_methods": [PARCEL | NO_RULES | {n: RULES[n]}]}
-            for n in [*RULES][:4]
-        ),
+        {"shipping_methods": [PARCEL | {"only_classes": ["Flat"]}]},
+        {"shipping_methods": [PARCEL | {"required_classes": ["Bulky"]}]},
+        {"shipping_methods": [PARCEL | {"excluded_classes": ["Bulky"]}]},
+        {"shipping_methods": [PARCEL | {"surcharges": RULES["surcharges"]}]},
         {"shipping_methods": [PARCEL | {"min_days": 1, "max_days": 1}]},
         {"manufacturers": [{"text": "Acme"}]},
     ],

@@ -19,7 +19,7 @@ function storedTheme() {
 }
 
 /** Set the theme (light, dark or system) in this tab and in the browser's other tabs. */
-export function setTheme(theme) {
+function setTheme(theme) {
   try {
     localStorage.setItem("cartnet.theme", theme);
   } catch {

@@ -48,6 +48,9 @@ const viewFactories = {
   missing: notFoundView,
 };
 
+/** The views whose route is their name alone. */
+const PLAIN_ROUTES = ["cart", "checkout", "orders", "login", "register", "forgot", "account"];
+
 /** The views by name. Each is created once and reused, so it keeps typed text. */
 export class ScriptViews {
   #shop;
@@ -108,11 +111,11 @@ function notFoundView() {
 
 /** Return the name of the view for the segments of a route, such as `["orders", "7"]`. */
 export function viewName(/** @type {string[]} */ [first, ...rest]) {
-  const isDocument = { documents: 3, invoice: 2, "credit-notes": 3 }[rest[1]] === rest.length;
-  if (first === "orders" && isDocument) return "invoice";
-  const nested = { orders: ["order", 1], reset: ["reset", 2] }[first];
-  if (rest.length > 0) return nested?.[1] === rest.length ? nested[0] : "missing";
-  return first in viewFactories && !["order", "invoice", "reset"].includes(first)
-    ? first
-    : "missing";
+  if (rest.length === 0) return PLAIN_ROUTES.includes(first) ? first : "missing";
+  if (first === "reset") return rest.length === 2 ? "reset" : "missing";
+  if (first !== "orders") return "missing";
+  if (rest.length === 1) return "order";
+  if (rest.length === 2) return rest[1] === "invoice" ? "invoice" : "missing";
+  const isDocument = rest.length === 3 && ["documents", "credit-notes"].includes(rest[1]);
+  return isDocument ? "invoice" : "missing";
 }

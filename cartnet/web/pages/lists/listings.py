@@ -49,6 +49,8 @@ HOME_OFFERS_MAX: Final = 4
 """The most reduced products that the home page shows above its list."""
 
 _TILE_CANDIDATES: Final = 8
+"""The products in stock among which a category's tile looks for its picture."""
+
 _SEPARATORS: Final = re.compile(r"[\s\x00-\x1f\x7f-\x9f]+")
 
 

@@ -63,41 +63,55 @@ export class ClassOverview {
 
   /** @param {Method[]} methods @param {string | undefined} name */
   #describe(methods, name) {
-    const fits = (/** @type {Method} */ method) => fitsClasses(method, [lineOf(name)]);
     const deliveries = methods.filter(({ pickup }) => !pickup);
-    const carriers = deliveries.filter(fits);
-    const takers = deliveries.filter((each) => mayCarry(each, name));
-    if (carriers.length === 0 && takers.length > 0)
+    const carriers = deliveries.filter((each) => fitsClasses(each, [lineOf(name)]));
+    if (carriers.length > 0)
       return [
-        warning(`Ships only together with the products that ${listNames(takers)} is meant for.`),
+        h("p", {}, `Ships by ${listNames(carriers)}.`),
+        this.#unreachedWarning(deliveries, carriers),
+        name && this.#restrictButton(name, carriers),
+      ];
+    const inMixedCarts = deliveries.filter((each) => mayCarry(each, name));
+    if (inMixedCarts.length > 0) {
+      const names = listNames(inMixedCarts);
+      return [
+        warning(`Ships only together with the products that ${names} is meant for.`),
         name && this.#button("Make pickup only", name, []),
       ];
-    if (carriers.length === 0)
-      return deliveries.length < methods.length
-        ? h("p", {}, "Pickup only.")
-        : warning("No delivery carries these products. Add a pickup, or nobody can order them.");
-    const unreached = servedCountries(methods).filter(
-      (country) => !deliveriesTo(methods, country).some(fits),
+    }
+    return methods.some(({ pickup }) => pickup)
+      ? h("p", {}, "Pickup only.")
+      : warning("No delivery carries these products. Add a pickup, or nobody can order them.");
+  }
+
+  /**
+   * Warn of the countries that a class cannot reach, if there are any.
+   * @param {Method[]} deliveries @param {Method[]} carriers those of them that carry the class
+   */
+  #unreachedWarning(deliveries, carriers) {
+    const unreached = servedCountries(deliveries).filter(
+      (country) => !deliveriesTo(deliveries, country).some((each) => carriers.includes(each)),
     );
+    if (unreached.length === 0) return null;
     const shipsAbroad = carriers.some(({ countries }) => countries?.includes(OTHER_COUNTRIES));
-    const special = carriers.filter((each) => name && each.required_classes?.includes(name));
-    // A method that is meant for a class cannot refuse it too.
-    const isReserved = carriers.some(
-      (each) => name && each.only_classes?.includes(name) && !special.includes(each),
+    return warning(
+      `Cannot reach ${this.#listCountries(unreached)}.`,
+      shipsAbroad && " “Rest of the world” leaves out every country that another method names.",
     );
-    const action = special.length > 0 ? `Ship only by ${listNames(special)}` : "Make pickup only";
-    return [
-      h("p", {}, `Ships by ${listNames(carriers)}.`),
-      unreached.length > 0 &&
-        warning(
-          `Cannot reach ${this.#listCountries(unreached)}.`,
-          shipsAbroad && " “Rest of the world” leaves out every country that another method names.",
-        ),
-      name &&
-        !isReserved &&
-        special.length < carriers.length &&
-        this.#button(action, name, special),
-    ];
+  }
+
+  /**
+   * Create the button that leaves a class only to the methods that require it, or else to pickups.
+   * @param {string} name @param {Method[]} carriers
+   */
+  #restrictButton(name, carriers) {
+    const kept = carriers.filter((each) => each.required_classes?.includes(name));
+    const others = carriers.filter((each) => !kept.includes(each));
+    // A method that lists the class under "Carries only" cannot also exclude it.
+    if (others.length === 0 || others.some((each) => each.only_classes?.includes(name)))
+      return null;
+    const label = kept.length > 0 ? `Ship only by ${listNames(kept)}` : "Make pickup only";
+    return this.#button(label, name, kept);
   }
 
   /** @param {string} label @param {string} name @param {Method[]} kept */

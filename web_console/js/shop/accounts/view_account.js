@@ -222,7 +222,7 @@ function wrongPasswordErrors({ code }, field) {
   return code === "forbidden" ? [[field, gettext("Incorrect password.")]] : undefined;
 }
 
-/** Load the records of the orders' email addresses that have unsubscribed from marketing. */
+/** Load the unsubscribe record of each email address in the orders, if it has one. */
 async function loadUnsubscribes(orders) {
   // The newest order comes first, so this keeps each address's oldest one.
   const oldest = new Map(orders.map(({ id, contact }) => [contact?.email?.toLowerCase(), id]));

@@ -50,13 +50,10 @@ export function buyBar(page) {
     }
     const price = /** @type {HTMLElement | undefined} */ ($("#item-price")?.cloneNode(true));
     price?.removeAttribute("id");
-    const inCart = interpolate(
-      ngettext("%(count)s in cart", "%(count)s in cart", state.cartQuantity),
-      {
-        count: formatInteger(state.cartQuantity),
-      },
-    );
-    setChildren(offer, price, state.cartQuantity > 0 && h("p", { class: "small muted" }, inCart));
+    const { cartQuantity } = state;
+    const message = ngettext("%(count)s in cart", "%(count)s in cart", cartQuantity);
+    const inCart = interpolate(message, { count: formatInteger(cartQuantity) });
+    setChildren(offer, price, cartQuantity > 0 && h("p", { class: "small muted" }, inCart));
     setText(button, original.textContent);
     for (const name of ["aria-disabled", "aria-busy"])
       setAttribute(button, name, original.getAttribute(name));

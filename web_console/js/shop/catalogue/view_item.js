@@ -109,7 +109,7 @@ export function itemView(shop, page) {
     rendered = now;
   }
 
-  /** Correct the page with options left to choose, which the server renders without a trial link. */
+  /** Update a page with options left to choose. The server renders it as closed despite a trial link. */
   function drawChoice(closed) {
     if ("soldOut" in $("article").dataset) return;
     const badge = $("article [data-stock]");

@@ -37,8 +37,8 @@ export class LastArrival {
 
   get #mayStore() {
     // compatible: a browser without the property sends no such signal.
-    const objects = "globalPrivacyControl" in navigator && navigator.globalPrivacyControl;
-    return this.#settings.statistics === "all" && !objects;
+    const hasOptedOut = "globalPrivacyControl" in navigator && navigator.globalPrivacyControl;
+    return this.#settings.statistics === "all" && !hasOptedOut;
   }
 
   #forgetIfDue() {
