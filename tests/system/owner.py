@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import sys
+from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from threading import Thread
+
+import pytest
 
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.conditions import eventually
@@ -57,6 +60,11 @@ class Owner:
             f"[alerts]\nping = http://127.0.0.1:{self.monitor.server_port}/t0ken\n"
         )
 
+    def close(self):
+        self.smtp.stop()
+        self.monitor.shutdown()
+        self.monitor.server_close()
+
     def alerts(self):
         mails = list(self.smtp.received)
         return [mail for mail in mails if b"Message-ID: <alert." in mail.content]
@@ -85,6 +93,12 @@ class Owner:
         eventually(lambda: len(self.alerts()) > 1, "the second mail", pause=0.1)
         self.wait_for_ping()
         assert self.titles() == [f"Problem: {title}", f"Resolved: {title}"]
+
+
+@pytest.fixture
+def owner():
+    with closing(Owner()) as owner:
+        yield owner
 
 
 def start(cluster, name="all", *options, wrapper=()):

@@ -13,20 +13,13 @@ from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.line_clients import ErrorResponse, LineClient
 from tests.system.mail import SMALL
-from tests.system.owner import Owner, listed, start_impatient, wait_seconds
+from tests.system.owner import listed, owner, start_impatient, wait_seconds
 from tests.system.probes import request
 from tests.system.stripe_shop import EMAIL, open_card_shop, pay_by_http
 
+__all__ = ["owner"]
+
 TITLE, PROBLEM = "card payments are failing", ("stripe", "")
-
-
-@pytest.fixture
-def owner():
-    owner = Owner()
-    yield owner
-    owner.smtp.stop()
-    owner.monitor.shutdown()
-    owner.monitor.server_close()
 
 
 @pytest.fixture

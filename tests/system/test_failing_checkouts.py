@@ -8,7 +8,6 @@ from contextlib import contextmanager
 from threading import Event
 
 import psycopg
-import pytest
 
 from cartnet.postgres.pool import DATABASE_WRITERS_MAX
 from tests.released import BEFORE_V13, source
@@ -17,23 +16,16 @@ from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 from tests.system.line_clients import ErrorResponse, LineClient
 from tests.system.mail import SMALL
-from tests.system.owner import Owner, listed, wait_seconds
+from tests.system.owner import listed, owner, wait_seconds
 from tests.system.owner import start_impatient as start
 from tests.system.probes import request
+
+__all__ = ["owner"]
 
 TITLE, PROBLEM = "checkouts are failing", ("checkouts", "")
 BEGUN, ENDED = f"Problem: {TITLE}", f"Resolved: {TITLE}"
 CONTACT = {"contact": {"email": "guest@example.org"}}
 TIMING = "[timing]\nrequest_timeout = 3\n"
-
-
-@pytest.fixture
-def owner():
-    owner = Owner()
-    yield owner
-    owner.smtp.stop()
-    owner.monitor.shutdown()
-    owner.monitor.server_close()
 
 
 def fill_cart(cluster, shard):

@@ -20,19 +20,10 @@ from tests.system.conditions import eventually
 from tests.system.faults.disks import mount_namespace_command
 from tests.system.https import REQUIRED
 from tests.system.mail import SMALL, engine, place_orders
-from tests.system.owner import Owner, listed, start, wait_seconds
+from tests.system.owner import listed, owner, start, wait_seconds
 from tests.system.webhooks import SECRET, ScriptedWebhook
 
-__all__ = ["engine"]
-
-
-@pytest.fixture
-def owner():
-    owner = Owner()
-    yield owner
-    owner.smtp.stop()
-    owner.monitor.shutdown()
-    owner.monitor.server_close()
+__all__ = ["engine", "owner"]
 
 
 class Website(ThreadingHTTPServer):
