@@ -6,6 +6,7 @@ import re
 import shlex
 import shutil
 import signal
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from itertools import chain
@@ -22,7 +23,9 @@ from tests.system.backups.offsite_shop import (
 from tests.system.bookkeeping import bookkeeper, run_tool
 from tests.system.clusters import BOOKS_WARNINGS, temporary_cluster
 from tests.system.conditions import eventually
-from tests.system.owner import Owner, listed, start, wait_seconds
+from tests.system.owner import listed, owner, start, wait_seconds
+
+__all__ = ["owner"]
 
 THREE_REPLICAS = {"lb": 3, "s1": 3, "it": 3}
 REFUSAL = "The shop's data is older than its off-site backup"
@@ -116,7 +119,8 @@ def lose_sales(cluster, count=3, replicas=""):
 
 def commands(message):
     """Return the arguments of the commands that a message names."""
-    return [shlex.split(each) for each in re.findall(r"`/\S+/cartnet (.+?)`", message)]
+    found = re.findall(r"`[^`]+/cartnet (restore .+?)`", message)
+    return [shlex.split(each) for each in found]
 
 
 def stored_orders(cluster, sales):
@@ -132,12 +136,27 @@ def assert_nothing_is_reused(cluster, lost):
     assert not listed(cluster)
 
 
-def start_host(cluster, number):
-    names = [name for name in cluster.addresses if name.endswith(str(number))]
-    options = [word for name in names for word in ("--replica", name)]
-    cluster.start(f"host{number}", *options, "--admin", "none")
+def replicas_on(cluster, number):
+    return [name for name in cluster.addresses if name.endswith(str(number))]
+
+
+def start_host(cluster, number, *options):
+    replicas = [f"--replica={name}" for name in replicas_on(cluster, number)]
+    cluster.start(f"host{number}", *replicas, *options, "--admin", "none")
     if "web" not in cluster.processes:
         cluster.start("web", "--role", "console", "--admin", "none")
+
+
+def start_hosts_from(cluster, source):
+    """Give each of three hosts a folder with only its own files, and start it."""
+    for number in range(3):
+        data = cluster.folder / f"data{number}"
+        shutil.rmtree(data, ignore_errors=True)
+        data.mkdir()
+        for name in replicas_on(cluster, number):
+            for file in (cluster.folder / source).glob(f"{name}.db*"):
+                shutil.copy(file, data)
+        start_host(cluster, number, "--data", data.name)
 
 
 @LAYOUTS
@@ -172,6 +191,17 @@ def test_keeping_the_snapshot_reuses_no_id_or_number(shop, groups):
         cluster.stop()
         run_tool(cluster, "check")
         run_tool(cluster, "check", "--data", "db/replaced-1")
+
+
+def test_printed_command_uses_the_shops_audit_log_from_any_folder(shop, tmp_path):
+    with shop() as cluster:
+        cluster.start_all()
+        lose_sales(cluster)
+        command = cluster.failed_start().split("`")[1]
+
+        subprocess.run(["sh", "-c", command], cwd=tmp_path, check=True)
+
+        assert '"restore"' in (cluster.folder / "logs" / "audit.log").read_text()
 
 
 def test_keeping_the_snapshot_skips_a_number_that_staff_raised_since(shop):
@@ -305,25 +335,49 @@ def test_failed_replacement_changes_nothing(shop):
         }
 
 
+def put_back_on_three_hosts(cluster):
+    """Return the lost sales, once each host has refused its snapshot."""
+    cluster.warnings.append(r"warning  The shop's data is older .+\n")
+    cluster.start_all()
+    lost = lose_sales(cluster)
+    start_hosts_from(cluster, "db")
+    for number in range(3):
+        cluster.wait_for_output(f"host{number}", REFUSAL)
+    return lost
+
+
 def test_three_hosts_with_snapshots_elect_nobody(shop):
     with shop(THREE_REPLICAS) as cluster:
-        cluster.warnings.append(r"warning  The shop's data is older .+\n")
-        for number in range(3):
-            start_host(cluster, number)
-        lost = lose_sales(cluster)
-
-        for number in range(3):
-            start_host(cluster, number)
-        for number in range(3):
-            cluster.wait_for_output(f"host{number}", REFUSAL)
+        put_back_on_three_hosts(cluster)
 
         assert (cluster.leader("it"), cluster.leader("s1")) == (None, None)
         eventually(lambda: ("backup_ahead", "") in listed(cluster), "the problem", 0.2)
+
+
+def test_three_hosts_get_the_lost_orders_back(shop):
+    with shop(THREE_REPLICAS) as cluster:
+        lost = put_back_on_three_hosts(cluster)
         cluster.kill(*cluster.processes)
+
         run_tool(cluster, *commands(cluster.out("host0"))[0])
-        for number in range(3):
-            start_host(cluster, number)
+        start_hosts_from(cluster, "NEW")
+
         assert stored_orders(cluster, lost) == lost
+        assert_nothing_is_reused(cluster, lost)
+
+
+def test_three_hosts_keep_their_snapshots(shop):
+    with shop(THREE_REPLICAS) as cluster:
+        lost = put_back_on_three_hosts(cluster)
+        cluster.kill(*cluster.processes)
+        for data in cluster.folder.glob("data?"):
+            shutil.copytree(data, cluster.folder / "OLD", dirs_exist_ok=True)
+
+        run_tool(cluster, *commands(cluster.out("host0"))[1])
+        start_hosts_from(cluster, "NEW")
+
+        assert stored_orders(cluster, lost) == []
+        assert_nothing_is_reused(cluster, lost)
 
 
 def test_lagging_host_and_one_other_keep_selling(shop):
@@ -348,8 +402,7 @@ def test_lagging_host_and_one_other_keep_selling(shop):
 
 
 @LAYOUTS
-def test_bucket_that_answers_late_raises_a_problem(shop, groups):
-    owner = Owner()
+def test_bucket_that_answers_late_raises_a_problem(shop, groups, owner):
     with shop(groups, owner.ini) as cluster:
         cluster.start_all()
         lost = lose_sales(cluster, 1)
@@ -376,9 +429,6 @@ def test_bucket_that_answers_late_raises_a_problem(shop, groups):
         assert stored_orders(cluster, lost) == lost
         assert_nothing_is_reused(cluster, lost)
         cluster.stop()
-    owner.smtp.stop()
-    owner.monitor.shutdown()
-    owner.monitor.server_close()
 
 
 def test_shard_that_is_put_back_alone_raises_a_problem(shop):

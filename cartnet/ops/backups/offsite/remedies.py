@@ -46,6 +46,8 @@ def _describe_remedies(configuration: Configuration, address: str) -> str:
     source = quote(str(Path(configuration.source).absolute()))
     data = quote(str(configuration.data.absolute()))
     restore = f"{program} restore --config {source} --data"
+    if not configuration.logs.is_absolute():  # The restore writes to the audit log.
+        restore = f"cd {quote(str(Path.cwd()))} && {restore}"
     if is_whole_shop_here(configuration):
         return (
             f"To get the lost orders back, run `{restore} {data} --replace"
@@ -55,7 +57,7 @@ def _describe_remedies(configuration: Configuration, address: str) -> str:
     section = cite_manual("operator/restoring", "Restoring three hosts")
     return (
         f"Stop all hosts. To get the lost orders back, run `{restore} NEW"
-        f" {quote(address)}`. To keep the present data instead, collect the hosts'"
-        f" files in the folder OLD, and run `{restore} NEW OLD`. Then distribute the"
-        f" files in NEW: see {section}."
+        f" {quote(address)}`. To keep the present data instead, copy the contents of"
+        f" all hosts' data folders into one folder OLD, and run `{restore} NEW OLD`."
+        f" Then distribute the files in the new folder NEW: see {section}."
     )
