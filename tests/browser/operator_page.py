@@ -5,7 +5,7 @@ from __future__ import annotations
 import io
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from PIL import Image
@@ -78,10 +78,20 @@ def wait_until_loaded(page: Page) -> None:
 def override_groups(page: Page, groups: Mapping[str, Mapping[str, object]]) -> None:
     """Override fields of the given groups in the cluster reports that the page gets."""
 
+    def change(report: dict[str, Any]) -> None:
+        for group in report["groups"]:
+            group |= groups.get(group["name"], {})
+
+    change_reports(page, change)
+
+
+def change_reports(page: Page, change: Callable[[dict[str, Any]], None]) -> None:
+    """Let a function edit each cluster report before the page gets it."""
+
     def forward(socket: WebSocketRoute, message: str) -> None:
         content = json.loads(message)
-        for group in content.get("event", {}).get("groups", ()):
-            group |= groups.get(group["name"], {})
+        if "groups" in content.get("event", {}):
+            change(content["event"])
         socket.send(json.dumps(content))
 
     def serve(socket: WebSocketRoute) -> None:

@@ -12,6 +12,7 @@ from cartnet.base import versions
 from tests.browser.browsers import Browsers, ShopHelper, log_in, violations
 from tests.browser.keyboard import press, type_text
 from tests.browser.operator_page import (
+    change_reports,
     dialog,
     expect_leader,
     log_in_operator,
@@ -192,6 +193,16 @@ def test_upgrade_and_clock_notices(browsers: Browsers, shop: ShopHelper) -> None
     assert violations(page) == []
     upgrade.get_by_role("link", name="s1r2").click()
     expect(page.get_by_role("heading", level=1)).to_have_text("s1r2")
+
+
+def test_overview_warns_of_lost_orders(browsers: Browsers, shop: ShopHelper) -> None:
+    page = open_page(browsers, shop)
+    problem = {"kind": "backup_ahead", "subject": "", "text": "Writes are lost."}
+    change_reports(page, lambda report: report.update(problems=[problem]))
+
+    page.goto("/operator")
+
+    expect(page.locator("#shop-notices")).to_contain_text("has lost recent orders")
 
 
 @pytest.mark.real_timeout

@@ -13,6 +13,7 @@ import { loadAccount } from "./accounts/account.js";
 import { loginView, logOut, noAccessView } from "./accounts/login.js";
 import { watchTokenExpiry } from "./accounts/token_notice.js";
 import { formatClockTime } from "./cluster/chart.js";
+import { showLostOrdersNotice } from "./cluster/lost_orders_notice.js";
 import { Model, usesPostgres } from "./cluster/model.js";
 import { DEMO_IDS } from "./items/demo_items.js";
 import { Navigation } from "./navigation.js";
@@ -330,6 +331,7 @@ class OperatorPage {
     this.navigation.warn(clusterProblem(report));
     const isOpen = this.#stopWatches.length > 0;
     showShopSectionNotice(isOpen ? report.shop_differences : null);
+    showLostOrdersNotice(isOpen ? report.problems : []);
     const newest = timeline.at(-1);
     const before = this.#announcedUntil;
     this.#announcedUntil = newest?.at ?? 0;
