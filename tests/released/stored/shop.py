@@ -28,6 +28,7 @@ from tests.system.clusters import (
     temporary_cluster,
 )
 from tests.system.conditions import eventually
+from tests.system.surroundings import shop_timeout
 from tests.system.webhooks import ScriptedWebhook
 
 STORED_RELEASES: Final = releases_from(BEFORE_V7)
@@ -328,6 +329,8 @@ def shop_in(
     engine = server.database(database) if server else ""
     with (
         reserved_ports(LOCK_PORT) if needs_fixed_port else nullcontext(),
+        # A login that times out may use up its recovery code, so its retry would fail.
+        shop_timeout(is_real=False),
         temporary_cluster(folder, groups, engine=engine) as cluster,
         closing(Shop(cluster, release, server, database)) as shop,
     ):
