@@ -208,11 +208,9 @@ def differences(
                     yield _difference(request, path, part, "(missing)")
         case list(), list() if has_only_new_names(key, released, today):
             return
-        case list(), [*earlier, {"key": "shipping_holds"}] if len(today) > len(
-            released
-        ):
+        case list(), [*rest, {"key": "shipping_holds"}] if len(rest) >= len(released):
             # Apps find an entry of `meta_data` by its key, so this is like a new field.
-            yield from differences(request, released, earlier, at)
+            yield from differences(request, released, rest, at)
         case list(), list() if len(released) == len(today):
             for n, pair in enumerate(zip(released, today, strict=True)):
                 yield from differences(request, *pair, f"{at}.{n}")

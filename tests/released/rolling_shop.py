@@ -44,6 +44,12 @@ def replace(cluster, host):
     cluster.wait_until_serving()
 
 
+def ask(cluster, session, call, key=None, host=0, **args):
+    """Make a call on one host, and retry it after transient errors."""
+    with RetryingClient("", [cluster.balancers[host]]) as client:
+        return client.call(call, args, session=session, key=key)
+
+
 def as_operator(cluster, **calls):
     """Make some calls on the first host, and return the operator's session."""
     with RetryingClient("operator", cluster.balancers[:1], PASSWORD) as operator:

@@ -9,19 +9,14 @@ from tests.released.rolling_shop import (
     CHECKOUT,
     OPERATOR,
     as_operator,
+    ask,
     open_old_shop,
     replace,
 )
 from tests.system.clusters import temporary_cluster
-from tests.system.customers import RetryingClient
 from tests.system.line_clients import ErrorResponse, LineClient
 
 UNIT = [{"item": "A", "quantity": 1}]
-
-
-def ask(cluster, session, call, key=None, **args):
-    with RetryingClient("", [cluster.balancers[0]]) as client:
-        return client.call(call, args, session=session, key=key)
 
 
 def buy(cluster, staff):

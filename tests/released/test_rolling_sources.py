@@ -9,12 +9,12 @@ from tests.released.rolling_shop import (
     CHECKOUT,
     OPERATOR,
     as_operator,
+    ask,
     open_old_shop,
     replace,
 )
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
-from tests.system.customers import RetryingClient
 from tests.system.line_clients import ErrorResponse, LineClient
 
 ARRIVAL = {"query": "utm_source=news"}
@@ -31,11 +31,6 @@ def cluster(request, tmp_path):
     ) as cluster:
         open_old_shop(cluster, BEFORE_V14)
         yield cluster
-
-
-def ask(cluster, session, call, key=None, host=0, **args):
-    with RetryingClient("", [cluster.balancers[host]]) as client:
-        return client.call(call, args, session=session, key=key)
 
 
 def fill_cart(cluster):

@@ -9,17 +9,12 @@ from tests.released.rolling_shop import (
     CHECKOUT,
     OPERATOR,
     as_operator,
+    ask,
     open_old_shop,
     replace,
 )
 from tests.system.clusters import temporary_cluster
-from tests.system.customers import RetryingClient
 from tests.system.line_clients import ErrorResponse, LineClient
-
-
-def ask(cluster, session, call, key=None, **args):
-    with RetryingClient("", [cluster.balancers[0]]) as client:
-        return client.call(call, args, session=session, key=key)
 
 
 def begin_upgrade(cluster):

@@ -9,29 +9,22 @@ from tests.released.rolling_shop import (
     CHECKOUT,
     OPERATOR,
     as_operator,
+    ask,
     open_old_shop,
     replace,
 )
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
-from tests.system.customers import RetryingClient
 from tests.system.line_clients import ErrorResponse, LineClient
 
 ADDRESS = {"email": CHECKOUT["contact"]["email"]}
 
 
-def ask(cluster, session, call, **args):
-    with RetryingClient("", [cluster.balancers[0]]) as client:
-        client.session = session
-        return client.call(call, args)
-
-
 def buy(cluster):
     guest = ask(cluster, None, "create_guest")["session"]
-    with RetryingClient("", [cluster.balancers[0]]) as client:
-        client.session = guest
-        client.call("add_to_cart", {"item": "A", "quantity": 1})
-        return client.call("checkout", {**CHECKOUT, "marketing_consent": "Yes"})["id"]
+    ask(cluster, guest, "add_to_cart", "add", item="A", quantity=1)
+    choices = {**CHECKOUT, "marketing_consent": "Yes"}
+    return ask(cluster, guest, "checkout", "buy", **choices)["id"]
 
 
 def has_consent(cluster, staff, order):
