@@ -51,7 +51,8 @@ def find_replica_files(configuration: Configuration) -> dict[str, Path]:
 def is_whole_shop_here(configuration: Configuration) -> bool:
     """Return whether one data folder serves the shop, as opposed to one per host.
 
-    Hosts that share an address are recognised by their share of the inventory's files.
+    Several hosts may share an address, as containers do. A folder with only a minority
+    of the inventory's files therefore counts as one of several too.
     """
     topology = configuration.topology
     hosts = {
@@ -60,8 +61,9 @@ def is_whole_shop_here(configuration: Configuration) -> bool:
         for member in group.members
     }
     names = topology.inventory.names
-    here = sum(os.path.exists(configuration.data / f"{name}.db") for name in names)
-    return len(hosts) == 1 and not 0 < here < majority(len(names))
+    files = sum(os.path.exists(configuration.data / f"{name}.db") for name in names)
+    has_minority = 0 < files < majority(len(names))
+    return len(hosts) == 1 and not has_minority
 
 
 def connect_read_only(module: Any, path: Path) -> Any:

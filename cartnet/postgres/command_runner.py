@@ -273,7 +273,10 @@ class CommandRunner:
 
 
 def _cache_last_order_number(inventory: TransactionObjects) -> InventoryCountersRow:
-    """Show a rule the sequence's last number, since checkouts do not update the row."""
+    """Cache the counters' row with the last order number, for a rule to read.
+
+    Checkouts draw their numbers from a sequence, so the stored row is out of date.
+    """
     row = InventoryCountersRow(numbers=restores.last_order_number(inventory.cursor))
     inventory.cache(row)
     return row

@@ -121,6 +121,7 @@ class OldCopyGuard(PeriodicCheck):
         return logs
 
     def _compare(self, group: str, files: dict[str, _Log], end: ChainEnd) -> None:
+        """Note a group whose files are all behind, or raise if it has no others."""
         logs = files.values()
         if not logs or not all(log.is_behind(end) for log in logs):
             return
@@ -167,10 +168,10 @@ class OldCopyGuard(PeriodicCheck):
 
 
 def _has_own_history(inventory: _Log, bucket: BucketState) -> bool:
-    """Return whether an inventory is more than an earlier state of the newest chain.
+    """Return whether an inventory's log may have entries that the newest chain lacks.
 
-    It then has entries that this chain lacks, or has reached the end of a lost chain.
-    It may be the real shop, and the newest chain a clone's, so it must not be closed.
+    That is so if it is longer than that chain, or reaches the end of a lost chain. The
+    files may then be the real shop's, and the newest chain a clone's.
     """
     is_ahead = inventory.last_index > bucket.newest.indexes.get(inventory.group_id, 0)
     return is_ahead or not all(inventory.is_behind(each) for each in bucket.lost)
@@ -188,5 +189,6 @@ def _read_log(path: Path) -> _Log | None:
             voters = latest_configuration(cursor).voters
     except (dbapi.Error, Damaged, OSError, UnicodeDecodeError):
         return None  # The replica reports the damage.
-    is_formed = row and isinstance(row[0], str) and voters
-    return _Log(row[0], last_index, voters) if is_formed else None
+    if row is None or not isinstance(row[0], str) or not voters:
+        return None  # The group has not been formed yet.
+    return _Log(row[0], last_index, voters)

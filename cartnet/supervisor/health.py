@@ -97,7 +97,8 @@ class ProcessHealth:
     :ivar cluster: this process's view of all replicas.
     :ivar deliveries: the webhook and mail deliveries that are failing. Only the process
         that sends webhooks and mails has any.
-    :ivar committed_indexes: the field of the same name in ``ReplicaConfig``.
+    :ivar committed_indexes: the log index up to which the off-site backup has each
+        group whose local files are behind it, by the group's original id.
     :ivar url_failure: why ``[shop] url`` fails, if this process sends the pings.
     :ivar mail_waiting_since: the field of the same name in ``Status``.
     :ivar checkout_failures: the failures of the purchases that this process routes.
@@ -144,7 +145,9 @@ class ProcessHealth:
     def leader_tasks(self, context: JobContext) -> list[LeaderTask]:
         """Return the backup tasks to run while this process leads the inventory."""
         tasks = [self.schedule.leader_task()] if self.schedule else []
-        return [*tasks, self.uploads.leader_task(context)] if self.uploads else tasks
+        if self.uploads:
+            tasks.append(self.uploads.leader_task(context))
+        return tasks
 
     def upload_now(self) -> float:
         """Start the next off-site upload at once, and return the wall clock's time."""

@@ -396,8 +396,8 @@ class MemberLinks:
             link.probed_at, link.is_excused = now, True
         elif now - link.probed_at > PROBE_TIMEOUT_SECONDS:
             link.silent_since = now
-            # If the probe or its reply was cut short, only another line makes that an
-            # error, which ends the connection. Its own reply is ignored.
+            # A truncated probe or reply is noticed only when another line follows it,
+            # which then ends the connection. So send one, and ignore its reply.
             link.send_line(encode_request(next(self.ids), "heartbeat"))
             self._leader_hint.record_unreachable(link.name)
             for listener in list(link.silence_listeners.values()):

@@ -60,7 +60,7 @@ K = TypeVar("K")
 
 @dataclass
 class _Streak:
-    """The failures of one thing since its last success.
+    """The failures of one step, or of card payments, since the last success.
 
     :ivar sampled_at: The time of the latest failure that was counted in ``samples``.
     :ivar failed_at: The time of the latest failure, which ``message`` describes.
@@ -81,17 +81,17 @@ class _Streak:
         is_long = self.failed_at - self.began_at >= SECONDS_TO_BEGIN
         return is_long and self.samples >= SAMPLES_TO_BEGIN
 
-    def count(self, now: float, customer: str | None) -> None:
-        """Count a failure once for each customer, or else once in a sample's time."""
-        if customer is None:
-            if now - self.sampled_at < SAMPLE_SECONDS:
-                return
-        elif customer in self.customers or self.samples >= SAMPLES_TO_BEGIN:
-            return
-        else:
+    def count_sample(self, now: float) -> None:
+        """Count a failure, unless one was counted within :data:`SAMPLE_SECONDS`."""
+        if now - self.sampled_at >= SAMPLE_SECONDS:
+            self.sampled_at = now
+            self.samples += 1
+
+    def count_customer(self, customer: str) -> None:
+        """Count a customer's first failure. Only a few customers are remembered."""
+        if self.samples < SAMPLES_TO_BEGIN:
             self.customers.add(customer)
-        self.sampled_at = now
-        self.samples += 1
+            self.samples = len(self.customers)
 
 
 class _Streaks(Generic[K]):
@@ -112,7 +112,10 @@ class _Streaks(Generic[K]):
             idle_seconds = min(2 * streak.idle_seconds, FORGET_SECONDS)
             streak = self._streaks[key] = _Streak(now, idle_seconds)
         streak.failed_at, streak.message = now, message
-        streak.count(now, customer)
+        if customer is None:
+            streak.count_sample(now)
+        else:
+            streak.count_customer(customer)
 
     def find_problems(self) -> dict[K, _Streak]:
         now = self._clock.seconds()
@@ -198,6 +201,12 @@ class CheckoutFailures:
         """
         clients: defaultdict[str, _Client] = defaultdict(_Client)
 
+        def is_real_step(step: _Step, session: str) -> bool:
+            # Anyone can make up a session token that names another shard.
+            if shards is None or step.shard in shards:
+                return True
+            return not session and not needs_session
+
         async def take_step(context: RequestContext[Any]) -> object:
             request, address = context.request, context.caller.address
             # A shard's stale read needs no leader, and fails for a made-up session.
@@ -214,10 +223,8 @@ class CheckoutFailures:
                 response = await route(context)
             except Exception as error:
                 overlaps_flood = client.excess != earlier_excess
-                # Anyone can make up a session token that names another shard.
-                is_known = shards is None or step.shard in shards
-                is_known |= not (session or needs_session)
-                if is_known and not overlaps_flood and _is_fault(error):
+                is_real = is_real_step(step, session)
+                if is_real and not overlaps_flood and _is_fault(error):
                     is_expected = isinstance(error, ApiError)
                     message = str(error) if is_expected else "internal error"
                     self._streaks.record_failure(step, message)

@@ -25,9 +25,10 @@ if TYPE_CHECKING:
 def back_up_folder(
     configuration: Configuration, folder: Path, progress: Progress, warn: Progress
 ) -> Iterator[tuple[Path, list[str], int]]:
-    """Yield a backup of the files in ``folder``, and what the bucket has beyond it.
+    """Back up the files in ``folder``, and compare them with the bucket, if any.
 
-    The latter consists of lines about the later changes, and the highest order number.
+    Yield the backup's path, lines about the changes that only the bucket has, and the
+    bucket's highest order number.
     """
     source = replace(configuration, data=folder, engine=None)
     with ExitStack() as stack:

@@ -64,9 +64,8 @@ def transfer_shop(
 def _spread_rehearsal_id(shop: ShopCopy) -> list[str]:
     """If any group is part of a rehearsal, mark all, including the added shards."""
     copies = (shop.inventory, *shop.groups.values())
-    rehearsal_id = next(
-        filter(None, (groups.rehearsal(each.objects) for each in copies)), None
-    )
+    ids = (groups.rehearsal(each.objects) for each in copies)
+    rehearsal_id = next(filter(None, ids), None)
     if rehearsal_id is None:
         return []
     for copy in shop.groups.values():

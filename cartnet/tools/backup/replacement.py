@@ -37,7 +37,7 @@ it would pass for complete without it.
 
 
 class Replacement(NamedTuple):
-    """The two ends of a replacement.
+    """The folders for the restored files and for the replaced ones.
 
     :ivar draft: the configuration with an empty data folder, to restore into.
     :ivar aside: the folder that the present files are moved to.

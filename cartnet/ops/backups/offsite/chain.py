@@ -178,7 +178,7 @@ class Chain:
         The chain can then be restored. Nothing may be uploaded to another chain during
         this call.
 
-        :param start_ids: the field of the same name in ``BaseContents``.
+        :param start_ids: the ids of the ``StartIndexes`` that are older than the chain.
         :raises ApiError: after a temporary failure. The call may be repeated.
         """
         # Upload no-op entries too. If the previous chain had any entry that this one

@@ -31,8 +31,8 @@ from cartnet.ops.backups.offsite.lost_chains import (
 START_WAIT_SECONDS_MAX: Final = 4.0
 """The longest that a starting shop waits for the bucket of its off-site backup."""
 
-
 _PROBES: Final = 16
+"""The number of rounds that one step of the search requests in parallel."""
 
 
 class BucketState(msgspec.Struct, frozen=True):
@@ -104,10 +104,8 @@ def read_state(reader: BucketReader, shop: str) -> BucketState | None:
     if newest is None:
         return None
     paths = list_lost(reader.bucket, shop)
-    lost = (read_end(reader, path, _count_by_search) for path in paths)
-    return BucketState(
-        newest, choose_address(reader, newest.path), [*filter(None, lost)]
-    )
+    lost = [end for path in paths if (end := read_end(reader, path, _count_by_search))]
+    return BucketState(newest, choose_address(reader, newest.path), lost)
 
 
 def main() -> None:

@@ -49,7 +49,7 @@ class ChainEnd(msgspec.Struct, frozen=True):
     :ivar path: the chain's folder in the bucket, in the form ``SHOP/CHAIN``.
     :ivar time: the time of its last round, in Unix seconds.
     :ivar indexes: the last log index of each group, by the group's id.
-    :ivar start_ids: the field of the same name in ``BaseContents``.
+    :ivar start_ids: the ids of the :class:`StartIndexes` that are older than the chain.
     """
 
     path: str

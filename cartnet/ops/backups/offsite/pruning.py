@@ -36,7 +36,8 @@ def prune(reader: BucketReader, current: str, days: int) -> None:
         return
     shop, _, newest = current.partition("/")
     saved = _group_ids(reader, current)
-    lost, failure = list_lost(bucket, shop), None
+    lost = list_lost(bucket, shop)
+    failure = None
     for name in reversed(bucket.folders(shop)):
         is_earlier = layout.CHAIN.fullmatch(name) and name < newest
         if not is_earlier or f"{shop}/{name}" in lost:

@@ -64,7 +64,7 @@ class StartIndexJob(QueueJob):
         await self._save(shop, self.starts[0])
         while not self._has_chain():
             await pause(self._clock, POLL_SECONDS)
-        await self._save(shop, StartIndexes())
+        await self._save(shop, StartIndexes())  # This deletes the stored indexes.
 
     async def _read_starts(self) -> tuple[str | None, tuple[StartIndexes, ...]]:
         """Return the shop's id, and the value for :attr:`starts`."""

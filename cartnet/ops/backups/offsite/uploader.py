@@ -168,7 +168,8 @@ class Uploader:
 
     async def _add_chain(self) -> Chain:
         shop = await self._source.shop_id()
-        if (previous := self._chain) is None and self._starts:
+        previous = self._chain
+        if previous is None and self._starts:
             await self._compare_with_starts(shop)
         existing = await self._bucket.request(self._bucket.bucket.folders, shop)
         name = layout.next_chain(existing, self._environment.token_bytes(4))

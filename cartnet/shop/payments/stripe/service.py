@@ -143,6 +143,7 @@ class StripeService:
             raise
 
     async def _open_session(self, earlier: PaymentState) -> str:
+        """Record the outcome of any earlier session, and then return an open one."""
         order_id = earlier.order.id
         await self._follow_session(earlier, expire=False)
         state = await self._records.find_state(order_id)
@@ -201,7 +202,7 @@ class StripeService:
         currency, method = currency_of(order), order.payment_method
         now = int(self._wall())
         seconds = max(_SESSION_SECONDS_MIN, (order.pay_by or 0) - now)
-        # The mark keeps the customer's return from counting as a visit.
+        # This query keeps the customer's return from counting as a visit.
         query = "?returned" if self._counts_visits() else ""
         page = f"{self._url}/{query}#/orders/{order.id}"
         with use_language(language := self._language()):
