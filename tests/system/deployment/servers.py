@@ -12,6 +12,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+from tests import released
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.machines import Machine
 
@@ -162,6 +163,16 @@ def booted(machine: Machine, root: Path) -> Iterator[Server]:
                 raise
         finally:
             shell.kill()
+
+
+def install_latest_release(server: Server) -> None:
+    """Install the previous release with the commands of its own manual."""
+    released.extract(released.LATEST, server.path("/root/old"))
+    # The release's archive lacks the files that package it.
+    server.run("cp pyproject.toml setup.py /root/old")
+    page = server.path("/root/old/docs/operator/README.md").read_text()
+    commands = re.findall(r"(?s)## Installing\n.*?```\n(.*?)```", page)[0]
+    server.run(f"cd /root/old\n{commands}")
 
 
 def check_out(target: Path) -> None:

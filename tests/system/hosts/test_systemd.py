@@ -7,6 +7,7 @@ import math
 import re
 import shutil
 import time
+from contextlib import closing
 from datetime import UTC, datetime
 
 import pytest
@@ -22,7 +23,7 @@ from tests.system.deployment.internet import (
     internet_on_loopback,
     needs_servers,
 )
-from tests.system.deployment.servers import blocks
+from tests.system.deployment.servers import blocks, install_latest_release
 from tests.system.minio import BUCKET, needs_minio
 from tests.system.owner import Owner
 
@@ -40,11 +41,8 @@ def internet(tmp_path):
 
 @pytest.fixture
 def owner(internet):
-    owner = internet.outside.call(Owner)
-    yield owner
-    owner.smtp.stop()
-    owner.monitor.shutdown()
-    owner.monitor.server_close()
+    with closing(internet.outside.call(Owner)) as owner:
+        yield owner
 
 
 def guide(heading, number=0):
@@ -171,16 +169,6 @@ def test_using_more_cores(internet):
 
     server.run("systemctl stop cartnet")
     assert {server.unit_property(unit, "MainPID") for unit in units} == {"0"}
-
-
-def install_latest_release(server):
-    """Install the previous release with the commands of its own manual."""
-    released.extract(released.LATEST, server.path("/root/old"))
-    # The release's archive lacks the files that package it.
-    server.run("cp pyproject.toml setup.py /root/old")
-    page = server.path("/root/old/docs/operator/README.md").read_text()
-    commands = re.search(r"(?s)## Installing\n.*?```\n(.*?)```", page)[1]
-    server.run(f"cd /root/old\n{commands}")
 
 
 def installations(server):
