@@ -44,8 +44,9 @@ class _Entry(msgspec.Struct):
 def meta_data(order: Order) -> list[dict[str, Any]]:
     """Describe an order's entries. An entry's id follows from its position."""
     values, stored = _own_values(order), order.meta or {}
-    is_added = order.at_checkout is not None and not order.at_checkout.preorder
-    added_date = values.pop(_PREORDER_KEY, None) if is_added else None
+    date_from_swap = None
+    if order.at_checkout is not None and not order.at_checkout.preorder:
+        date_from_swap = values.pop(_PREORDER_KEY, None)
     for key in order.meta_keys or stored:
         values[key] = values.get(key) or msgspec.json.decode(stored.get(key, "null"))
     entries = list(enumerate(values.items()))
@@ -54,7 +55,7 @@ def meta_data(order: Order) -> list[dict[str, Any]]:
         if values.get(key) is None:
             entries.append((LAST_POSITION - offset, (key, value)))
     if values.get(_PREORDER_KEY) is None:
-        entries.append((LAST_POSITION - 1, (_PREORDER_KEY, added_date)))
+        entries.append((LAST_POSITION - 1, (_PREORDER_KEY, date_from_swap)))
     if values.get(_HOLDS_KEY) is None:
         entries.append((LAST_POSITION, (_HOLDS_KEY, _list_holds(order))))
     return [
