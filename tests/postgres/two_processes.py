@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Coroutine, Iterable
+from collections.abc import Awaitable, Coroutine, Iterable
 from typing import Any
 
 import msgspec
@@ -13,6 +13,7 @@ from twisted.internet.defer import Deferred, gatherResults
 from twisted.internet.task import deferLater
 from twisted.trial.unittest import TestCase
 
+from cartnet.base.errors import ApiError
 from cartnet.config.shop import Terms
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.discounts import rules as discounts
@@ -31,6 +32,15 @@ GERMAN_SHOP = Settings(
 )
 
 WITH_CODE = Choice(discount_code="TEN")
+
+
+async def outcome(call: Awaitable[object]) -> str:
+    """Return ``ok`` if a call succeeds, and otherwise its error's reason or code."""
+    try:
+        await call
+    except ApiError as error:
+        return str(error.details.get("reason", error.code))
+    return "ok"
 
 
 def concurrently(coroutines: Iterable[Coroutine[Any, Any, Any]]) -> Deferred[list[Any]]:

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections import Counter
 
-from cartnet.base.errors import ApiError
 from cartnet.base.limits import ADDITIONS_MAX
-from tests.postgres.two_processes import concurrently
+from tests.postgres.two_processes import concurrently, outcome
 from tests.postgres.whole_process import (
     DatabaseTestCase,
     Process,
@@ -14,14 +13,6 @@ from tests.postgres.whole_process import (
     until,
 )
 from tests.shop.books.bookshop import ADDRESS, GERMANY
-
-
-async def outcome(call):
-    try:
-        await call
-    except ApiError as error:
-        return error.details.get("reason", error.code)
-    return "ok"
 
 
 def add_to(process, order, quantity=1):

@@ -6,8 +6,7 @@ from collections import Counter
 
 import msgspec
 
-from cartnet.base.errors import ApiError
-from tests.postgres.two_processes import concurrently
+from tests.postgres.two_processes import concurrently, outcome
 from tests.postgres.whole_process import (
     DatabaseTestCase,
     Process,
@@ -19,14 +18,6 @@ from tests.shop.swaps.shop import kinds, quantities, units
 
 STOCK = 100
 ROUNDS = 6
-
-
-async def outcome(call):
-    try:
-        await call
-    except ApiError as error:
-        return error.details.get("reason", error.code)
-    return "ok"
 
 
 def swap(process, order, quantity=3):
