@@ -91,6 +91,20 @@ def test_search_results_leave_the_brand_its_room_on_a_phone(browsers: Browsers) 
     assert page.locator("#brand").bounding_box() == brand
 
 
+@pytest.mark.parametrize("x", [14, 34])
+def test_closed_search_field_opens_at_the_end_of_its_text(
+    browsers: Browsers, x: int
+) -> None:
+    page = browsers.page(width=320)
+    page.goto("/search?q=item")
+    expect(page.locator("#connection")).to_have_text("Live")
+
+    page.locator("#search").click(position={"x": x, "y": 20})
+    page.keyboard.type("s")
+
+    expect(page.locator("#search")).to_have_value("items")
+
+
 def test_mouse_opens_subcategories(browsers: Browsers) -> None:
     page = open_home(browsers.page())
     link(page, "Men").hover()

@@ -19,6 +19,7 @@ export function header({ session, settings, cart }) {
   const links = { account: $("account-link"), cart: $("cart-link") };
   const accountLabel = links.account.querySelector(".nav-words");
   const cartCount = /** @type {HTMLElement} */ (links.cart.querySelector(".count"));
+  openAtEnd(search);
 
   function showName() {
     setText($("brand").querySelector("span"), settings.name);
@@ -83,4 +84,19 @@ export function header({ session, settings, cart }) {
     drawAccountLink();
     drawCartLink();
   };
+}
+
+/**
+ * Put the caret at the end when a tap opens the closed search field, whose text is invisible.
+ *
+ * @param {HTMLInputElement} search
+ */
+function openAtEnd(search) {
+  let wasClosed = false;
+  search.addEventListener("pointerdown", () => {
+    wasClosed = getComputedStyle(search).opacity === "0";
+  });
+  search.addEventListener("click", () => {
+    if (wasClosed) search.setSelectionRange(search.value.length, search.value.length);
+  });
 }
