@@ -6,11 +6,15 @@ import { isolateText } from "../../lib/format.js";
 import { EMAIL_INPUT, normaliseEmail } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
-import { listOrders } from "./order_labels.js";
+import { Submission } from "../widgets/requests.js";
+import { loadDebtWarning } from "./debt_warning.js";
+import { isGuest, listOrders } from "./order_labels.js";
 
 /** Create the buttons that download and erase a guest's data. `onErased` follows an erasure. */
 export function dataButtons(email, onErased) {
-  const onErase = () => confirmErasure(email, onErased);
+  const submission = new Submission();
+  const onErase = ({ currentTarget: button }) =>
+    submission.run(button, () => confirmErasure(email, onErased));
   const buttons = buttonPair(() => download(email), onErase);
   return h("div", { class: "row-s" }, buttons);
 }
@@ -22,9 +26,10 @@ export function buttonPair(onDownload, onErase) {
   return [button("Download data …", "", onDownload), button("Erase data …", "quiet away", onErase)];
 }
 
-function confirmErasure(email, onErased) {
+async function confirmErasure(email, onErased) {
   openFormDialog({
     title: `Erase the data of ${isolateText(email)}?`,
+    notice: await loadDebtWarning({ buyer: email }, ({ user }) => isGuest(user)),
     description:
       "This cannot be undone. Names, addresses, personal texts and staff notes are removed from " +
       "all orders that were placed as a guest, and their private links stop working. The " +

@@ -6,9 +6,10 @@ import { api } from "../../lib/api.js";
 import { toast } from "../../lib/toast.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
+import { debtWarning } from "./debt_warning.js";
 import { buttonPair, loadData, saveData } from "./guest_data.js";
 import { copiesNotice } from "./order_copies.js";
-import { isGuest, orderName } from "./order_labels.js";
+import { awaitsPaymentOnDelivery, isGuest, orderName } from "./order_labels.js";
 
 /**
  * Create the buttons, or none if the data is gone or belongs to a buyer's or an account's page.
@@ -36,6 +37,7 @@ export function orderDataButtons(order, account, onErased) {
       send: () => loadData(`${path}/export`, {}),
       done: (data) => saveData(data, `order-${name}`),
     });
+  const isOwed = awaitsPaymentOnDelivery(order) && Boolean(order.total);
   const erase = () =>
     openFormDialog({
       title: `Erase the data of order ${name}?`,
@@ -44,7 +46,7 @@ export function orderDataButtons(order, account, onErased) {
         "removed from this order, but not from the customer's other orders. Its product reviews " +
         "are erased too, within an hour. Invoices and withdrawals keep the customer's details " +
         "for as long as you must keep them.",
-      notice: relatedOrdersWarning(order),
+      notice: [isOwed && debtWarning([order]), relatedOrdersWarning(order)],
       confirmLabel: "Erase data",
       danger: true,
       cancelLabel: "Keep data",

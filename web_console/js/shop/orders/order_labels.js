@@ -165,3 +165,8 @@ export function timeLeftText(seconds) {
     count: formatInteger(days),
   });
 }
+
+/** Return whether the customer has yet to pay for an order on delivery or pickup. */
+export function isDueOnDelivery({ status, total, payment, payment_method: method }) {
+  return status === "placed" && total > 0 && method?.id === "on_delivery" && !payment;
+}

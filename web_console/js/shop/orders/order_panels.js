@@ -10,7 +10,7 @@ import { qrCode } from "../../lib/qr_code.js";
 import { linkButton } from "../components.js";
 import { linkedText } from "./linked_text.js";
 import { fetchTransferQr } from "./order_api.js";
-import { isExpired, isReturned, movedPaymentText } from "./order_labels.js";
+import { isDueOnDelivery, isExpired, isReturned, movedPaymentText } from "./order_labels.js";
 import { isMovedToCart } from "./unpaid_order.js";
 
 const transferCodes = new Map(); // The elements by order id, so that each is requested once.
@@ -36,7 +36,7 @@ export function thankYouPanel(order, isGuest) {
         "You can track your order on this page. Create an account now to keep it in your order history.",
       )
     : gettext("You can track your order on this page.");
-  const isDue = order.payment_method?.id === "on_delivery" && !order.payment;
+  const isDue = isDueOnDelivery(order);
   const total = formatMoney(order.total, order);
   return panel(
     "thanks",

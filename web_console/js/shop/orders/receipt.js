@@ -2,19 +2,21 @@
 
 import { h } from "../../lib/dom.js";
 import { formatDateTime, formatInteger, formatMoney } from "../../lib/format.js";
-import { gettext, pgettext } from "../../lib/i18n.js";
+import { gettext, interpolate, pgettext } from "../../lib/i18n.js";
 import { customerLines, labelledValues, paymentMethodName } from "../../lib/invoice.js";
 import { trackingLink } from "../../lib/tracking_links.js";
 import { personalText } from "../cart/line_texts.js";
 import { totalRows } from "../cart/totals.js";
 import { deliveryTimeAfter, preorderNote } from "../items/preorders.js";
-import { statusBadge } from "./order_labels.js";
+import { isDueOnDelivery, statusBadge } from "./order_labels.js";
 
 /**
  * @param products the `picture` and the `name` of each line, which follow the inventory
  * @param dates the present pre-order date of each line that waits
  */
 export function receipt(order, settings, products, dates) {
+  const isDue = isDueOnDelivery(order);
+  const total = formatMoney(order.total, order);
   return h(
     "div",
     { class: "card receipt" },
@@ -27,7 +29,7 @@ export function receipt(order, settings, products, dates) {
         h(
           "h2",
           { id: "order-details" },
-          order.status === "placed" ? gettext("Receipt") : gettext("Order summary"),
+          order.status === "placed" && !isDue ? gettext("Receipt") : gettext("Order summary"),
         ),
         h(
           "p",
@@ -36,6 +38,7 @@ export function receipt(order, settings, products, dates) {
             ? gettext("Submitted, not confirmed yet.")
             : formatDateTime(order.placed_at),
         ),
+        isDue && h("p", {}, h("strong", {}, interpolate(gettext("%(total)s to pay"), { total }))),
         !order.number && h("p", { class: "small muted mono wrap-anywhere" }, order.id),
       ),
       h(
