@@ -107,6 +107,7 @@ def test_the_notice_leads_to_the_review(chromium: Browser, restored: Restored) -
         expect(page.get_by_role("table", name="Unmatched")).to_contain_text("bank 7")
         jump = re.compile(rf"jump from {unshipped['number']} to \d{{4,}}")
         expect(page.get_by_text(jump)).to_contain_text("does not mean")
+        expect(page.get_by_text(jump)).to_contain_text("“awaits payment”")
         expect(page.get_by_text("Any changes between")).to_contain_text("may be lost")
         expect(page.get_by_text("If customers unsubscribed after")).to_be_visible()
         access = page.get_by_role("table", name="Access")

@@ -181,9 +181,10 @@ export class RestoreReview {
           last ? `Order numbers jump from ${last} ` : "Order numbers jump ",
           `to ${next}. This keeps a number from `,
           "being used twice, and does not mean that orders were lost. To find any that were, look ",
-          "for the skipped numbers in your emails and account statements. You get no email about ",
-          "an unpaid order, so you may hear of it only when its customer pays. If you had ",
-          `already used the number ${next}, set a higher one under Settings → Checkout now.`,
+          "for the skipped numbers in your emails and account statements. Search your emails for ",
+          "“New order” and “awaits payment”. You may hear of other unpaid orders only when their ",
+          `customers pay. If you had already used the number ${next}, set a higher one under `,
+          "Settings → Checkout now.",
         ),
       h(
         "p",
