@@ -135,6 +135,31 @@ def test_new_browser_takes_a_closed_shop_with_many_orders_for_a_holiday(shop, br
     expect(page.get_by_role("navigation", name="Setup")).to_be_hidden()
 
 
+def close_after_one_order(shop, browsers):
+    """Sell once, and close the shop in a browser that has not seen its overview."""
+    change_settings(shop, {"name": "Mugs"})
+    shop.put_item("MUG", "Mug", stock=1)
+    with shop.customer(shop.create_account()) as customer:
+        customer.call("add_to_cart", {"item": "MUG", "quantity": 1})
+        customer.call("checkout")
+    page = open_page(browsers, shop, "settings?show=opening")
+    click(page, "Close the shop")
+    confirm(dialog(page, "Close the shop?"), "Close the shop")
+    return page
+
+
+def test_closing_a_shop_that_has_sold_adds_no_step_to_the_setup(shop, browsers):
+    page = close_after_one_order(shop, browsers)
+
+    page.goto("/operator#sales")
+
+    expect(page.get_by_role("link", name="Your shop is closed")).to_be_visible()
+    steps = page.locator(".setup li").count()
+    expect(page.get_by_text(f"Setup guide: {steps} steps left")).to_be_visible()
+    open_view(page, "Discounts")
+    expect(page.get_by_role("navigation", name="Setup")).to_be_hidden()
+
+
 def test_warning_needs_an_open_shop_with_products_and_no_payment(shop, browsers):
     page = open_page(browsers, shop, "")
     warning = page.get_by_role("link", name=WARNING)

@@ -54,18 +54,27 @@ export class SetupGuide {
     const { closed } = setup.settings;
     const hasStripeKeys = this.shop.info?.stripe !== false;
     const steps = missingSteps(setup, hasStripeKeys);
-    const isComplete = steps.every(({ isAdvice }) => isAdvice) && (!closed || hasOpened);
+    const awaitsOpening = closed && !hasOpened; // Reopening after a holiday is no step.
+    const isComplete = steps.every(({ isAdvice }) => isAdvice) && !awaitsOpening;
     const isShown = account.isOperator && !isComplete && !isGuideDismissed();
     if (isShown) this.#sample.update(model, setup.catalogue?.summary);
     const sells = !closed && (setup.catalogue?.hasOwnProducts ?? true);
     const problem = sells && paymentProblem(setup.settings, hasStripeKeys);
-    const signature = JSON.stringify([steps, closed, isShown, problem]);
+    const signature = JSON.stringify([steps, closed, awaitsOpening, isShown, problem]);
     if (signature === this.#shownSignature) return;
     this.#shownSignature = signature;
-    setChildren(this.#rows, problem && paymentRow(problem), closed && !isShown && closedRow());
-    setText(this.#title, `Setup guide: ${plural(steps.length + Number(closed), "step")} left`);
+    const offersOpening = isShown && awaitsOpening;
+    setChildren(
+      this.#rows,
+      problem && paymentRow(problem),
+      closed && !offersOpening && closedRow(),
+    );
+    setText(
+      this.#title,
+      `Setup guide: ${plural(steps.length + Number(awaitsOpening), "step")} left`,
+    );
     setChildren(this.#steps, steps.map(stepRow));
-    this.opening.hidden = !closed;
+    this.opening.hidden = !awaitsOpening;
     if (isShown === this.element.contains(this.guide)) return;
     setChildren(this.element, this.#rows, isShown && [this.#sample.element, this.guide]);
   }

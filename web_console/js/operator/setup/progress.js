@@ -55,6 +55,13 @@ async function hasOptions() {
   return Boolean(found?.option_values?.length);
 }
 
+/** Remember that the shop has been open, if it has orders. Call this just before it closes. */
+export async function rememberOpening(/** @type {Account} */ account) {
+  if (!account.hasPermission("orders")) return;
+  const { orders } = await api("GET", "/orders/search?limit=1");
+  if (orders.length > 0) writeStored("setup.opened", true);
+}
+
 /** The facts about the setup, which keep themselves up to date while somebody needs them. */
 export class SetupProgress extends Store {
   /** @type {Setup | null} */
