@@ -579,6 +579,20 @@ def test_three_orders_ship_with_one_tracking_number(visit, shop):
     }
 
 
+def test_the_ship_dialog_names_the_amount_to_collect_for_an_addition(visit, shop):
+    order = place(shop)
+    link = {"copied_from": order["id"], "ships_with": order["id"]}
+    terms = {"payment_method": "on_delivery", "shipping_price": 0}
+    addition = place(shop, is_paid=False, **link, **terms)
+    page = visit(order)
+
+    click_action(page, "Mark as shipped")
+
+    expect(dialog(page, "Ship order").locator(".notice .title")).to_have_text(
+        f"Collect €20.00 for order {addition['number']}"
+    )
+
+
 def test_an_unpaid_addition_is_not_shipped_along(visit, shop):
     order = place(shop)
     addition = add_to(shop, order, is_paid=False)

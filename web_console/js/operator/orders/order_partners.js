@@ -3,11 +3,12 @@
 // one is an addition to another.
 
 import { ApiError } from "../../lib/api.js";
+import { formatMoney } from "../../lib/format.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
 import { getOrder, updateOrder } from "./order_api.js";
 import { listUnits, orderLink } from "./order_copies.js";
-import { isPickup, orderName } from "./order_labels.js";
+import { awaitsPaymentOnDelivery, isPickup, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 import { partnersOf, problemHolds, textsOf } from "./shipping_holds.js";
 
@@ -85,6 +86,18 @@ export class PartnerChoices {
 
   get fields() {
     return [...this.#boxes.values()];
+  }
+
+  /** The notices about the amounts to collect for a shared parcel. A slip has only its own. */
+  get amountNotices() {
+    if (this.#boxes.size === 0) return [];
+    const unpaid = [this.order, ...this.#boxes.keys()].filter(awaitsPaymentOnDelivery);
+    return unpaid.map((order) =>
+      warningNotice(
+        `Collect ${formatMoney(order.total, order)} for order ${orderName(order)}`,
+        "The customer pays for that order on delivery.",
+      ),
+    );
   }
 
   /** The orders that have been marked. */

@@ -86,7 +86,7 @@ async function confirmDelivery(order, delivery, status, { fields = [], ...form }
   const hasTracking = fields.some(({ name }) => name === "tracking");
   const dialog = {
     ...form,
-    notice: [withdrawals, choices.warnings],
+    notice: [withdrawals, choices.warnings, choices.amountNotices],
     fields: [...choices.fields, ...fields],
     send: (
       /** @type {Record<string, unknown>} */ values,
