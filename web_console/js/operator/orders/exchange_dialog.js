@@ -4,7 +4,7 @@
 import { QUANTITY_MAX } from "../../../generated/constants.js";
 import { ApiError, api } from "../../lib/api.js";
 import { openDialog } from "../../lib/dialog.js";
-import { h } from "../../lib/dom.js";
+import { h, setChildren } from "../../lib/dom.js";
 import { formatInteger, formatMoney, isolateText } from "../../lib/format.js";
 import { itemSearch, stockSuffix } from "../items/item_picker.js";
 import { variantName } from "../items/item_values.js";
@@ -20,6 +20,7 @@ import {
   sendExchange,
   showExchange,
 } from "./exchange_request.js";
+import { shippingWarnings } from "./exchange_shipping.js";
 import { listUnits } from "./order_copies.js";
 import { awaitsPaymentOnDelivery, exchangesOf, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
@@ -49,6 +50,8 @@ import { RestockField } from "./restocking.js";
 class UnitList {
   /** @type {(NamedItem & { field: ReturnType<typeof integerField>, texts?: LineTexts })[]} */
   lines = [];
+  /** @type {Map<string, Api.Product>} The listed items that were picked from the catalogue. */
+  products = new Map();
   element = h("div", { class: "stack-s" });
 
   /** Add an item unless it is listed, and return its field. */
@@ -153,7 +156,7 @@ export function openExchangeDialog(order, context) {
     },
     done: (/** @type {Quote} */ quote) => {
       const notice = summarise(order, quote, returned, wanted);
-      if (quote.is_even) confirmEven(order, quote.arguments, notice, context);
+      if (quote.is_even) confirmEven(order, quote.arguments, wanted.products, notice, context);
       else if (awaitsPaymentOnDelivery(order)) explainUnpaid(notice);
       else explainUneven(order, returned.units, wanted.units, notice, context);
       // A double click on “Continue” must not also press the button that takes its place.
@@ -199,13 +202,17 @@ function productSearch(list, returnedTexts, { account }) {
   const pick = (/** @type {Api.Product} */ item) => {
     const field = list.add({ item: item.id, name: variantName(item) }, stockSuffix(item));
     field.showValue((field.value ?? 0) + 1);
+    list.products.set(item.id, item);
     if (item.text_field) list.askForTexts(item, returnedTexts);
   };
   return itemSearch("Add a product", account.hasPermission("catalogue"), pick).element;
 }
 
-/** @param {Api.Order} order @param {FreeOrder} free @param {unknown} notice @param {Context} context */
-function confirmEven(order, free, notice, { shop, account }) {
+/**
+ * @param {Api.Order} order @param {FreeOrder} free @param {Map<string, Api.Product>} products
+ * @param {unknown} notice @param {Context} context
+ */
+function confirmEven(order, free, products, notice, { shop, account }) {
   const name = requestName(order, account);
   // Units of a cancelled exchange can be exchanged again, but may have been restocked then.
   const undone = exchangesOf(order).filter((each) => each.status === "cancelled");
@@ -216,6 +223,19 @@ function confirmEven(order, free, notice, { shop, account }) {
   canEmailCustomers({ shop, account }).then((canEmail) => {
     notify.element.hidden = !(canEmail && free.contact?.email);
   });
+  const delivery = deliveryField(free, shop);
+  const lines = free.lines.map(({ item, quantity }) => ({
+    item: products.get(item) ?? {},
+    quantity,
+  }));
+  const warnings = h("div", { class: "stack-s", role: "status" });
+  const drawWarnings = () => {
+    const method = shop.info.shipping_methods?.find(({ id }) => id === delivery.value);
+    setChildren(warnings, method && shippingWarnings(method, lines));
+    warnings.hidden = !warnings.hasChildNodes();
+  };
+  delivery.input.addEventListener("input", drawWarnings);
+  drawWarnings();
   const units = listUnits(free.returned, order.lines);
   /** @type {import("./exchange_request.js").ExchangeRequest} */
   let request;
@@ -223,7 +243,8 @@ function confirmEven(order, free, notice, { shop, account }) {
     title: "This is an even exchange",
     notice,
     description: "Both cost the same today, so the customer gets a free order, and no refund.",
-    fields: [deliveryField(free, shop), restock, notify],
+    fields: [delivery, restock, notify],
+    content: [delivery.element, warnings, restock.element, notify.element],
     confirmLabel: "Create free order",
     send: async ({ delivery, restock, notify }, { key }) => {
       const shipping =
