@@ -14,7 +14,9 @@ from tests.browser.browsers import (
     expect_to_fit,
     open_browsers,
 )
-from tests.browser.operator_page import open_page
+from tests.browser.german_shop import card, confirm
+from tests.browser.operator_page import dialog, open_page
+from tests.browser.order_pages import click_action
 from tests.browser.shops import BERLIN, GERMANY, set_up
 from tests.system.clusters import temporary_cluster
 
@@ -44,6 +46,8 @@ def shop(shop_folders):
             set_up(shop, {**GERMANY, "shipping_methods": METHODS})
             shop.put_item("CHAIR", "Chair", 8000, shipping_class="Bulky", lead_days=5)
             shop.put_item("PIANO", "Piano", 90000, shipping_class="Piano")
+            shop.put_item("RUG", "Rug", 8000)
+            shop.put_item("HARP", "Harp", 8000, shipping_class="Piano")
             yield shop
 
 
@@ -124,3 +128,72 @@ def test_staff_can_ship_what_no_delivery_accepts(browsers, shop):
     page.get_by_label("Shipping price").fill("100")
 
     expect(create_button(page, "1,000.00")).to_be_visible()
+
+
+def open_copy(browsers, shop, *lines):
+    """Open the copy of a cancelled order."""
+    order = place(shop, None, lines=lines)
+    shop.operator.call("cancel_order", {"order": order})
+    return open_page(browsers, shop, f"new-order?copy={order}", PHONE)
+
+
+def test_a_copy_offers_to_adjust_its_discount_to_a_new_quantity(browsers, shop):
+    page = open_copy(browsers, shop, {"item": "RUG", "quantity": 2, "discount": 1600})
+    warning = page.get_by_text("The discount of €16.00 is still that for 2 units")
+    expect(create_button(page, "149.00")).to_be_visible()
+    expect(warning).to_be_hidden()
+
+    page.get_by_label("Quantity", exact=True).fill("1")
+    expect(warning).to_be_visible()
+    expect_to_fit(page)
+    page.get_by_role("button", name="Change it to €8.00").click()
+
+    expect(create_button(page, "77.00")).to_be_visible()
+    expect(warning).to_be_hidden()
+
+
+def test_a_copy_offers_to_adjust_its_shipping_price_to_other_goods(browsers, shop):
+    lines = [{"item": item, "quantity": 1} for item in ("RUG", "CHAIR")]
+    page = open_copy(browsers, shop, *lines)
+    warning = page.get_by_text("The shipping price of €17.00 is still the original's")
+    expect(create_button(page, "177.00")).to_be_visible()
+    expect(warning).to_be_hidden()
+
+    page.get_by_role("button", name="Remove Chair").click()
+    expect(warning).to_be_visible()
+    page.get_by_role("button", name="Change it to €5.00").click()
+
+    expect(create_button(page, "85.00")).to_be_visible()
+    expect(warning).to_be_hidden()
+
+
+def exchange_rug(browsers, shop, name):
+    """Return the dialog that confirms the exchange of a shipped rug for a product."""
+    order = place(shop, "RUG")
+    payment = {"order": order, "amount": 8500, "reference": "bank"}
+    shop.operator.call("confirm_payment", payment)
+    shop.operator.call("ship_order", {"order": order})
+    page = open_page(browsers, shop, f"orders/{order}", PHONE)
+    click_action(page, "Exchange")
+    modal = dialog(page, "Exchange items")
+    card(modal, "The customer returns").get_by_label("Rug").fill("1")
+    modal.get_by_role("combobox").fill(name)
+    modal.get_by_role("option", name=name).click()
+    confirm(modal, "Continue")
+    return dialog(page, "This is an even exchange")
+
+
+def test_an_exchange_warns_of_a_surcharge_and_extra_days_if_shipped(browsers, shop):
+    modal = exchange_rug(browsers, shop, "Chair")
+    expect(modal).to_contain_text("shipping surcharge of €12.00")
+    expect(modal).to_contain_text("5 working days to make")
+
+    modal.get_by_label("Delivery").select_option(label="Handed over now")
+
+    expect(modal.locator(".notice.warn")).to_have_count(0)
+
+
+def test_an_exchange_warns_of_a_method_that_cannot_carry_it(browsers, shop):
+    modal = exchange_rug(browsers, shop, "Harp")
+
+    expect(modal).to_contain_text("cannot carry the new items")

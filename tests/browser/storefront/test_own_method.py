@@ -78,7 +78,26 @@ def test_new_order_offers_no_bank(browsers: Browsers, shop: ShopHelper) -> None:
     page = open_page(browsers, shop, "new-order")
 
     choices = page.get_by_label("Paid by").locator("option")
-    expect(choices).to_have_text(["Cash", "Card terminal", "Transfer", "Other"])
+    expect(choices).to_have_text(
+        ["Cash", "Card terminal", "PayPal or transfer", "Other"]
+    )
+
+
+@pytest.mark.parametrize("form", ["add", "copy"])
+def test_further_order_proposes_the_first_orders_method(
+    browsers: Browsers, shop: ShopHelper, form: str
+) -> None:
+    arguments = {
+        "lines": [{"item": "LAMP", "quantity": 1}],
+        "contact": {"name": "Ada", "email": "ada@example.org"},
+        "address": BERLIN,
+        "payment_method": "bank_transfer",
+    }
+    order = shop.operator.call("create_order", arguments)
+
+    page = open_page(browsers, shop, f"new-order?{form}={order['id']}")
+
+    expect(page.get_by_label("Paid by")).to_have_value("transfer")
 
 
 def test_order_entered_as_paid_by_transfer_names_no_bank(
@@ -94,5 +113,5 @@ def test_order_entered_as_paid_by_transfer_names_no_bank(
 
     page = open_page(browsers, shop, f"orders/{order['id']}")
 
-    expect(page.get_by_text("Paid: Transfer")).to_be_visible()
+    expect(page.get_by_text("Paid: PayPal or transfer")).to_be_visible()
     expect(page.get_by_text("Bank transfer")).to_have_count(0)

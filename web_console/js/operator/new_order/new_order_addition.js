@@ -12,6 +12,7 @@ import { orderName } from "../orders/order_labels.js";
 import { loadPartners } from "../orders/order_partners.js";
 import { Refundable } from "../orders/refund_amounts.js";
 import { warningNotice } from "../widgets/error_notice.js";
+import { FieldWarning } from "./field_warning.js";
 import { parseLines } from "./new_order_copy.js";
 
 /** Fetch the units that an order and its earlier additions will ship, with today's items. */
@@ -31,7 +32,7 @@ export class OrderAddition {
   /** @type {Api.Order | null} The order that is added to, or null if this is no addition. */
   original = null;
   /** The warning about the shipping method, which the form shows beside that field. */
-  warning = h("div", { role: "status", hidden: true });
+  warning = new FieldWarning();
   /** @type {{ item: Api.Item, quantity: number }[]} The result of `loadParcel`. */
   #earlierLines = [];
 
@@ -65,6 +66,7 @@ export class OrderAddition {
     }
     const copied = /** @type {import("./new_order_copy.js").CopyArguments} */ (copy.arguments);
     buyer.show(copied);
+    if (original.payment_method?.id === "bank_transfer") terms.paidBy.showValue("transfer");
     terms.show({
       lines: [],
       shipping_method: copied.shipping_method,
@@ -86,14 +88,10 @@ export class OrderAddition {
 
   /** Show or remove the warning about the shipping method. */
   draw() {
-    const [title, text] = this.#findProblem() ?? [];
-    this.warning.hidden = !title;
-    // A screen reader would repeat a warning that is replaced at every keystroke.
-    if (this.warning.textContent === [title, text].join("")) return;
-    setChildren(this.warning, title && warningNotice(title, text));
+    this.warning.show(this.#findProblem());
   }
 
-  /** Return a title and a text if the original's method does not suit the goods of both orders. */
+  /** Return a problem if the original's method does not suit the goods of both orders. */
   #findProblem() {
     const { lines, terms, quote } = this.form;
     const id = this.original?.shipping_method?.id;
@@ -105,16 +103,16 @@ export class OrderAddition {
     }));
     const both = [...this.#earlierLines, ...added];
     if (!canCarry(method, both))
-      return [
-        `“${method.name}” cannot carry both orders together`,
-        "Its shipping classes or its weight limit do not allow it. Check how you will ship them.",
-      ];
+      return {
+        title: `“${method.name}” cannot carry both orders together`,
+        text: "Its shipping classes or its weight limit do not allow it. Check how you will ship them.",
+      };
     const surcharge = surchargeFor(method, both) - surchargeFor(method, this.#earlierLines);
     if (quote.shipping_method !== id || surcharge <= (quote.shipping ?? 0)) return null;
-    return [
-      `These products have a shipping surcharge of ${formatMoney(surcharge)}`,
-      "To charge it, enter it as the shipping price.",
-    ];
+    return {
+      title: `These products have a shipping surcharge of ${formatMoney(surcharge)}`,
+      text: "To charge it, enter it as the shipping price.",
+    };
   }
 
   /** Create the notice that explains why the original takes no addition, if the error says so. */

@@ -4,13 +4,13 @@
 import { ApiError, api } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
-import { isOwnMethod } from "../../lib/own_method.js";
 import { getItems } from "../items/item_api.js";
 import { getOrder } from "../orders/order_api.js";
 import { listUnits } from "../orders/order_copies.js";
 import { orderName } from "../orders/order_labels.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { formatList } from "../widgets/words.js";
+import { FieldWarning } from "./field_warning.js";
 
 /**
  * The arguments of `create_order` in a copy, which the API's schema leaves open.
@@ -26,6 +26,10 @@ export class OrderCopy {
   element = h("div", { class: "stack new-copy" }, this.status);
   /** @type {{ copied_from?: string, replaces?: boolean }} Further arguments of `create_order`. */
   link = {};
+  /** The warning about the shipping price, which the form shows beside that field. */
+  warning = new FieldWarning();
+  /** @type {{ price: number, parcel: string } | null} The copied price, and what it paid for. */
+  #shipping = null;
 
   constructor(/** @type {import("./new_order_form.js").OrderForm} */ form) {
     this.form = form;
@@ -59,9 +63,10 @@ export class OrderCopy {
       if (texts?.length) lines.rows.get(item)?.texts.showValue(texts);
     }
     buyer.show(copied);
-    if (order.payment_method?.id === "bank_transfer")
-      terms.paidBy.showValue(isOwnMethod(order.payment_method) ? "other" : "transfer");
+    if (order.payment_method?.id === "bank_transfer") terms.paidBy.showValue("transfer");
     terms.show({ payment_method: order.payment_method?.id, ...given });
+    if (given.shipping_price !== undefined)
+      this.#shipping = { price: given.shipping_price, parcel: this.#describeParcel() };
     this.link = { copied_from, replaces: given.replaces || undefined };
     this.name = `order ${orderName(order)}`;
     this.total = other ? undefined : formatMoney(copy.original_total, order);
@@ -78,6 +83,38 @@ export class OrderCopy {
       setChildren(this.status, this.refusal(copy.cannot_replace.message));
       this.form.element.hidden = this.form.inputs.disabled = true;
     }
+  }
+
+  /** Show or remove the warning about the shipping price. */
+  draw() {
+    this.warning.show(this.#checkShippingPrice());
+  }
+
+  /** Return a text that changes whenever the goods or the shipping method do. */
+  #describeParcel() {
+    const { lines, terms } = this.form;
+    const units = [...lines.rows].map(([id, { quantity }]) => [id, quantity.value]);
+    return JSON.stringify([terms.wanted, units]);
+  }
+
+  /** Return a problem if the original's shipping price is kept for a parcel that costs otherwise. */
+  #checkShippingPrice() {
+    const { terms, quote } = this.form;
+    const copied = this.#shipping;
+    if (!copied || terms.price.element.hidden || terms.price.value !== copied.price) return null;
+    if (this.#describeParcel() === copied.parcel) return null;
+    const option = quote?.shipping_options.find(({ id }) => id === quote.shipping_method);
+    if (!option || option.price === copied.price) return null;
+    const apply = () => {
+      terms.price.showValue(undefined);
+      terms.price.input.focus();
+      this.form.update();
+    };
+    return {
+      title: `The shipping price of ${formatMoney(copied.price)} is still the original's`,
+      text: `For these products, “${option.name}” costs ${formatMoney(option.price)} today.`,
+      remedy: { label: `Change it to ${formatMoney(option.price)}`, apply },
+    };
   }
 
   /** Create a notice that says why the original cannot be replaced, and offers a plain copy. */
@@ -140,6 +177,7 @@ export class OrderCopy {
     const { lines, terms } = this.form;
     for (const row of lines.rows.values()) row.showAmounts(0, 0);
     terms.price.showValue(0);
+    this.#shipping = null;
     this.form.update();
   }
 }

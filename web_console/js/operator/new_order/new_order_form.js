@@ -52,7 +52,8 @@ export class OrderForm {
     this.terms = new OrderTerms(context);
     const { lines, buyer, terms } = this;
     const shipping = fieldRow(terms.method, terms.price);
-    this.delivery = card("Delivery", buyer.address, shipping, this.addition.warning);
+    const warnings = [this.copy.warning.element, this.addition.warning.element];
+    this.delivery = card("Delivery", buyer.address, shipping, warnings);
     const products = card("Products", lines.search.element, lines.list);
     products.firstChild.append(terms.handedOver.element);
     const cards = [products, card("Customer", buyer.content, this.invoice), this.delivery];
@@ -116,6 +117,7 @@ export class OrderForm {
       isFree: quote?.total === 0,
       isMailed: this.#read().notify,
     });
+    this.copy.draw();
     this.addition.draw();
     if (this.addition.original) terms.handedOver.element.hidden = true;
     this.delivery.hidden = terms.handedOver.value;

@@ -31,9 +31,10 @@ const DELIVERY_LABELS = {
 /** The labels that replace “Packed” and “Shipped” if the customer collects the order. */
 const PICKUP_LABELS = { packed: "Ready to collect", shipped: "Collected" };
 
-/** Return the name for a transfer, which may not be a bank's if the shop has a method of its own. */
+/** Return the name for a transfer, which also stands for any method of the shop's own. */
 export function transferLabel(/** @type {Api.ShopInfo | null} */ info) {
-  return info?.payment_methods?.some(isOwnMethod) ? "Transfer" : "Bank transfer";
+  const own = info?.payment_methods?.find(isOwnMethod);
+  return own ? `${own.name} or transfer` : "Bank transfer";
 }
 
 /**
