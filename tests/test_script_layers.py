@@ -39,7 +39,7 @@ SHOP_LAYERS = (
 )
 """The storefront's folders, below the scripts that put its views together."""
 
-SUBFOLDERS = (SCRIPTS / "operator/orders/steps",)
+SUBFOLDERS = (SCRIPTS / "operator/orders/exchanges", SCRIPTS / "operator/orders/steps")
 """The folders that count as part of their parent."""
 
 LAYERS = {"operator": OPERATOR_LAYERS, "shop": SHOP_LAYERS}

@@ -20,7 +20,7 @@ import { errorNotice } from "../widgets/error_notice.js";
 import { MoreMenu } from "../widgets/more_menu.js";
 import { attempt, Submission } from "../widgets/requests.js";
 import { orderWithdrawals } from "../withdrawals/withdrawals.js";
-import { requestName, resumeExchange } from "./exchange_request.js";
+import { requestName, resumeExchange } from "./exchanges/exchange_request.js";
 import { getOrder } from "./order_api.js";
 import { copiesNotice, exchangeProblems, listUnits, problemNotice } from "./order_copies.js";
 import {

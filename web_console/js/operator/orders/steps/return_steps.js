@@ -8,7 +8,7 @@ import { formatMoney } from "../../../lib/format.js";
 import { toast } from "../../../lib/toast.js";
 import { openFormDialog, TextField } from "../../widgets/form_dialog.js";
 import { attempt } from "../../widgets/requests.js";
-import { openExchangeDialog } from "../exchange_dialog.js";
+import { openExchangeDialog } from "../exchanges/exchange_dialog.js";
 import { getOrder, updateOrder } from "../order_api.js";
 import {
   additionNotices,
@@ -55,7 +55,7 @@ function refundUnits(order, done, { units, original }) {
 
 /** @type {Run} */
 function exchange(order, _, { shop, account }) {
-  /** @type {import("../exchange_dialog.js").Context["refund"]} */
+  /** @type {import("../exchanges/exchange_dialog.js").Context["refund"]} */
   const refund = (units, next) => refundUnits(order, next, { units });
   openExchangeDialog(order, { shop, account, refund });
 }

@@ -1,18 +1,22 @@
 // @ts-check
 // The dialogs of an exchange. Staff pick the units, and the server says whether it is even.
 
-import { QUANTITY_MAX } from "../../../generated/constants.js";
-import { ApiError, api } from "../../lib/api.js";
-import { openDialog } from "../../lib/dialog.js";
-import { h, setChildren } from "../../lib/dom.js";
-import { formatInteger, formatMoney, isolateText } from "../../lib/format.js";
-import { itemSearch, stockSuffix } from "../items/item_picker.js";
-import { variantName } from "../items/item_values.js";
-import { createTextLabels, LineTexts, textList } from "../personal_text/line_texts.js";
-import { warningNotice } from "../widgets/error_notice.js";
-import { areValid, integerField, SelectField } from "../widgets/fields.js";
-import { CheckboxField, openFormDialog } from "../widgets/form_dialog.js";
-import { canEmailCustomers } from "../widgets/shop.js";
+import { QUANTITY_MAX } from "../../../../generated/constants.js";
+import { ApiError, api } from "../../../lib/api.js";
+import { openDialog } from "../../../lib/dialog.js";
+import { h, setChildren } from "../../../lib/dom.js";
+import { formatInteger, formatMoney, isolateText } from "../../../lib/format.js";
+import { itemSearch, stockSuffix } from "../../items/item_picker.js";
+import { variantName } from "../../items/item_values.js";
+import { createTextLabels, LineTexts, textList } from "../../personal_text/line_texts.js";
+import { warningNotice } from "../../widgets/error_notice.js";
+import { areValid, integerField, SelectField } from "../../widgets/fields.js";
+import { CheckboxField, openFormDialog } from "../../widgets/form_dialog.js";
+import { canEmailCustomers } from "../../widgets/shop.js";
+import { listUnits } from "../order_copies.js";
+import { awaitsPaymentOnDelivery, exchangesOf, orderName } from "../order_labels.js";
+import { Refundable } from "../refund_amounts.js";
+import { RestockField } from "../restocking.js";
 import {
   mayRetry,
   requestName,
@@ -21,10 +25,6 @@ import {
   showExchange,
 } from "./exchange_request.js";
 import { shippingWarnings } from "./exchange_shipping.js";
-import { listUnits } from "./order_copies.js";
-import { awaitsPaymentOnDelivery, exchangesOf, orderName } from "./order_labels.js";
-import { Refundable } from "./refund_amounts.js";
-import { RestockField } from "./restocking.js";
 
 /**
  * `refund` opens the refund dialog for some units, and calls `next` once they are refunded.

@@ -1,13 +1,13 @@
 // @ts-check
 // The warnings about shipping an even exchange, which is free whatever the shipping rules say.
 
-import { formatMoney, isolateText, plural } from "../../lib/format.js";
-import { canCarry, isShipped, surchargeFor } from "../../lib/shipping_rules.js";
-import { warningNotice } from "../widgets/error_notice.js";
+import { formatMoney, isolateText, plural } from "../../../lib/format.js";
+import { canCarry, isShipped, surchargeFor } from "../../../lib/shipping_rules.js";
+import { warningNotice } from "../../widgets/error_notice.js";
 
 /**
  * Create the warnings about sending the new items by a method.
- * @param {Api.ShippingMethod} method @param {import("../../lib/shipping_rules.js").Line[]} lines
+ * @param {Api.ShippingMethod} method @param {import("../../../lib/shipping_rules.js").Line[]} lines
  */
 export function shippingWarnings(method, lines) {
   const surcharge = surchargeFor(method, lines);

@@ -1,12 +1,12 @@
 // @ts-check
 // Creates an exchange's free order at most once, even if the tab is reloaded.
 
-import { ApiError, api } from "../../lib/api.js";
-import { toast } from "../../lib/toast.js";
-import { warningNotice } from "../widgets/error_notice.js";
-import { openFormDialog } from "../widgets/form_dialog.js";
-import { readRequest, storeRequest } from "./new_order_request.js";
-import { orderName } from "./order_labels.js";
+import { ApiError, api } from "../../../lib/api.js";
+import { toast } from "../../../lib/toast.js";
+import { warningNotice } from "../../widgets/error_notice.js";
+import { openFormDialog } from "../../widgets/form_dialog.js";
+import { readRequest, storeRequest } from "../new_order_request.js";
+import { orderName } from "../order_labels.js";
 
 /**
  * An exchange in progress. `units` describes the returned units. Only a request that release 0.12.0
