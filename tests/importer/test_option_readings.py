@@ -21,6 +21,8 @@ from tests import cases
 from tests.importer.files import compare, csv_text, read
 from tests.importer.importing_shop import ImportingShop, texts
 
+pytestmark = pytest.mark.standard
+
 
 def wix(sizes="M;S;L", stock="InStock", sku="TEE", price="22.0"):
     return (

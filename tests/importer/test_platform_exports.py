@@ -29,6 +29,8 @@ from tests.importer.files import (
 )
 from tests.importer.platform_exports import EXPORTS, describe
 
+pytestmark = pytest.mark.standard
+
 
 def rows_of(case: str) -> list[list[str]]:
     return list(csv.reader(io.StringIO(EXPORTS[case].text)))

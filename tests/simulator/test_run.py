@@ -64,6 +64,15 @@ class RunTests(SynchronousTestCase):
     """Runs with a fault phase, a healing phase and a verdict."""
 
     @pytest.mark.quick
+    def test_small_cluster(self) -> None:
+        """Every guarantee holds for seven replicas whose shard has faults."""
+        sizes = {"lb": 1, "s1": 3, "it": 3}
+        outcome = assert_clean(
+            1, sizes=sizes, target="s1", faults=FAULTS, pause_seconds=1.0
+        )
+        self.assertTrue(outcome.tally.faults)
+
+    @pytest.mark.standard
     def test_seeds(self) -> None:
         """Every guarantee holds for each seed."""
         for seed, minutes in seeds():

@@ -13,6 +13,8 @@ from cartnet.shop.orders.search import slices
 from tests.shop.market import TIMEOUT
 from tests.shop.order_index.indexed_shop import IndexedShop
 
+pytestmark = pytest.mark.standard
+
 READS_PER_ATTEMPT = 5
 ORDERS = 14
 

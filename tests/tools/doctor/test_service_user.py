@@ -13,6 +13,8 @@ from cartnet.tools.doctor import service_user
 from cartnet.tools.doctor.command import _check_configuration
 from cartnet.tools.doctor.findings import Level
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture
 def folder():

@@ -19,6 +19,8 @@ from tests.importer.uploads.review_cases import (
 from tests.shop.memory import EPOCH
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
+pytestmark = pytest.mark.standard
+
 PATH = "/product-reviews.csv"
 REMOVAL = "/uploaded-reviews/remove"
 NOW = 1_800_000_000  # 2027-01-15 08:00 UTC

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from msgspec.structs import replace
 
 from cartnet.shop.search.calls import OPTION_FILTERS_MAX
@@ -13,6 +14,8 @@ from cartnet.web.pages.lists import listings
 from cartnet.web.pages.urls import parse_query
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import PagesTestCase
+
+pytestmark = pytest.mark.standard
 
 BOXES = "input[@name='options']"
 TICKED = f"{BOXES}[@checked]"
