@@ -152,11 +152,6 @@ export function formatDeadline(seconds) {
   return zoned.format(new Date(seconds * 1000));
 }
 
-/** Format a Unix timestamp in seconds as UTC, for example "2026-11-23 16:02:04 UTC". */
-export function formatUtc(seconds) {
-  return `${new Date(seconds * 1000).toISOString().slice(0, 19).replace("T", " ")} UTC`;
-}
-
 /** Format a Date as the local hour and minute, for example "16:02". */
 export function formatTime(date) {
   return hourMinute.format(date);

@@ -222,19 +222,6 @@ export function sellerAddress({ name, address }) {
   return [h("strong", {}, first), lines.filter(Boolean).map((line) => `\n${line}`)];
 }
 
-/** Create a card of the checkout form. The caller fills its `body`. */
-export function formSection(id, titleText) {
-  const title = h("h2", { id: `${id}-title` }, titleText);
-  const body = h("div", { class: "card-pad stack-l" });
-  const element = h(
-    "section",
-    { class: "card", id, "aria-labelledby": title.id },
-    h("div", { class: "card-head" }, title),
-    body,
-  );
-  return { element, title, body };
-}
-
 /**
  * Return a function `(state, create)` that replaces the children of `element` with the result of
  * `create()`, but only if the JSON of `state` has changed. The control with the same `data-focus`

@@ -2,7 +2,7 @@
 
 import { HISTORY_SECONDS_MAX } from "../../../generated/constants.js";
 import { h, KeyedList, setChildren, setText } from "../../lib/dom.js";
-import { formatUtc, plural } from "../../lib/format.js";
+import { plural } from "../../lib/format.js";
 import { EVENT_KINDS, icon } from "../widgets/icons.js";
 import { addGroupOptions } from "../widgets/sections.js";
 import { formatDayAndTime } from "./chart.js";
@@ -194,4 +194,9 @@ export class Timeline {
     this.draw();
     this.search.focus();
   }
+}
+
+/** Format a Unix timestamp in seconds as UTC, for example "2026-11-23 16:02:04 UTC". */
+function formatUtc(seconds) {
+  return `${new Date(seconds * 1000).toISOString().slice(0, 19).replace("T", " ")} UTC`;
 }

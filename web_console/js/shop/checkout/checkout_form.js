@@ -3,7 +3,6 @@
 import { h, isRendered } from "../../lib/dom.js";
 import { gettext } from "../../lib/i18n.js";
 import { withItems } from "../cart/class_notes.js";
-import { formSection } from "../components.js";
 import { declineText, fieldOf } from "../error_texts.js";
 import { consentCheckbox } from "./consent_checkbox.js";
 import { contactFields } from "./contact.js";
@@ -12,6 +11,7 @@ import { deliverySection } from "./delivery.js";
 import { discountField } from "./discount_field.js";
 import { Draft } from "./draft.js";
 import { EarlierAddresses } from "./earlier_addresses.js";
+import { formSection } from "./form_section.js";
 import { fillDraft } from "./order_draft.js";
 import { paymentSection } from "./payment_methods.js";
 

@@ -7,13 +7,13 @@ import { gettext, interpolate, pgettext } from "../../lib/i18n.js";
 import { canCarry } from "../../lib/shipping_rules.js";
 import { pickupReason, surchargeNote } from "../cart/class_notes.js";
 import { shippingPrice } from "../cart/totals.js";
-import { formSection } from "../components.js";
 import { declineText } from "../error_texts.js";
 import { deliveryTimeAfter } from "../items/preorders.js";
 import { addressFields } from "./address_fields.js";
 import { billingFields } from "./billing.js";
 import { choiceList } from "./choice_list.js";
 import { earlierAddressField } from "./earlier_addresses.js";
+import { formSection } from "./form_section.js";
 
 const SHIP = { id: "ship", name: gettext("Ship to my address") };
 const PICKUP = { id: "pickup", name: pgettext("delivery", "Pick up") };

@@ -4,9 +4,9 @@ import { h, setText } from "../../lib/dom.js";
 import { gettext, interpolate, ngettext } from "../../lib/i18n.js";
 import { paymentMethodName } from "../../lib/invoice.js";
 import { isOwnMethod } from "../../lib/own_method.js";
-import { formSection } from "../components.js";
 import { declineText } from "../error_texts.js";
 import { choiceList } from "./choice_list.js";
+import { formSection } from "./form_section.js";
 
 /** Return the text that tells a customer what follows the order. */
 function explanation(method) {
