@@ -183,8 +183,10 @@ def test_late_script_moves_neither_header_nor_footer(
     assert page.evaluate("shift") == 0
 
 
-@pytest.mark.parametrize("tag", ["<summary", '<nav class="nav shop-nav'])
-def test_half_parsed_header_is_not_painted(browsers: Browsers, tag: str) -> None:
+@pytest.mark.parametrize(
+    "tag", ["<summary", '<nav class="nav shop-nav', '<div class="footer-inner']
+)
+def test_half_parsed_page_is_not_painted(browsers: Browsers, tag: str) -> None:
     """A busy browser may pause its parser at any tag. A script forces that here."""
     page = browsers.page(width=390)
     page.add_init_script(SUM_SHIFTS)
