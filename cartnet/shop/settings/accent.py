@@ -23,6 +23,10 @@ _TEXT_CONTRAST: Final = 4.5
 """The contrast that level AA of WCAG 2 requires of text."""
 _INVERTED_CONTRAST: Final = 15
 """The contrast of a black or white accent that has been inverted."""
+_DARK_CARD: Final = "#161616"
+"""The storefront's dark --surface in css/shop/page.css, which a selection tints."""
+_SOFT_SHARE: Final = 0.08
+"""The accent's share in the background of a selection."""
 
 
 class Palette(NamedTuple):
@@ -43,16 +47,15 @@ class Palette(NamedTuple):
 
 def palettes(accent: str) -> tuple[Palette, Palette]:
     """Return the palettes of the light and the dark theme."""
-    # `surface` is the storefront's --surface, in css/shop/page.css. `greyest_surface`
-    # is --surface-3 in css/base.css, which leaves less contrast than the storefront's.
-    return (
-        _palette(
-            accent, _darken, _WHITE, "#e7eaf0", fill_contrast=1.25, grey_chroma=10
-        ),
-        _palette(
-            accent, _lighten, "#161616", "#262c37", fill_contrast=3, grey_chroma=40
-        ),
+    # The surfaces are --surface and --surface-3 in css/base.css. Mails use them too,
+    # and they leave less contrast than the storefront's own.
+    light = _palette(
+        accent, _darken, _WHITE, "#e7eaf0", fill_contrast=1.25, grey_chroma=10
     )
+    dark = _palette(
+        accent, _lighten, "#151920", "#262c37", fill_contrast=3, grey_chroma=40
+    )
+    return light, dark._replace(soft=_mix(_DARK_CARD, dark.fill, _SOFT_SHARE))
 
 
 def _palette(
@@ -84,7 +87,7 @@ def _palette(
     return Palette(
         text=text,
         text_hover=shade(text, 40),
-        soft=_mix(surface, fill, 0.08),
+        soft=_mix(surface, fill, _SOFT_SHARE),
         fill=fill,
         fill_hover=(_darken if on_fill == _WHITE else _lighten)(fill, 32),
         on_fill=on_fill,

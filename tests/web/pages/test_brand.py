@@ -24,6 +24,9 @@ READABLE = {
 }
 """Each colour of text, with the backgrounds that it may appear on."""
 
+LIGHTEST_DARK_CARD = "#151920"
+"""The surface of mails and of the operator's pages, to which buttons are fitted."""
+
 LOGO, PICTURE = f"{'a' * 32}.png", f"{'b' * 32}.jpg"
 MARKUP = '<b title="x">Light & shade</b>'
 
@@ -85,7 +88,7 @@ def test_cream_and_dark_green_are_not_inverted() -> None:
     cream, green = themes("#f5f0e6")[0], themes("#14532d")[1]
 
     assert contrast(cream["accent-fill"], cream["surface"]) < 1.3
-    assert contrast(green["accent-fill"], green["surface"]) < 3.1
+    assert contrast(green["accent-fill"], LIGHTEST_DARK_CARD) < 3.1
 
 
 class BrandTests(PagesTestCase):
