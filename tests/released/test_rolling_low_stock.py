@@ -1,4 +1,4 @@
-"""No process of 0.12.0 sells once the owner has asked for a mail about low stock."""
+"""Turning on ``low_stock_mail`` shuts out the processes of release 0.12.0."""
 
 from __future__ import annotations
 

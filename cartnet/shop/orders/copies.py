@@ -113,7 +113,7 @@ def with_exchanges(tables: Tables, order: OrderRow, response: Order) -> Order:
 
 
 def with_added_to(tables: Tables, order: OrderRow, response: Order) -> Order:
-    """Add the number of an addition's original to the addition's response."""
+    """If the order is an addition, fill in the number of the order it ships with."""
     if not is_addition(order):
         return response
     return replace(response, addition_to=original_of(tables, order).number)

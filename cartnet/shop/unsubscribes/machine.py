@@ -74,7 +74,7 @@ def _erase(
 def _remove_consent(
     tables: Tables, index: int, now: int, command: RemoveConsent
 ) -> None:
-    """Remove an order's consent. This sends no mail, and has no limit of changes."""
+    """Remove an order's consent without a mail, however often the order changed."""
     order = by_id(tables, command.order)
     if order is None or contacts.digest(order.contact) != command.replaces:
         return
