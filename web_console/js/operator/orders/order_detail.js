@@ -51,7 +51,7 @@ import {
 } from "./order_labels.js";
 import { describeWaiting, paymentNotices } from "./order_payment_notices.js";
 import { extraAmountOf, Refundable } from "./refund_amounts.js";
-import { doubleRestockNotice } from "./restocking.js";
+import { doubleRestockNotice } from "./restock_advice.js";
 import { holdWarning } from "./shipping_dialog.js";
 import { holdsOf, problemHolds } from "./shipping_holds.js";
 import { mainSteps, problemSteps, refundSteps } from "./steps/order_steps.js";

@@ -9,7 +9,7 @@ import { updateOrder } from "./order_api.js";
 import { exchangeNotices, otherMoneyNotices } from "./order_copies.js";
 import { orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
-import { RestockField } from "./restocking.js";
+import { RestockField } from "./restock_advice.js";
 
 /** Return the sentence that says how the money of a new refund gets to the customer. */
 export function refundRoute(/** @type {Api.Order} */ { total, payment, disputes = [] }) {

@@ -16,7 +16,7 @@ import { canEmailCustomers } from "../../widgets/shop.js";
 import { listUnits } from "../order_copies.js";
 import { awaitsPaymentOnDelivery, exchangesOf, orderName } from "../order_labels.js";
 import { Refundable } from "../refund_amounts.js";
-import { RestockField } from "../restocking.js";
+import { RestockField } from "../restock_advice.js";
 import {
   mayRetry,
   requestName,

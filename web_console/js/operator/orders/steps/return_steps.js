@@ -19,7 +19,7 @@ import {
 import { awaitsPaymentOnDelivery, orderName } from "../order_labels.js";
 import { Refundable } from "../refund_amounts.js";
 import { openRefundDialog, refundRoute } from "../refund_dialog.js";
-import { RestockField } from "../restocking.js";
+import { RestockField } from "../restock_advice.js";
 import { noteFields, onSuccess } from "./step_forms.js";
 
 /** @import { Definition, Done, Options, Run } from "./order_steps.js" */
