@@ -2,7 +2,9 @@
 
 A purchase is a new guest, three additions and a checkout with an address, tax and
 shipping. It arrives over HTTP, as from the proxy of a public shop. This checkout and
-another version run on the same interpreter, and take turns in each round.
+another version run on the same interpreter, and take turns in each round. With
+--together, both are loaded at the same moment, so that a change in the machine's speed
+affects both alike. Compare only their processor times then.
 
 The processor time is that of all of cartnet's processes, until they are calm again, so
 it includes the background jobs. On PostgreSQL, the database's processes have a figure
@@ -16,6 +18,7 @@ import asyncio
 import socket
 import time
 from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, contextmanager, suppress
 from pathlib import Path
 from random import Random
@@ -175,9 +178,14 @@ def compare(layout: str, options: argparse.Namespace, table: Table) -> None:
             strangers = Strangers(cluster.console_port, items)
             strangers.buy(2 * CONNECTIONS, CONNECTIONS)  # Fill the caches.
             versions.append((name, cluster, strangers))
+        pool = stack.enter_context(ThreadPoolExecutor(2 if options.together else 1))
         for _ in range(options.repeats):
-            for name, cluster, strangers in versions:
-                table.add(layout, name, measure(cluster, strangers, options.count))
+            rounds = [
+                (name, pool.submit(list, measure(cluster, strangers, options.count)))
+                for name, cluster, strangers in versions
+            ]
+            for name, figures in rounds:
+                table.add(layout, name, figures.result())
             versions.reverse()
 
 
@@ -189,6 +197,7 @@ def main() -> None:
     parser.add_argument("--layout", nargs="+", choices=LAYOUTS, default=list(LAYOUTS))
     parser.add_argument("--count", type=int, default=500, help="purchases in a round")
     parser.add_argument("--repeats", type=int, default=7, help="the number of rounds")
+    parser.add_argument("--together", action="store_true", help="load both at once")
     options = parser.parse_args()
     if min(options.count, options.repeats) <= 0:
         parser.error("--count and --repeats must be more than 0")
