@@ -471,7 +471,10 @@ def test_kills_give_no_false_alarm(shop, groups, seed):
         with bookkeeper(cluster) as staff:
             staff.open_shop()
         with selling(cluster):
-            for _ in range(25):
+            for kill in range(25):
+                if kill % 4 == 0:
+                    # On a busy machine, few chains would be complete by chance.
+                    wait_until_uploaded(cluster)
                 wait_seconds(cluster, random.uniform(0, 4))
                 cluster.kill("all")
                 cluster.start_all()
