@@ -17,6 +17,8 @@ from tests.shop.staff_orders.entries import (
     reread,
 )
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture
 def original(shop):

@@ -12,6 +12,8 @@ from tests import cases
 from tests.shop.refusals import code_of
 from tests.shop.swaps.shop import SIZES, quantities, units
 
+pytestmark = pytest.mark.standard
+
 
 def paid_for(line):
     return line.get("total", line["price"] * line["quantity"])

@@ -10,6 +10,8 @@ from cartnet.base import versions
 from tests.shop.refusals import code_of, reason_of
 from tests.shop.swaps.shop import ShirtShop, kinds, quantities, units
 
+pytestmark = pytest.mark.standard
+
 LEADERS = {"s1": "s1r0", "it": "it0"}
 
 STEPS = ["s1", "it", "s1"]

@@ -9,6 +9,8 @@ from cartnet.verification.report import CheckReport
 from cartnet.verification.shop_checks import ReplayedGroup
 from tests.tools.backup.history import History
 
+pytestmark = pytest.mark.standard
+
 
 class Story(History):
     """An order of 3 x A is swapped, exchanged and refunded. Another swap is pending."""

@@ -7,6 +7,8 @@ from tests.shop.market import Market
 from tests.web.files.shipping_desk import ADDRESS, ShippingDesk, outcomes
 from tests.web.http_harness import MarketConsole, asset_folder
 
+pytestmark = pytest.mark.standard
+
 AS_THE_PAGE = "skip_warnings=true"
 
 
