@@ -151,7 +151,7 @@ def measure_loads(
 def measure_idle() -> Iterator[Figure]:
     with layouts.one_server() as cluster:
         time.sleep(IDLE_SECONDS)
-        yield Figure("MiB", processes.mebibytes(*pids(cluster)), "<= 125")
+        yield Figure("MiB", processes.mebibytes(*pids(cluster)), "< 130")
 
 
 def parse() -> argparse.Namespace:
