@@ -24,16 +24,16 @@ _TEXT_CONTRAST: Final = 4.5
 _INVERTED_CONTRAST: Final = 15
 """The contrast of a black or white accent that has been inverted."""
 _DARK_CARD: Final = "#161616"
-"""The storefront's dark --surface in css/shop/page.css, which a selection tints."""
+"""The background of the storefront's dark cards: --surface in css/shop/page.css."""
 _SOFT_SHARE: Final = 0.08
-"""The accent's share in the background of a selection."""
+"""The share of the accent that is mixed into a card's background to tint it."""
 
 
 class Palette(NamedTuple):
     """The colours of one theme, each as ``#rrggbb``.
 
     :ivar text: Links, icons and focus rings. It is readable on every surface.
-    :ivar soft: A tinted surface, which marks a selection.
+    :ivar soft: A card's tinted background, which marks the option that was chosen.
     :ivar fill: The background of buttons, with text in ``on_fill``.
     """
 
@@ -50,19 +50,33 @@ def palettes(accent: str) -> tuple[Palette, Palette]:
     # The surfaces are --surface and --surface-3 in css/base.css. Mails use them too,
     # and they leave less contrast than the storefront's own.
     light = _palette(
-        accent, _darken, _WHITE, "#e7eaf0", fill_contrast=1.25, grey_chroma=10
+        accent,
+        _darken,
+        surface=_WHITE,
+        greyest_surface="#e7eaf0",
+        card=_WHITE,
+        fill_contrast=1.25,
+        grey_chroma=10,
     )
     dark = _palette(
-        accent, _lighten, "#151920", "#262c37", fill_contrast=3, grey_chroma=40
+        accent,
+        _lighten,
+        surface="#151920",
+        greyest_surface="#262c37",
+        card=_DARK_CARD,
+        fill_contrast=3,
+        grey_chroma=40,
     )
-    return light, dark._replace(soft=_mix(_DARK_CARD, dark.fill, _SOFT_SHARE))
+    return light, dark
 
 
 def _palette(
     accent: str,
     shade: Callable[[str, int], str],
+    *,
     surface: str,
     greyest_surface: str,
+    card: str,
     fill_contrast: float,
     grey_chroma: int,
 ) -> Palette:
@@ -87,7 +101,7 @@ def _palette(
     return Palette(
         text=text,
         text_hover=shade(text, 40),
-        soft=_mix(surface, fill, _SOFT_SHARE),
+        soft=_mix(card, fill, _SOFT_SHARE),
         fill=fill,
         fill_hover=(_darken if on_fill == _WHITE else _lighten)(fill, 32),
         on_fill=on_fill,

@@ -25,7 +25,7 @@ READABLE = {
 """Each colour of text, with the backgrounds that it may appear on."""
 
 LIGHTEST_DARK_CARD = "#151920"
-"""The surface of mails and of the operator's pages, to which buttons are fitted."""
+"""The dark theme's card in mails and the operator's pages."""
 
 LOGO, PICTURE = f"{'a' * 32}.png", f"{'b' * 32}.jpg"
 MARKUP = '<b title="x">Light & shade</b>'
