@@ -473,7 +473,7 @@ def test_kills_give_no_false_alarm(shop, groups, seed):
         with selling(cluster):
             for kill in range(25):
                 if kill % 4 == 0:
-                    # On a busy machine, few chains would be complete by chance.
+                    # On a busy machine, most kills would come before any upload.
                     wait_until_uploaded(cluster)
                 wait_seconds(cluster, random.uniform(0, 4))
                 cluster.kill("all")
