@@ -31,6 +31,13 @@ class Table:
             parts.append(f"{name}: {number(value)}")
         print(f"  {title}; {system}: {'; '.join(parts)}", flush=True)
 
+    def ratios_by_round(self, title: str, name: str) -> list[float]:
+        """Divide each of the first system's results by the second's in that round."""
+        row = self._rows[title][name, ""]
+        ours, theirs = (row[system] for system in self._systems)
+        pairs = zip(ours, theirs, strict=True)
+        return [our / their for our, their in pairs if their]
+
     def markdown(self) -> str:
         ours, *others = self._systems
         lines = [

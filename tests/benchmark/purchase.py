@@ -4,7 +4,7 @@ A purchase is a new guest, three additions and a checkout with an address, tax a
 shipping. It arrives over HTTP, as from the proxy of a public shop. This checkout and
 another version run on the same interpreter, and take turns in each round. With
 --together, both are loaded at the same moment, so that a change in the machine's speed
-affects both alike. Compare only their processor times then.
+affects both alike. Compare only their processor times then, round by round.
 
 The processor time is that of all of cartnet's processes, until they are calm again, so
 it includes the background jobs. On PostgreSQL, the database's processes have a figure
@@ -30,7 +30,7 @@ from msgspec import json
 from cartnet.replication.cluster.address import split
 from cartnet.replication.rpc.handshake import Handshake, Identity
 from tests.benchmark import layouts, processes
-from tests.benchmark.figures import Figure, Table
+from tests.benchmark.figures import Figure, Table, spread
 from tests.benchmark.rush.connections import Proxy
 from tests.benchmark.rush.contents import HEADERS
 from tests.benchmark.rush.guests import ADDRESS, LINES_PER_ORDER
@@ -42,6 +42,7 @@ ITEMS: Final = 20
 CONNECTIONS: Final = 32
 LONE_PURCHASES: Final = 15
 IDLE_SECONDS: Final = 5.0
+PROCESSOR_TIME: Final = "ms of processor for a purchase"
 CHOICES: Final = {
     "address": ADDRESS,
     "shipping_method": "de",
@@ -160,7 +161,7 @@ def measure(
     time.sleep(JOBS_SECONDS)
     processes.wait_until_calm(shop)
     spent = sum(map(processes.processor_seconds, shop)) - before
-    yield Figure("ms of processor for a purchase", 1e3 * spent / count)
+    yield Figure(PROCESSOR_TIME, 1e3 * spent / count)
     if used := database_seconds(cluster):
         spent = sum(used[pid] - database_before.get(pid, 0) for pid in used)
         yield Figure("ms of the database's processor for one", 1e3 * spent / count)
@@ -205,7 +206,10 @@ def main() -> None:
     table = Table(["cartnet", options.against[0]])
     for layout in options.layout:
         compare(layout, options, table)
-    print(f"\n{table.markdown()}")
+    print(f"\n{table.markdown()}\n")
+    for layout in options.layout:
+        ratios = spread(table.ratios_by_round(layout, PROCESSOR_TIME))
+        print(f"{layout}: the ratio of processor times, round by round, is {ratios}")
 
 
 if __name__ == "__main__":

@@ -69,11 +69,12 @@ def test_comparison_measures_both_versions():
 
 
 @pytest.mark.parametrize(
-    "layout", ["demo", pytest.param("postgresql", marks=needs_postgresql)]
+    "layout", ["demo --together", pytest.param("postgresql", marks=needs_postgresql)]
 )
 def test_purchase_measures_both_versions(layout):
     output = run_benchmark("purchase", f"--layout {layout} --count 2 --repeats 1")
     assert output.count("ms of processor for a purchase: ") == 2
+    assert "round by round" in output
 
 
 def test_targets_measures_every_row():
