@@ -5,14 +5,18 @@ from __future__ import annotations
 import secrets
 from functools import partial
 from pathlib import Path
+from random import Random
 from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from tests.system.clusters import temporary_cluster
 from tests.system.line_clients import TOKENS, tokens_in
 from tests.system.storm.__main__ import parser
 from tests.system.storm.attempts import ANSWERED, LOST, Attempt, AttemptLog
 from tests.system.storm.cpu_meter import SLOWNESS_USUAL, WORK_SECONDS, CpuMeter
+from tests.system.storm.faults import VOTERS
+from tests.system.storm.injectors import MultiProcessInjector
 from tests.system.storm.outages import (
     ELECTION_SECONDS_MAX,
     RETURN_SECONDS_MAX,
@@ -20,8 +24,9 @@ from tests.system.storm.outages import (
     OutageLog,
     Window,
 )
+from tests.system.storm.proxy import FaultProxy
 from tests.system.storm.report import AVAILABILITY, call_summary
-from tests.system.storm.storm import Options, run_storm
+from tests.system.storm.storm import EXTRA, Options, run_storm
 from tests.system.storm.verdict import ANSWERED_SECONDS_MAX, AvailabilityChecker
 
 GROUPS = {"lb": ["lb0", "lb1", "lb2"], "s1": ["s1r0", "s1r1", "s1r2"], "it": ["it0"]}
@@ -51,6 +56,25 @@ class StormTests(SynchronousTestCase):
     def test_large_catalogue(self) -> None:
         """Imports count whole, and both checks pass on a large catalogue."""
         self._run_storm(3 * SECONDS, each=False, items=5_000)
+
+    def test_status_beside_a_dead_peer(self) -> None:
+        """The storm sees who votes, although the proxy makes a dead peer look slow."""
+        sizes = {group: len(members) for group, members in GROUPS.items()}
+        with temporary_cluster(Path(self.mktemp()), sizes, extra=EXTRA) as cluster:
+            network = FaultProxy(cluster.addresses, cluster.folder, Random(1))
+            outages = OutageLog(GROUPS)
+            injector = MultiProcessInjector(cluster, outages, network, Random(1))
+            injector.start()
+            try:
+                outages.begin("kill", "s1r2")
+                cluster.kill("s1r2")
+                reply = injector.admin_command("status s1")
+            finally:
+                injector.stop()
+
+        self.assertIn("ok", reply)
+        roles = {each["name"]: each.get("role") for each in reply["ok"]}
+        self.assertIn(roles["s1r0"], VOTERS)
 
     def test_help(self) -> None:
         """The help text describes every option and gives its default."""

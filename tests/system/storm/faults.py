@@ -120,6 +120,7 @@ class FaultScheduler(threading.Thread):
             # is lost.
             for change in changes:
                 change.electing = False
+        possible_learners = []
         for name, fault in faults.items():
             _, end = self._injector.faults[fault]
             long = self._random.random() < LONG_SHARE
@@ -129,8 +130,14 @@ class FaultScheduler(threading.Thread):
             self.healed_at = time.monotonic()
             if fault in self._injector.latent:
                 self._latent_damage.add(name)
-            if fault not in self._injector.losing and name not in self._latent_damage:
+            if fault in self._injector.losing or name in self._latent_damage:
+                possible_learners.append(name)
+            else:
                 self._outages.heal(name)
+                self._wait_until_votes(name)
+                self._outages.end(name)
+        # A replica that has lost its data votes again only once the others are back.
+        for name in possible_learners:
             self._wait_until_votes(name)
             self._outages.end(name)
 

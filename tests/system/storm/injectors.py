@@ -12,6 +12,7 @@ from typing import Any, Final, TypeAlias
 
 from typing_extensions import override
 
+from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import eventually
 from tests.system.line_clients import AdminClient
@@ -20,8 +21,12 @@ from tests.system.storm.links import LinkFaults
 from tests.system.storm.network import JUDGE, FaultyNetwork
 from tests.system.storm.outages import OutageLog
 
-ADMIN_SECONDS_MAX: Final = 10.0
-"""A process that takes longer to reply to an admin command is treated as hung."""
+ADMIN_SECONDS_MAX: Final = SLOW_HOST_SECONDS_MAX + 5
+"""A process that takes longer to reply to an admin command is treated as hung.
+
+A healthy process first waits for a slow peer, if the command concerns that peer. Behind
+the proxy, which still accepts its connections, a dead peer looks slow too.
+"""
 
 DAMAGED_CONNECTION_SECONDS_MAX: Final = 10.0
 """A connection must close within this time after a damaged message."""
