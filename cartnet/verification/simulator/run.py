@@ -204,7 +204,7 @@ class Simulation:
         self.visits, clients = None, self.workload.hosts
         if options.visits:
             self.visits = SimulatedVisits(self.cluster, self.tally)
-            clients = [*clients, *HOSTS]
+            clients.extend(HOSTS)  # Not a copy: a new shard adds a shopper later.
         self.nemesis = Nemesis(self.cluster, options, clients, self.tally, self._record)
         self.shard_changes = None
         if options.shard_changes:
@@ -243,7 +243,7 @@ class Simulation:
         gc.collect()  # Do not blame this run for an earlier run's unhandled errors.
         patches = MonkeyPatcher()
         self._shrink_limits(patches, current_module)
-        # No simulated shop mails its customers, but staff may ask it to.
+        # Let staff resend confirmations, although no simulated shop has mail.
         patches.addPatch(ConfirmationRoutes, "_require_mail", lambda *_: succeed(None))
         if self.withdrawals is not None:
             self.withdrawals.add_to(patches)
