@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.benchmark.figures import Figure, Table
 from tests.postgres import server
 from tests.released import BEFORE_V9, LATEST
 
@@ -75,6 +76,14 @@ def test_purchase_measures_both_versions(layout):
     output = run_benchmark("purchase", f"--layout {layout} --count 2 --repeats 1")
     assert output.count("ms of processor for a purchase: ") == 2
     assert "round by round" in output
+
+
+def test_ratios_pair_the_results_of_each_round():
+    table = Table(["new", "old"])
+    for system, value in ("new", 2), ("old", 1), ("old", 8), ("new", 4):
+        table.add("demo", system, [Figure("ms", value)])
+
+    assert table.ratios_by_round("demo", "ms") == [2, 0.5]
 
 
 def test_targets_measures_every_row():
