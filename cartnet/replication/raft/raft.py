@@ -156,8 +156,9 @@ class Raft:
         This is false for a replica with a new database, because it may have forgotten a
         vote that it cast.
     :ivar required_index: an index that a source outside the group shows to be
-        committed. Until this replica hears from a leader, it helps to elect only one
-        whose log reaches that index. A group of old copies thus elects nobody.
+        committed. Until this replica hears from a leader, it helps to elect only a
+        candidate whose log reaches that index. A group of old copies thus elects
+        nobody.
     :ivar uncounted: the other voters that are not admitted. They receive entries, but
         do not count towards a quorum.
     :ivar connected: the peers with an open connection.
@@ -512,8 +513,9 @@ class Raft:
     def may_campaign(self) -> bool:
         """Whether this replica may start an election.
 
-        A removed replica may still do so until its removal is committed, because its
-        log may be the only one that can win (Raft dissertation, 4.2.2).
+        It must be an admitted voter whose log reaches ``required_index``. A removed
+        replica may still campaign until its removal is committed, because its log may
+        be the only one that can win (Raft dissertation, 4.2.2).
         """
         committed = self.configurations.at(self.commit_index)
         return (
