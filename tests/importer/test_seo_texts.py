@@ -106,6 +106,7 @@ def test_an_excerpt_falls_back_to_the_start_of_the_description() -> None:
         ("Buy it at %sitename% today", 'the placeholder "sitename"'),
         ("%%title%% %%cf_colour%%", "a placeholder"),
         ("%title% %categories(limit=3&separator= | )%", "a placeholder"),
+        ("%title% %randomword(10% off|sale)%", "a placeholder"),
     ],
 )
 def test_another_placeholder_is_reported(template: str, named: str) -> None:

@@ -19,7 +19,7 @@ during the import:
 - ``sitename`` is removed with its separator, because the shop adds its own name.
 
 A text with any other placeholder, or with ``sitename`` within a sentence, is left out.
-The report lists those products.
+The preview counts those products, and names the first few.
 """
 
 from __future__ import annotations

@@ -12,7 +12,7 @@ from typing import Final
 _PLACEHOLDER: Final = re.compile(
     r"%%([^\W\d][\w-]*)%%(?:single%%)?"
     # A name ends with a letter, so that "80%cotton-20%wool" is text.
-    r"|%([a-z][a-z0-9_-]*[a-z](?:\([^()%]*\))?)%"
+    r"|%([a-z][a-z0-9_-]*[a-z](?:\([^()]*\))?)%"
 )
 
 # Once a template has been scanned, control characters enclose its placeholders' names.
