@@ -72,7 +72,7 @@ _RemovableConsent = Annotated[Literal["marketing_consent"], Since(versions.V13)]
 _RemovableSource = Annotated[Literal["source"], Since(versions.V14)]
 _Removals = Annotated[
     tuple[_Removable | _RemovableConsent | _RemovableSource, ...],
-    # The consent and the source are the two further names.
+    # The 2 stands for "marketing_consent" and "source".
     at_most(len(get_args(_Removable)) + 2, "field names"),
 ]
 _States = Annotated[tuple[Literal["shipped", "paid"], ...], at_most(2, "states")]
