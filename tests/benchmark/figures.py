@@ -32,7 +32,7 @@ class Table:
         print(f"  {title}; {system}: {'; '.join(parts)}", flush=True)
 
     def ratios_by_round(self, title: str, name: str) -> list[float]:
-        """Divide each of the first system's results by the second's in that round."""
+        """Return one ratio for each round: our result divided by the other system's."""
         row = self._rows[title][name, ""]
         ours, theirs = (row[system] for system in self._systems)
         pairs = zip(ours, theirs, strict=True)

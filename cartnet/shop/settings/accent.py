@@ -33,7 +33,7 @@ class Palette(NamedTuple):
     """The colours of one theme, each as ``#rrggbb``.
 
     :ivar text: Links, icons and focus rings. It is readable on every surface.
-    :ivar soft: A card's tinted background, which marks the option that was chosen.
+    :ivar soft: A tinted background for highlights, such as a selected option.
     :ivar fill: The background of buttons, with text in ``on_fill``.
     """
 

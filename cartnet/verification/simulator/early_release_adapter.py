@@ -71,6 +71,7 @@ class EarlyReleaseAdapter:
             self.newest_version: int = module("versions").NEWEST
         except ModuleNotFoundError:  # Release 0.1.0 has no such module.
             self.newest_version = versions.FIRST
+            # Its replicas do not state their format version, which the simulator reads.
             module("replica.replica").Replica.version = versions.FIRST
 
     def replica(

@@ -136,7 +136,7 @@ class FaultScheduler(threading.Thread):
                 self._outages.heal(name)
                 self._wait_until_votes(name)
                 self._outages.end(name)
-        # A replica that has lost its data votes again only once the others are back.
+        # A replica that has lost its data needs all its peers before it may vote again.
         for name in possible_learners:
             self._wait_until_votes(name)
             self._outages.end(name)

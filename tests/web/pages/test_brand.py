@@ -25,7 +25,7 @@ READABLE = {
 """Each colour of text, with the backgrounds that it may appear on."""
 
 LIGHTEST_DARK_CARD = "#151920"
-"""The dark theme's card in mails and the operator's pages."""
+"""The background colour of cards in dark mails and on the operator's dark pages."""
 
 LOGO, PICTURE = f"{'a' * 32}.png", f"{'b' * 32}.jpg"
 MARKUP = '<b title="x">Light & shade</b>'
