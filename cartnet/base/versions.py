@@ -58,6 +58,9 @@ V13: Final = 13
 V14: Final = 14
 """Adds the columns, tables and commands of release 0.13.0."""
 
+V15: Final = 15
+"""Adds the columns, tables and commands of release 0.14.0."""
+
 RELEASES: Final = {
     V7: "0.6.0",
     V8: "0.7.0",
@@ -67,6 +70,7 @@ RELEASES: Final = {
     V12: "0.11.0",
     V13: "0.12.0",
     V14: "0.13.0",
+    V15: "0.14.0",
 }
 """The release that introduced each format version. Only the versions that a shop can
 require all its processes to support are listed.
@@ -75,6 +79,13 @@ require all its processes to support are listed.
 NEWEST: Final = max(RELEASES)
 """The newest format version that this release supports. Every database file that a
 replica opens is marked with this version.
+"""
+
+OLDEST_SERVED: Final = V14
+"""The format version of the previous release.
+
+A group below it replays its log and upgrades itself before it serves anything, and a
+process below it is refused.
 """
 
 

@@ -49,6 +49,9 @@ BEFORE_V13: Final = "0.11.0"
 BEFORE_V14: Final = "0.12.0"
 """The last release without the features of format version 14."""
 
+BEFORE_V15: Final = "0.13.0"
+"""The last release without the features of format version 15."""
+
 FORMATS: Final = {FIRST: versions.FIRST, BEFORE_V7: versions.V6} | {
     release: version
     for version, release in versions.RELEASES.items()
