@@ -160,41 +160,17 @@ RELEASED_NAMES: Final = Capability(V8)
 TEST_PAYMENTS: Final = Capability(V8)
 """A payment records whether it was made in Stripe's test mode."""
 
-REFUND_FAILURES: Final = Capability(V8)
-"""A refund records why Stripe refused it, and whether the payment is disputed."""
-
-REFUND_SPLITS: Final = Capability(V8)
-"""When a refund is split in two, earlier order events still show the whole amount."""
-
-REFUND_CANCELS: Final = Capability(V8)
-"""A full refund in Stripe's dashboard cancels the order."""
-
-ANONYMISED_COUNTRY: Final = Capability(V8)
-"""An anonymised order keeps its country and region."""
-
 UNPAID_LIMIT: Final = Capability(V8)
 """The state machine enforces the limit on units that unpaid orders may hold."""
 
-SHIPPING_TAXED_LIKE_ITEMS: Final = Capability(V8)
-"""Shipping is taxed even if tax rates are set only on the items."""
-
-PICKUP_WITH_ADDRESS: Final = Capability(V8)
-"""A checkout may include an address even if the shop offers only pickup."""
-
 REGION_LABELS: Final = Capability(V8)
 """Address labels print the name or postal abbreviation of a region."""
-
-STANDARD_TIME_ZONES: Final = Capability(V8)
-"""A saved time zone is read under its standard name."""
 
 BOOKS: Final = Capability(V8)
 """Invoices and credit notes are stored, and numbered in a ledger."""
 
 CORRECTIONS: Final = Capability(V8)
 """An order's contact can be corrected, and can have a billing address and a VAT ID."""
-
-DELAYED_PAYMENTS: Final = Capability(V8)
-"""An order can wait for a payment that takes days to clear."""
 
 DISPUTES: Final = Capability(V8)
 """An order records the disputes of its payment."""
@@ -222,17 +198,8 @@ and a description in Markdown.
 TAX_TABLE: Final = Capability(V9)
 """The shop can have a table of tax rates by postcode."""
 
-RENAMED_TAX_CLASSES: Final = Capability(V10)
-"""The tax table's class ``reduced-rate`` also covers items of the class ``reduced``."""
-
 EXTRA_CATEGORIES: Final = Capability(V9)
 """An item can be listed in several categories."""
-
-PRICE_HISTORY: Final = Capability(V9)
-"""An edit of an item records its earlier prices."""
-
-UNUSED_CODES: Final = Capability(V10)
-"""An order uses a code for free shipping only if the code covers its method."""
 
 EXPECTED_PRICES: Final = Capability(V10)
 """A change of an item can depend on the item's stored price."""
@@ -245,23 +212,14 @@ FACTOR_GUARDS: Final = Capability(V10)
 factor off ends other sessions, and recovery codes are longer.
 """
 
-APP_KEYS: Final = Capability(V9)
-"""Apps can have keys for WooCommerce's API."""
-
 PRODUCT_MEMORY: Final = Capability(V10)
 """The product index records items' earlier prices, and why variations are hidden."""
 
 APP_HOLDS: Final = Capability(V10)
 """Apps and other programs can keep an order from being packed and shipped."""
 
-WEBHOOK_SUCCESSORS: Final = Capability(V10)
-"""A new webhook gets the events that waited for an earlier one with its address."""
-
 CALLER_KINDS: Final = Capability(V10)
 """A staff member and an API token with the same name are different callers."""
-
-LINE_TAX_CLASSES: Final = Capability(V10)
-"""An order records the tax class of each line."""
 
 STAFF_ORDERS: Final = Capability(V10)
 """Staff can enter an order, at prices of their own, as paid and as handed over."""
@@ -269,17 +227,8 @@ STAFF_ORDERS: Final = Capability(V10)
 ORDER_LOOKUPS: Final = Capability(V10)
 """A shard has a table in which an exact value finds its orders."""
 
-ONCE_PER_CUSTOMER: Final = Capability(V10)
-"""A discount code can be limited to one use for each email address."""
-
-CATEGORY_RENAMES: Final = Capability(V10)
-"""An import job can rename a category."""
-
 POSITIONS: Final = Capability(V10)
 """An item can have a position in the shop's lists."""
-
-HASHED_KEY_ARGUMENTS: Final = Capability(V9)
-"""Anonymising an order replaces the arguments in its idempotency keys with a hash."""
 
 CLIENT_MAIL_LIMIT: Final = Capability(V9)
 """Mails about unpaid orders are also counted for each client address."""
@@ -292,14 +241,6 @@ PROTECTED_WITHDRAWALS: Final = Capability(V9)
 EXEMPT_NOTES: Final = Capability(V9)
 """An invoice for a place where the shop charges tax never gets the note for exports."""
 
-DUTCH_POSTCODES: Final = Capability(V9)
-"""An invoice stores the parts of a Dutch seller's address, even without the fields."""
-
-OFFER_HISTORY: Final = Capability(V10)
-"""The price history follows what customers saw: hidden items have no price, and every
-change of the offer begins a reduction.
-"""
-
 FRESH_GUESTS: Final = Capability(V11)
 """A shard creates a guest without checking that the name and the session are unused."""
 
@@ -309,14 +250,8 @@ LISTED_COPIES: Final = Capability(V11)
 STAFF_DISCOUNTS: Final = Capability(V11)
 """Staff can give a discount without a code."""
 
-COMPARE_AT_GRACE: Final = Capability(V11)
-"""A compare-at price within a day of a new price belongs to the same reduction."""
-
 SALE_NOTICE: Final = Capability(V11)
 """A shop created at this version limits by default how early sales are announced."""
-
-TAX_CLASS_ORIGINS: Final = Capability(V11)
-"""An item records the app that has set its tax class."""
 
 PREORDERS: Final = Capability(V11)
 """An order can wait for an item that has not arrived yet."""
@@ -329,21 +264,6 @@ ERASED_CART_TEXTS: Final = Capability(V12)
 
 SHIPPING_DAYS: Final = Capability(V13)
 """A delay records the whole order's shipping day, and is mailed only if that is new."""
-
-ADVANCE_INVOICES: Final = Capability(V12)
-"""A pre-order is invoiced at payment, and its invoice says that it is in advance."""
-
-OVERDUE_INVOICES: Final = Capability(V13)
-"""An invoice for an advance payment prints no expected date that has already passed."""
-
-EXCHANGE_INVOICES: Final = Capability(V13)
-"""The invoice of an exchange names its original, and lists no refunded free goods."""
-
-MATCHED_PAYMENTS: Final = Capability(V12)
-"""A replaced order's late payment is compared with the payments of its successors."""
-
-OPEN_EXCHANGES: Final = Capability(V12)
-"""The free order of an unsettled exchange cannot be erased, or shipped by apps."""
 
 HOLD_LISTS: Final = Capability(V13)
 """Orders list their holds, and programs cannot ship refunded or withdrawn goods."""
@@ -365,9 +285,6 @@ ORDER_CHANGES: Final = Capability(V14)
 
 ERASED_MESSAGES: Final = Capability(V14)
 """Erasing a customer also erases the messages that staff wrote to that customer."""
-
-DELIVERY_TIMES: Final = Capability(V14)
-"""An order keeps the delivery time of its shipping method."""
 
 STATISTICS: Final = Capability(V14)
 """The shop can count visits, and an order can record where its buyer came from."""

@@ -13,12 +13,12 @@ from typing import Literal
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.commands import RemoveLoginChanges
 from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.machines import old_rules
 from cartnet.shop.sessions.users import is_guest
 
 Change = Literal[
@@ -55,7 +55,7 @@ class LoginChangeRow(msgspec.Struct, frozen=True, gc=False):
 
 def _has_queue(tables: Tables, username: str) -> bool:
     """Return whether the changes of a user are queued. A guest has no login."""
-    return not is_guest(username) and versions.LOGIN_CHANGES.is_available(
+    return not is_guest(username) and old_rules.LOGIN_CHANGES.is_available(
         group.version(tables)
     )
 

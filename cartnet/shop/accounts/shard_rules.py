@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Final, assert_never
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.limits import SESSIONS_ENDED_AT_ONCE_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
@@ -25,7 +24,7 @@ from cartnet.shop.accounts.commands import (
 from cartnet.shop.accounts.tables import AccountRow, ResetTokenRow
 from cartnet.shop.carts import read_ahead
 from cartnet.shop.carts.tables import CartRow
-from cartnet.shop.machines import idempotency
+from cartnet.shop.machines import idempotency, old_rules
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.sessions.tables import SessionRow
 
@@ -87,7 +86,7 @@ def apply_account_command(
             return _change_email(tables, index, now, command)
         case EndSessions():
             accounts.end_sessions(tables, command.username)
-            if versions.REVOKED_RESETS.is_available(group.version(tables)):
+            if old_rules.REVOKED_RESETS.is_available(group.version(tables)):
                 _revoke_resets(tables, command.username)
             return NoResult()
         case _:
@@ -139,7 +138,7 @@ def _change_email(
     if account is None:
         return accounts.UNKNOWN_ACCOUNT
     if command.email != account.email:
-        if versions.REVOKED_RESETS.is_available(group.version(tables)):
+        if old_rules.REVOKED_RESETS.is_available(group.version(tables)):
             _revoke_resets(tables, command.username)
         change: Change = "email_changed" if command.email else "email_removed"
         login_changes.queue(tables, index, now, command.username, change)

@@ -12,6 +12,7 @@ from cartnet.base.arithmetic import parse_percent
 from cartnet.base.i18n import _, use_language
 from cartnet.shop.books.results import Letterhead
 from cartnet.shop.documents.results import LEGACY_SERIES, Issuer
+from cartnet.shop.machines import old_rules
 from cartnet.shop.pricing.tax import home_of
 from cartnet.shop.settings.entries import OTHER_COUNTRIES
 from cartnet.shop.settings.seller_fields import (
@@ -79,7 +80,7 @@ def with_letterhead(
     :param version: The shard's format version.
     """
     seller = _seller(invoice, letterhead.seller)
-    if seller.street is None and versions.DUTCH_POSTCODES.is_available(version):
+    if seller.street is None and old_rules.DUTCH_POSTCODES.is_available(version):
         seller = _split_dutch_address(seller)
     invoice = replace(
         invoice,
@@ -93,7 +94,9 @@ def with_letterhead(
     reason = letterhead.untaxed_note
     if not has_untaxed_part(invoice):
         reason = None
-    elif versions.EXEMPT_NOTES.is_available(version) and _is_taxed(invoice, letterhead):
+    elif old_rules.EXEMPT_NOTES.is_available(version) and _is_taxed(
+        invoice, letterhead
+    ):
         reason = letterhead.exempt_note
         if not reason and any(each.rate is None for each in invoice.taxes):
             reason = letterhead.default_exempt_note

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.books.results import Series, SeriesList
 from cartnet.shop.books.tables import LedgerRow, SeriesRow
@@ -19,6 +18,7 @@ from cartnet.shop.documents import days
 from cartnet.shop.documents.results import LEGACY_SERIES, TEST_SERIES
 from cartnet.shop.documents.rules import keeps_books
 from cartnet.shop.documents.tables import BooksRow
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.restores import rules as reviews
 
@@ -88,7 +88,7 @@ def _may_repeat_order_numbers(tables: Tables, prefix: str, first: int) -> bool:
 
     That series holds the older documents, which were numbered after their orders.
     """
-    is_new_shop = versions.BOOKS.is_available(group.first_version(tables))
+    is_new_shop = old_rules.BOOKS.is_available(group.first_version(tables))
     if is_new_shop or not _LIKE_ORDER_NUMBER.fullmatch(prefix):
         return False
     tables.flush()

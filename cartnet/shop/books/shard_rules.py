@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.limits import JSON_DELIMITERS_MAX
 from cartnet.replication.objects import group
 from cartnet.shop.books.letterhead import has_untaxed_part, with_letterhead
@@ -25,6 +24,7 @@ from cartnet.shop.documents import days
 from cartnet.shop.documents import rules as documents
 from cartnet.shop.documents.results import LEGACY_SERIES, RateTotal
 from cartnet.shop.documents.tables import DocumentRow
+from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
@@ -182,7 +182,7 @@ def _is_overdue(tables: Tables, expected_on: str | None, date: str) -> bool:
     """Return whether an invoice must omit its expected date, which has passed."""
     if expected_on is None or expected_on >= date:
         return False
-    return versions.OVERDUE_INVOICES.is_available(group.writers_version(tables))
+    return old_rules.OVERDUE_INVOICES.is_available(group.writers_version(tables))
 
 
 def _earlier_invoice(tables: Tables, invoice_id: str) -> Document:

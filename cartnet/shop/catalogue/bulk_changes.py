@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
-from cartnet.base import versions
 from cartnet.base.limits import ITEM_IDS_MAX, STOCK_MAX
 from cartnet.replication.objects import group
 from cartnet.shop.accounts.tables import ApiTokenRow
@@ -13,6 +12,7 @@ from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem, given_fields
 from cartnet.shop.catalogue.renaming import emptied_groups
 from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
 if TYPE_CHECKING:
@@ -91,7 +91,7 @@ def _check_preorder(
 
 def _app_to_record(tables: Tables, session: str | None) -> str | None:
     """Return the name of the app with this session, if items can record it yet."""
-    may_record = versions.TAX_CLASS_ORIGINS.is_available(group.version(tables))
+    may_record = old_rules.TAX_CLASS_ORIGINS.is_available(group.version(tables))
     token = tables.get(ApiTokenRow, session) if may_record and session else None
     return token.name if token and token.app_key else None
 

@@ -17,7 +17,6 @@ from typing import TYPE_CHECKING, Final, Literal, assert_never
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.categories import category_path
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
@@ -43,6 +42,7 @@ from cartnet.shop.catalogue.tables import (
     ItemRow,
     ReloadRow,
 )
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
@@ -80,7 +80,7 @@ _STILL_STAGING: Final = CommandRejected(
 _OLDER_RELEASES: Final = CommandRejected(
     "unavailable",
     "Import jobs need this release of cartnet on every host.",
-    {NEEDS_VERSION: versions.LARGE_CATALOGUES.since},
+    {NEEDS_VERSION: old_rules.LARGE_CATALOGUES.since},
 )
 
 _BATCH_IN_USE: Final = CommandRejected(
@@ -350,7 +350,7 @@ def _restoring(tables: Tables, sample: Item) -> StagedItem:
     cleared = {
         each.name: each.empty
         for each in DETAILS
-        if each.since <= BeginImport.since
+        if each.since <= old_rules.LARGE_CATALOGUES.since
         or getattr(current, each.name) != each.default
     }
     change = StagedItem(sample.id, sample.name, None, sample.stock, **cleared)
@@ -364,8 +364,10 @@ def begin_rename(
     tables: Tables, index: int, now: int, batch: str, command: RenameCategory
 ) -> CommandRejected | None:
     """Start a job and take its first step. If that step fails, store no job."""
-    if not versions.CATEGORY_RENAMES.is_available(minimum_version(tables)):
-        return replace(_OLDER_RELEASES, details={NEEDS_VERSION: command.since})
+    if not old_rules.CATEGORY_RENAMES.is_available(minimum_version(tables)):
+        return replace(
+            _OLDER_RELEASES, details={NEEDS_VERSION: old_rules.CATEGORY_RENAMES.since}
+        )
     if (latest := _latest(tables)) and latest.state in ("staging", "merging"):
         message = "An import or another renaming is still running. Try again later."
         return stored_rejection("conflict", message, {"state": latest.state})

@@ -24,10 +24,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.catalogue import sale_prices
 from cartnet.shop.catalogue.tables import CURRENT_SALES, IMPORT_SALES, SalesRow
+from cartnet.shop.machines import old_rules
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
@@ -107,7 +107,7 @@ def with_history(
 ) -> ItemRow:
     """Return ``new``, with the prices that ``old`` had until ``schedule.at``.
 
-    :param has_grace: Whether ``versions.COMPARE_AT_GRACE`` applies.
+    :param has_grace: Whether ``old_rules.COMPARE_AT_GRACE`` applies.
     """
     follows_offers = schedule.offers_since is not None
     if old is None:
@@ -277,17 +277,17 @@ def start_recording(tables: Tables) -> SalesRow:
 
 
 def may_follow_offers(tables: Tables) -> bool:
-    return versions.OFFER_HISTORY.is_available(group.version(tables))
+    return old_rules.OFFER_HISTORY.is_available(group.version(tables))
 
 
 def _has_grace(tables: Tables) -> bool:
-    return versions.COMPARE_AT_GRACE.is_available(group.version(tables))
+    return old_rules.COMPARE_AT_GRACE.is_available(group.version(tables))
 
 
 def _may_record(tables: Tables) -> bool:
     # On PostgreSQL, the version may have been raised since the command read it.
     return (
-        versions.PRICE_HISTORY.is_available(group.writers_version(tables))
+        old_rules.PRICE_HISTORY.is_available(group.writers_version(tables))
         or tables.get(SalesRow, CURRENT_SALES) is not None
     )
 

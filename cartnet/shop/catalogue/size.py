@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.limits import (
     CATALOGUE_ITEMS_MAX,
     LINE_BYTES_MAX,
@@ -32,6 +31,7 @@ from cartnet.shop.catalogue.tables import (
     ItemRow,
     ReloadRow,
 )
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
@@ -166,7 +166,7 @@ def may_be_large(tables: Tables) -> bool:
 
     It may once the shop refuses the old releases that need it in one response.
     """
-    return versions.LARGE_CATALOGUES.is_available(minimum_version(tables))
+    return old_rules.LARGE_CATALOGUES.is_available(minimum_version(tables))
 
 
 def check(
@@ -180,11 +180,11 @@ def check(
     if may_be_large(tables):
         return None
     has_too_many = size.items > SMALL_CATALOGUE_ITEMS_MAX
-    if not versions.ITEM_DETAILS.is_available(version(tables)):
+    if not old_rules.ITEM_DETAILS.is_available(version(tables)):
         return _FULL_BEFORE_V5 if adds_item and has_too_many else None
     details = (
-        {NEEDS_VERSION: versions.LARGE_CATALOGUES.since}
-        if versions.LARGE_CATALOGUES.is_available(version(tables))
+        {NEEDS_VERSION: old_rules.LARGE_CATALOGUES.since}
+        if old_rules.LARGE_CATALOGUES.is_available(version(tables))
         else None
     )
     if has_too_many:

@@ -259,9 +259,9 @@ class SalesRow(msgspec.Struct, frozen=True, gc=False):
     :ivar prior_prices: A copy of the setting with that name, as 0 or 1.
     :ivar notified_at: The time of the last notice about a sale price that was stored.
     :ivar offers_since: The time since which the history follows the rules of
-        ``versions.OFFER_HISTORY``, or null if it does not yet.
+        ``old_rules.OFFER_HISTORY``, or null if it does not yet.
     :ivar dropped_until: The latest end of a sale that was dropped to make room.
-    :ivar has_grace: In an import job's copy, 1 if ``versions.COMPARE_AT_GRACE`` was
+    :ivar has_grace: In an import job's copy, 1 if ``old_rules.COMPARE_AT_GRACE`` was
         available at the commit.
     """
 

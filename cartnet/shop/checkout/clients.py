@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.replication.objects import group
 from cartnet.shop.checkout.tables import OrderClientRow
+from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.tables import HoldRow
 
 if TYPE_CHECKING:
@@ -70,4 +70,4 @@ def delete_expired(tables: Tables, now: int) -> None:
 
 
 def _has_table(tables: Tables) -> bool:
-    return versions.CLIENT_MAIL_LIMIT.is_available(group.version(tables))
+    return old_rules.CLIENT_MAIL_LIMIT.is_available(group.version(tables))

@@ -10,13 +10,12 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.erasure import erase_user
 from cartnet.shop.accounts.results import AccountDeleted
 from cartnet.shop.checkout import clients
-from cartnet.shop.machines import idempotency
+from cartnet.shop.machines import idempotency, old_rules
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.results import RELEASED
@@ -119,11 +118,11 @@ def open_orders(
 ) -> list[OrderRow]:
     """Return the first few open orders whose ``column`` equals ``value``."""
     reasons = [_IS_OPEN]
-    if versions.DELAYED_PAYMENTS.is_available(group.version(tables)):
+    if old_rules.DELAYED_PAYMENTS.is_available(group.version(tables)):
         reasons.append(_IS_CLEARING)
-    if versions.PREORDERS.is_available(group.version(tables)):
+    if old_rules.PREORDERS.is_available(group.version(tables)):
         reasons.append(_WAS_WAITING)
-    if versions.ORDER_CHANGES.is_available(group.version(tables)):
+    if old_rules.ORDER_CHANGES.is_available(group.version(tables)):
         reasons.append(_IS_SWAPPED)
     return tables.select(
         OrderRow,
@@ -153,9 +152,9 @@ def anonymise(tables: Tables, orders: Sequence[OrderRow]) -> None:
     """
     version = group.version(tables)
     _anonymise_events(tables, orders, version)
-    if orders and versions.HASHED_KEY_ARGUMENTS.is_available(version):
+    if orders and old_rules.HASHED_KEY_ARGUMENTS.is_available(version):
         _anonymise_keys(tables, orders)
-    keeps_place = versions.ANONYMISED_COUNTRY.is_available(version)
+    keeps_place = old_rules.ANONYMISED_COUNTRY.is_available(version)
     for order in orders:
         clients.forget(tables, order.log_index)
         country, region = contacts.decode_place(order.contact if keeps_place else None)
@@ -187,9 +186,9 @@ def _anonymise_events(tables: Tables, orders: Sequence[OrderRow], version: int) 
         erased = event
         if event.by == users[event.order_index]:
             erased = replace(erased, by=GUEST_PREFIX, note=None)
-        if versions.CORRECTIONS.is_available(version):
+        if old_rules.CORRECTIONS.is_available(version):
             erased = replace(erased, internal_note=None)
-        if versions.ERASED_MESSAGES.is_available(version) and _has_message(event):
+        if old_rules.ERASED_MESSAGES.is_available(version) and _has_message(event):
             erased = replace(erased, note=None)
         if erased != event:
             tables.put(erased)

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.customers import deletion, released_names
 from cartnet.shop.customers.results import ErasedOrders
+from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import contacts, exchanges
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.tables import OrderRow
@@ -49,7 +49,7 @@ def _is_open(tables: Tables, now: int, order: OrderRow) -> bool:
     if deletion.open_orders(tables, now, "log_index", order.log_index):
         return True
     # Erasure would remove the only sign that the customer is owed goods or money.
-    checks_exchanges = versions.OPEN_EXCHANGES.is_available(group.version(tables))
+    checks_exchanges = old_rules.OPEN_EXCHANGES.is_available(group.version(tables))
     return checks_exchanges and exchanges.has_problem(tables, order)
 
 
@@ -69,7 +69,7 @@ def erase(
     if _is_open(tables, now, order):
         return deletion.has_open_orders("guest", [order.order_id])
     deletion.anonymise(tables, [order])
-    if versions.ERASED_CART_TEXTS.is_available(group.version(tables)):
+    if old_rules.ERASED_CART_TEXTS.is_available(group.version(tables)):
         carts.erase_texts(tables, order.username)
     if not tables.select(OrderRow, "username = ? LIMIT 1", order.username):
         released_names.forget(tables, order.username)

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts import rules as accounts
@@ -21,6 +20,7 @@ from cartnet.shop.accounts.results import AccountDeleted
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.customers import guest_orders
 from cartnet.shop.customers.tables import EpochRow, ReleasedNameRow
+from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
@@ -37,7 +37,7 @@ def epoch(tables: Tables) -> int:
     """Return the epoch in which this shard last returned after being lost, or 0."""
     row = (
         tables.get(EpochRow, 1)
-        if versions.RELEASED_NAMES.is_available(group.version(tables))
+        if old_rules.RELEASED_NAMES.is_available(group.version(tables))
         else None
     )
     return 0 if row is None else row.epoch

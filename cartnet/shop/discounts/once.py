@@ -10,10 +10,10 @@ from __future__ import annotations
 from hashlib import sha256
 from typing import TYPE_CHECKING, Final, Literal
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.discounts.commands import CodeUse
 from cartnet.shop.discounts.tables import CodeUseRow, DiscountRow
+from cartnet.shop.machines import old_rules
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -53,7 +53,7 @@ def give_back(tables: Tables, code: str, group_id: str, order_index: int) -> Non
 def find_obsolete(tables: Tables, code: str) -> list[CodeUseRow]:
     """Return one batch of the digests of a code whose salt has been deleted."""
     row = tables.get(DiscountRow, code)
-    has_table = versions.ONCE_PER_CUSTOMER.is_available(group.version(tables))
+    has_table = old_rules.ONCE_PER_CUSTOMER.is_available(group.version(tables))
     if not has_table or (row is not None and row.salt is not None):
         return []
     first = "code = ? ORDER BY group_id, order_index LIMIT ?"

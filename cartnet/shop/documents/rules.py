@@ -10,10 +10,10 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.documents.results import Buyer, Document, DocumentSummary
 from cartnet.shop.documents.tables import BooksRow, DocumentRow
+from cartnet.shop.machines import old_rules
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -34,9 +34,9 @@ def keeps_books(inventory: Tables) -> bool:
     started a series of invoice numbers, because that step shuts out the processes of
     older releases.
     """
-    if not versions.BOOKS.is_available(group.version(inventory)):
+    if not old_rules.BOOKS.is_available(group.version(inventory)):
         return False
-    if versions.BOOKS.is_available(group.first_version(inventory)):
+    if old_rules.BOOKS.is_available(group.first_version(inventory)):
         return True
     books = inventory.get(BooksRow, 1)
     return books is not None and books.series is not None
@@ -44,7 +44,7 @@ def keeps_books(inventory: Tables) -> bool:
 
 def invoices_in_advance(shard: Tables) -> bool:
     """Return whether every process that writes to a shard has advance invoices."""
-    return versions.ADVANCE_INVOICES.is_available(group.writers_version(shard))
+    return old_rules.ADVANCE_INVOICES.is_available(group.writers_version(shard))
 
 
 def make_id(log_index: int, part: int) -> str:

@@ -14,6 +14,7 @@ Read in this order::
     tables.py             the table of idempotency keys
     idempotency.py        stores outcomes by idempotency key
     stored_rejections.py  the rejection messages that must never change
+    old_rules.py          the format versions at which the rules have changed
     owner_notices.py      the queue of notices to be mailed to the owner
     daily_notices.py      the queue for the mails that the owner gets once a day
     restore_reviews.py    the table that records the latest restore

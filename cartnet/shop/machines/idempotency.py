@@ -17,10 +17,10 @@ from zlib import crc32
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.callers import CALLER_KINDS, OPERATOR, CallerId
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 
@@ -166,7 +166,7 @@ def staff_key_owner(tables: Tables, now: int, command: KeyedCommand, by: str) ->
     handle either a call or its retry, and the key must be found in both cases. While
     they may write to the same database, it is therefore stored under the bare name.
     """
-    has_kinds = versions.CALLER_KINDS.is_available(group.writers_version(tables))
+    has_kinds = old_rules.CALLER_KINDS.is_available(group.writers_version(tables))
     own = CallerId(by, command.by_kind if has_kinds else None)
     others = [CallerId(by)] if own.kind else [CallerId(by, k) for k in CALLER_KINDS]
     for other in others if by != OPERATOR else ():

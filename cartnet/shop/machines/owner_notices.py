@@ -15,6 +15,7 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.locks import Lock
 
 if TYPE_CHECKING:
@@ -59,7 +60,7 @@ class RemoveShardNotices(RemoveOwnerNotices, frozen=True, tag="remove_shard_noti
 
 def can_queue(version: int) -> bool:
     """Return whether a group at a format version has the queue."""
-    return version >= RemoveOwnerNotices.since
+    return old_rules.OWNER_NOTICES.is_available(version)
 
 
 def queue(

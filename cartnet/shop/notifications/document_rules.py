@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.checkout import clients
 from cartnet.shop.documents import rules as documents
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.notifications.results import Recipient
 from cartnet.shop.notifications.tables import DocumentMailRow
@@ -127,4 +127,4 @@ def _select(
 
 
 def _has_table(tables: Tables) -> bool:
-    return versions.BOOKS.is_available(group.version(tables))
+    return old_rules.BOOKS.is_available(group.version(tables))

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from typing import Final, assert_never
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.machines import daily_notices, owner_notices
+from cartnet.shop.machines import daily_notices, old_rules, owner_notices
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.notifications import (
     alert_rules,
@@ -43,7 +42,7 @@ def _update_subscriber(
 ) -> CommandResult:
     # A new shop registers its subscribers before it accepts an order.
     if (
-        not versions.TRACKED_DELIVERIES.is_available(group.version(tables))
+        not old_rules.TRACKED_DELIVERIES.is_available(group.version(tables))
         and group.group_id(tables) is None
     ):
         return group.NOT_BOOTSTRAPPED

@@ -6,11 +6,10 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.config.notifications import OWNER
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.machines import owner_notices
+from cartnet.shop.machines import old_rules, owner_notices
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.notifications.commands import DiscardMail
 from cartnet.shop.notifications.mail_limit import BUSY_CLIENT, HELD_BACK_REASONS
@@ -64,7 +63,9 @@ def record(tables: Tables, now: int, command: RecordMailFailure) -> NoResult:
 
 def _tell_owner_if_first(tables: Tables, now: int, mail: RecordMailFailure) -> None:
     """Queue a notice, unless another mail is still held back for the same reason."""
-    if versions.MAIL_WARNINGS.is_available(group.version(tables)) and not tables.select(
+    if old_rules.MAIL_WARNINGS.is_available(
+        group.version(tables)
+    ) and not tables.select(
         UndeliveredMailRow, "why = ? ORDER BY name, place LIMIT 1", mail.why
     ):
         details = {"order": str(mail.number or mail.order_id)}

@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.responses import decode_entry, to_response
 from cartnet.shop.orders.results import ListedCopy
@@ -34,7 +34,7 @@ COPIES_LISTED_MAX: Final = 100
 
 def find_copies(tables: Tables, original: OrderRow) -> list[OrderRow]:
     """Return an order's copies on its own shard, oldest first."""
-    if not versions.LISTED_COPIES.is_available(group.version(tables)):
+    if not old_rules.LISTED_COPIES.is_available(group.version(tables)):
         return []
     rows = tables.select(
         OrderRow,

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import events
 from cartnet.shop.orders.copies import find_copies, original_of
 from cartnet.shop.orders.responses import to_response
@@ -61,7 +62,7 @@ def candidates_sql(version: int) -> str:
 
 def find_possibly_held(tables: Tables, scope: Scope = ALL_ORDERS) -> list[int]:
     """Return the log indexes of the unshipped exchanges that may have a problem."""
-    if not versions.LISTED_COPIES.is_available(group.version(tables)):
+    if not old_rules.LISTED_COPIES.is_available(group.version(tables)):
         return []
     among = f"free.{scope.condition()}" if scope.test else _AMONG_UNSHIPPED
     tables.cursor.execute(f"{_MAY_BE_HELD} AND {among}", scope.bounds)

@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.config.shop import PAYMENT_MINUTES_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.callers import OPERATOR, CallerId, names_of
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import deadlines
@@ -168,9 +168,9 @@ def _check_refunded(tables: Tables, order: OrderRow) -> CommandRejected | None:
         return ON_HOLD
     is_exchange = view.staff_entry and view.staff_entry.returned
     if is_exchange and not view.unrefunded_units():
-        is_refused = versions.OPEN_EXCHANGES.is_available(version)
+        is_refused = old_rules.OPEN_EXCHANGES.is_available(version)
         return EXCHANGE_ON_HOLD if is_refused else None
-    return ON_HOLD if versions.HOLD_LISTS.is_available(version) else None
+    return ON_HOLD if old_rules.HOLD_LISTS.is_available(version) else None
 
 
 def _refuse(kind: str, order: OrderRow) -> CommandRejected:
@@ -387,7 +387,7 @@ def confirm_payment(
     placed, kind = order, "paid"
     if order.status is None:
         kind = "settled"  # The order was placed without waiting for payment.
-        if versions.SETTLED_ORDERS.is_available(group.version(tables)):
+        if old_rules.SETTLED_ORDERS.is_available(group.version(tables)):
             placed = replace(order, is_settled=1)
     elif order.status == "unpaid":
         hold = tables.get(HoldRow, order.log_index)
@@ -422,7 +422,7 @@ def _has_moved(tables: Tables, order: OrderRow, payment: PaymentRow) -> bool:
     A payment recorded with ``another_payment`` is never matched with a successor, so
     repeating that call is not mistaken for a further payment.
     """
-    if not versions.MATCHED_PAYMENTS.is_available(group.version(tables)):
+    if not old_rules.MATCHED_PAYMENTS.is_available(group.version(tables)):
         return False
     if payment.moves_to is not None:
         return True

@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import asdict, replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.documents import rules as documents
 from cartnet.shop.documents.results import (
@@ -24,6 +23,7 @@ from cartnet.shop.documents.results import (
     Issuer,
     RateTotal,
 )
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.copies import find_exchanged_number
@@ -111,7 +111,7 @@ def _gets_exchange_invoice(tables: Tables, view: Order) -> bool:
     """Return whether an order is an exchange, and its invoice can say so."""
     if view.staff_entry is None or not view.staff_entry.returned:
         return False
-    return versions.EXCHANGE_INVOICES.is_available(group.writers_version(tables))
+    return old_rules.EXCHANGE_INVOICES.is_available(group.writers_version(tables))
 
 
 def issue(

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.replication.objects import group
@@ -21,6 +20,7 @@ from cartnet.shop.carts.texts import count_units, decode_texts, longest_length
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.documents.rules import invoices_in_advance
+from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.copies import with_added_to, with_exchanges, with_successor
@@ -385,7 +385,7 @@ def place(
         # Cache that the order has no payment session yet. Building the response looks
         # for one, and a cache miss would delay all later log entries.
         tables.cache_absent(PaymentSessionRow, order.log_index)
-    if versions.FULFILMENT.is_available(group.version(tables)):
+    if old_rules.FULFILMENT.is_available(group.version(tables)):
         event = order_events.record(tables, now, placed, placed.status or "placed")
         if reference is not None:
             amount = allocated.total

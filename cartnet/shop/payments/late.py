@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
+from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.copies import successors_of
 from cartnet.shop.orders.responses import to_response
@@ -37,7 +37,7 @@ def match_with_successor(
     successors = sorted(found, key=lambda each: each.log_index, reverse=True)
     if not successors:
         return payment
-    if not versions.MATCHED_PAYMENTS.is_available(group.writers_version(tables)):
+    if not old_rules.MATCHED_PAYMENTS.is_available(group.writers_version(tables)):
         return payment
     for successor in successors:
         if _reference_proves_match(tables, successor, payment.reference, reporter):

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import INTEGER_MAX
 from cartnet.config.shop import format_tax_rate
@@ -18,6 +17,7 @@ from cartnet.shop.catalogue.details import TextField
 from cartnet.shop.catalogue.fields import line_name
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.selection import EVERYTHING
+from cartnet.shop.machines import old_rules
 from cartnet.shop.pricing import pickup_rates
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.quote import Prices, quote
@@ -136,7 +136,7 @@ def price_order(
         tax_place=prices.rates.tax_place,
     )
     classes = tuple([item.tax_class for item, _ in lines])
-    if any(classes) and versions.LINE_TAX_CLASSES.is_available(group.version(tables)):
+    if any(classes) and old_rules.LINE_TAX_CLASSES.is_available(group.version(tables)):
         breakdown = replace(breakdown, tax_classes=classes)
     if settings.version:
         breakdown = replace(

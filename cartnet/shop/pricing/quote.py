@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.base.arithmetic import percent_of, spread
+from cartnet.shop.machines import old_rules
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.results import Charge, Choice, StaffDiscount, Tax
 from cartnet.shop.pricing.shipping import (
@@ -147,7 +148,7 @@ def quote(
 def _is_used(
     discount: Discount, shipping: Shipping, choice: Choice, version: int
 ) -> bool:
-    if not (discount.free_shipping and versions.UNUSED_CODES.is_available(version)):
+    if not (discount.free_shipping and old_rules.UNUSED_CODES.is_available(version)):
         return True
     staff = choice.staff
     if staff is not None and (staff.handed_over, staff.shipping_price) != (None, None):

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.catalogue.details import TextField
+from cartnet.shop.machines import old_rules
 from cartnet.shop.settings.entries import PaymentMethod
 from cartnet.shop.settings.model import Seller
 
@@ -199,13 +200,13 @@ class Breakdown(msgspec.Struct, frozen=True, omit_defaults=True):
         if (
             method
             and method.max_days
-            and not versions.DELIVERY_TIMES.is_available(version)
+            and not old_rules.DELIVERY_TIMES.is_available(version)
         ):
             method = replace(method, min_days=None, max_days=None, lead_days=0)
             known = replace(known, shipping_method=method)
-        if self.tax_classes and not versions.LINE_TAX_CLASSES.is_available(version):
+        if self.tax_classes and not old_rules.LINE_TAX_CLASSES.is_available(version):
             known = replace(known, tax_classes=())
-        if not versions.BOOKS.is_available(version):
+        if not old_rules.BOOKS.is_available(version):
             known = replace(known, invoice_at=None, country=None, region=None)
         return known
 

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
+from cartnet.shop.machines import old_rules
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.results import ShippingOption
 from cartnet.shop.pricing.shipping_rules import (
@@ -95,7 +95,7 @@ def choose_shipping(
         ]
     )
     is_collected = all(method.pickup for method in methods) and (
-        choice.country is None or versions.PICKUP_WITH_ADDRESS.is_available(version)
+        choice.country is None or old_rules.PICKUP_WITH_ADDRESS.is_available(version)
     )
     if wanted is None:
         defaults = [option for option in options if is_collected or not option.pickup]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.base import versions
 from cartnet.base.arithmetic import (
     normalise_percent,
     parse_percent,
@@ -12,6 +11,7 @@ from cartnet.base.arithmetic import (
     spread,
     tax_included_in,
 )
+from cartnet.shop.machines import old_rules
 from cartnet.shop.pricing.results import Charge, Tax
 from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.shop.settings.model import NO_TAX, TAX_LIKE_GOODS
@@ -95,7 +95,7 @@ class LocalRates:
             return [Charge(cost)]
         is_flat = not settings.tax_rates and (
             settings.tax is not None
-            or not versions.SHIPPING_TAXED_LIKE_ITEMS.is_available(version)
+            or not old_rules.SHIPPING_TAXED_LIKE_ITEMS.is_available(version)
         )
         if is_flat or settings.shipping_tax != TAX_LIKE_GOODS:
             if not self.taxes_shipping(settings.shipping_tax):

@@ -10,7 +10,6 @@ from typing import Final
 import msgspec
 from msgspec.structs import asdict, replace
 
-from cartnet.base import versions
 from cartnet.base.categories import category_paths, path_and_ancestors
 from cartnet.base.limits import ENTRIES_PER_SECOND_MAX
 from cartnet.replication.objects.group import to_wall_time, version
@@ -19,6 +18,7 @@ from cartnet.shop.accounts.tables import ApiTokenRow
 from cartnet.shop.catalogue import sale_prices, view
 from cartnet.shop.catalogue.rules import to_response, with_description
 from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.machines.results import NoResult
@@ -82,7 +82,7 @@ class _Update:
     def __init__(self, tables: Tables, index: int, time: int) -> None:
         self._tables, self._time = tables, time
         self._restored_at = restored_at(tables)
-        self._remembers = versions.PRODUCT_MEMORY.is_available(version(tables))
+        self._remembers = old_rules.PRODUCT_MEMORY.is_available(version(tables))
         self._groups: set[int] = set()
         self._counts: Counter[int] = Counter()
         self.last_id = max(scan_state(tables).last_id, highest_lost_id(index))

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import asdict, replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
+from cartnet.shop.machines import old_rules
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds.amounts import Refundable
 from cartnet.shop.refunds.failures import NOT_OWED, is_dispute
@@ -75,7 +75,7 @@ def find(rows: Sequence[RefundRow], refund_id: str | None) -> RefundRow | None:
 
 def reduce(tables: Tables, order: OrderRow, row: RefundRow, rest: Credit) -> None:
     """Reduce a refund to the amount ``rest``, because it is being split in two."""
-    if versions.REFUND_SPLITS.is_available(group.version(tables)):
+    if old_rules.REFUND_SPLITS.is_available(group.version(tables)):
         earlier = [*_earlier_credits(row), (order.changes, credit_of(row))]
         row = replace(row, earlier_credits=msgspec.json.encode(earlier).decode())
     encoded = msgspec.json.encode(rest).decode()

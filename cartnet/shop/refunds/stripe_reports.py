@@ -15,9 +15,9 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.replication.objects import group
+from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.events import record
 from cartnet.shop.orders.fulfilment import cancel_refunded
 from cartnet.shop.orders.tables import PaymentRow
@@ -80,7 +80,7 @@ def _record_delay(tables: Tables, row: RefundRow, report: UpdateRefund) -> None:
     If Stripe answered an earlier request with a server error, that error is kept,
     because Stripe may still carry out the earlier request.
     """
-    keeps_failures = versions.REFUND_FAILURES.is_available(group.version(tables))
+    keeps_failures = old_rules.REFUND_FAILURES.is_available(group.version(tables))
     if keeps_failures and not is_indeterminate(row.failure):
         history.write(tables, replace(row, failure=report.failure))
 
@@ -106,7 +106,7 @@ def _is_disputed(tables: Tables, order: OrderRow, report: UpdateRefund) -> bool:
 
 
 def _status_after(tables: Tables, order: OrderRow, report: UpdateRefund) -> str:
-    keeps_failures = versions.REFUND_FAILURES.is_available(group.version(tables))
+    keeps_failures = old_rules.REFUND_FAILURES.is_available(group.version(tables))
     if report.outcome == "failed" and keeps_failures:
         payment = tables.get(PaymentRow, order.log_index)
         assert payment is not None, "the order is paid through Stripe"
@@ -201,7 +201,7 @@ def _should_cancel(tables: Tables, order: OrderRow, unrefunded: int) -> bool:
         unrefunded == 0
         and order.status is None
         and order.delivery in (None, "packed")
-        and versions.REFUND_CANCELS.is_available(group.version(tables))
+        and old_rules.REFUND_CANCELS.is_available(group.version(tables))
     )
 
 

@@ -10,9 +10,8 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
-from cartnet.shop.machines import owner_notices
+from cartnet.shop.machines import old_rules, owner_notices
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.orders import deadlines
 from cartnet.shop.orders.tables import HoldRow, OrderRow
@@ -32,7 +31,7 @@ _NOTICE: Final = "restore_review"
 
 
 def is_supported(tables: Tables) -> bool:
-    return versions.RESTORE_REVIEWS.is_available(group.version(tables))
+    return old_rules.RESTORE_REVIEWS.is_available(group.version(tables))
 
 
 def latest(tables: Tables) -> RestoreReviewRow | None:
@@ -196,7 +195,7 @@ def _unpaid(
 ) -> list[tuple[HoldRow, int]]:
     """Return some unpaid orders' holds, each with the grace period that it includes."""
     paying: set[int] = set()
-    if versions.CARD_PAYMENTS.is_available(group.version(tables)):
+    if old_rules.CARD_PAYMENTS.is_available(group.version(tables)):
         sessions = tables.select(PaymentSessionRow, "is_open = 1")
         paying = {each.log_index for each in sessions}
     condition = f"ends_at > 0 AND {condition} ORDER BY log_index"

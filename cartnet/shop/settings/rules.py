@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from cartnet.base import timezones, versions
 from cartnet.replication.objects import group
-from cartnet.shop.machines import owner_notices
+from cartnet.shop.machines import old_rules, owner_notices
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.tables import SettingsRow
@@ -26,7 +26,7 @@ _SALE_NOTICE_DAYS: Final = 2
 def saved(tables: Tables) -> Settings | None:
     """Return the saved settings, or None while the configuration file applies."""
     format_version = group.version(tables)
-    if not versions.SAVED_SETTINGS.is_available(format_version):
+    if not old_rules.SAVED_SETTINGS.is_available(format_version):
         return None
     row = tables.get(SettingsRow, 1)
     return None if row is None else _decode(row, format_version)
@@ -49,7 +49,7 @@ def sale_notice_days(tables: Tables) -> int | None:
 @lru_cache(maxsize=1)
 def _decode(row: SettingsRow, format_version: int) -> Settings:
     settings = msgspec.json.decode(row.settings, type=Settings)
-    if versions.STANDARD_TIME_ZONES.is_available(format_version):
+    if old_rules.STANDARD_TIME_ZONES.is_available(format_version):
         # Release 0.6.0 also saved time zones that browsers do not know.
         settings = replace(
             settings, timezone=timezones.standard_name(settings.timezone)

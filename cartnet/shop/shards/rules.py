@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, assert_never
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.cluster.topology import shard_order
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.shards.commands import (
     AddShard,
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 def all_shards(tables: Tables) -> list[ShardRow]:
     """Return the map's rows, by shard number."""
-    if not versions.SHARD_MAP.is_available(group.version(tables)):
+    if not old_rules.SHARD_MAP.is_available(group.version(tables)):
         return []
     rows = tables.select(ShardRow, "TRUE")
     return sorted(rows, key=lambda row: shard_order(row.name))
@@ -44,7 +44,7 @@ def _open_shards(tables: Tables) -> list[str]:
 def _find(tables: Tables, name: str) -> ShardRow | None:
     return (
         tables.get(ShardRow, name)
-        if versions.SHARD_MAP.is_available(group.version(tables))
+        if old_rules.SHARD_MAP.is_available(group.version(tables))
         else None
     )
 
@@ -74,7 +74,7 @@ def choose_shard(tables: Tables, index: int, proposed: str, preferred: bool) -> 
     :param preferred: Whether the account's orders are on the proposed shard already. A
         closed shard takes such an account, because orders cannot move.
     """
-    if not versions.SHARD_MAP.is_available(group.version(tables)):
+    if not old_rules.SHARD_MAP.is_available(group.version(tables)):
         return proposed
     row = tables.get(ShardRow, proposed)
     if row and (row.state == "open" or (preferred and row.state == "closed")):

@@ -18,7 +18,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.checkout.commands import BeginCheckout, RequestedLine
 from cartnet.shop.checkout.machine import stored_result
-from cartnet.shop.machines import idempotency
+from cartnet.shop.machines import idempotency, old_rules
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.orders import rules as orders
@@ -123,7 +123,9 @@ def _begin(
 
 
 def _find_original(tables: Tables, entry: StaffEntry) -> OrderRow | None:
-    if entry.copied_from and versions.LISTED_COPIES.is_available(group.version(tables)):
+    if entry.copied_from and old_rules.LISTED_COPIES.is_available(
+        group.version(tables)
+    ):
         return orders.by_id(tables, entry.copied_from)
     return None
 

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
+from cartnet.shop.machines import old_rules
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.shop.settings.tax_classes import RENAMED_CLASSES, shop_class
@@ -37,7 +37,7 @@ _decode_rates: Final = msgspec.json.Decoder(dict[str, StoredRate]).decode
 
 def current(tables: Tables) -> TaxTableRow | None:
     """Return the shop's tax table, or None if it has none."""
-    if not versions.TAX_TABLE.is_available(group.version(tables)):
+    if not old_rules.TAX_TABLE.is_available(group.version(tables)):
         return None
     return tables.get(TaxTableRow, 1)
 
@@ -92,7 +92,7 @@ def _add_shop_classes(
     if RENAMED_CLASSES.keys().isdisjoint(rates):
         return rates
     saved, version = settings.saved(tables), group.version(tables)
-    if saved is None or not versions.RENAMED_TAX_CLASSES.is_available(version):
+    if saved is None or not old_rules.RENAMED_TAX_CLASSES.is_available(version):
         return rates
     known = {each.tax_class for each in saved.tax_rates}
     return {shop_class(name, known): rate for name, rate in rates.items()} | rates

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
+from cartnet.shop.machines import old_rules
 from cartnet.shop.webhooks.tables import WebhookListRow, WebhookRow
 
 if TYPE_CHECKING:
@@ -42,7 +42,7 @@ def take_over(
 
     :param others: The other stored webhooks, each with its offset in the order feed.
     """
-    if not versions.WEBHOOK_SUCCESSORS.is_available(group.version(tables)):
+    if not old_rules.WEBHOOK_SUCCESSORS.is_available(group.version(tables)):
         return None
     address, bookmarks = _address(new), _read(tables, now)
     places = [each.place for each in bookmarks if each.address == address]
@@ -56,7 +56,7 @@ def take_over(
 
 def keep_bookmark(tables: Tables, now: int, row: WebhookRow, place: int) -> None:
     """Remember the progress of a webhook that has lost its owner."""
-    is_available = versions.WEBHOOK_SUCCESSORS.is_available(group.version(tables))
+    is_available = old_rules.WEBHOOK_SUCCESSORS.is_available(group.version(tables))
     if is_available and not row.has_successor:
         new = _Bookmark(_address(row), place, now + BOOKMARK_SECONDS)
         _write(tables, [*_read(tables, now), new][-_BOOKMARKS_MAX:])

@@ -10,6 +10,7 @@ import pytest
 from cartnet.base import versions
 from cartnet.shop.documents.pdf.content import advance_note
 from cartnet.shop.documents.results import Document
+from cartnet.shop.machines import old_rules
 from tests.shop.books.bookshop import Bookshop
 
 DATE, LATER = "2099-03-01", "2099-04-01"
@@ -86,7 +87,7 @@ def test_invoice_has_the_date_that_was_announced(shop):
 def test_earlier_preorders_are_listed_until_they_have_an_invoice(shop, monkeypatch):
     with monkeypatch.context() as patch:
         unreleased = versions.Capability(versions.NEWEST + 1)
-        patch.setattr(versions, "ADVANCE_INVOICES", unreleased)
+        patch.setattr(old_rules, "ADVANCE_INVOICES", unreleased)
         waiting, packed, cancelled, _unpaid = [shop.buy() for _ in range(4)]
     for order in waiting, packed, cancelled, shop.buy(units={"book": 1}):
         shop.pay(order)

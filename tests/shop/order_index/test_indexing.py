@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from cartnet.base import versions
+from cartnet.shop.machines import old_rules
 from cartnet.shop.order_index import indexer, machine
 from cartnet.shop.order_index.job import INDEX_SECONDS, OrderIndexJob
 from cartnet.shop.orders.tables import MAY_OWE_ON_DELIVERY
@@ -159,7 +160,7 @@ def test_payments_that_an_older_release_recorded_leave_the_owed_orders(
     shop.change_settings(payment_methods=[{"id": "on_delivery"}])
     paid, owed = shop.sell("ada@example.com"), shop.sell("bob@example.com")
     with monkeypatch.context() as older:
-        older.setattr(versions, "SETTLED_ORDERS", versions.Capability(99))
+        older.setattr(old_rules, "SETTLED_ORDERS", versions.Capability(99))
         shop.pay(paid)
     candidates = f"SELECT order_id FROM orders WHERE {MAY_OWE_ON_DELIVERY}"
     assert len(shop.rows(candidates)) == 2

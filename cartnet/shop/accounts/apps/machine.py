@@ -16,6 +16,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.accounts.access_notices import watch_token
 from cartnet.shop.accounts.tables import ApiTokenRow
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
@@ -160,7 +161,7 @@ def _create(
     # The higher demand comes first, because the balancer repeats the call only once.
     if command.holds and _has_processes_without_holds(tables):
         return _PROCESSES_WITHOUT_HOLDS
-    if not versions.APP_KEYS.is_available(group.minimum_version(tables)):
+    if not old_rules.APP_KEYS.is_available(group.minimum_version(tables)):
         return _OLDER_PROCESSES
     rights = "catalogue orders payments" if command.payments else "catalogue orders"
     key = command.app_key, command.salt, command.scope
@@ -185,7 +186,7 @@ def _change(tables: Tables, index: int, now: int, command: ChangeApp) -> Command
 
 def _has_processes_without_holds(tables: Tables) -> bool:
     """Return whether a process may still run that would ignore the status on-hold."""
-    return not versions.APP_HOLDS.is_available(group.minimum_version(tables))
+    return not old_rules.APP_HOLDS.is_available(group.minimum_version(tables))
 
 
 def _record_use(

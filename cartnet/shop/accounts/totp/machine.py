@@ -22,7 +22,7 @@ from cartnet.shop.accounts.totp.commands import (
     RequireTotp,
 )
 from cartnet.shop.accounts.totp.tables import FactorRow, OneTimeCodeRow, RequirementRow
-from cartnet.shop.machines import owner_notices
+from cartnet.shop.machines import old_rules, owner_notices
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
@@ -48,7 +48,7 @@ _OLDER_PROCESSES: Final = CommandRejected(
 
 
 def _admits_older(tables: Tables) -> bool:
-    return not versions.SECOND_FACTORS.is_available(group.minimum_version(tables))
+    return not old_rules.SECOND_FACTORS.is_available(group.minimum_version(tables))
 
 
 def _begin(

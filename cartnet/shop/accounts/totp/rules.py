@@ -10,12 +10,11 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.totp.codes import find_step
 from cartnet.shop.accounts.totp.tables import FactorRow, OneTimeCodeRow, RequirementRow
-from cartnet.shop.machines import owner_notices
+from cartnet.shop.machines import old_rules, owner_notices
 from cartnet.shop.sessions.users import is_guest
 
 if TYPE_CHECKING:
@@ -67,11 +66,11 @@ def is_required(tables: Tables) -> bool:
 
 
 def _is_available(tables: Tables) -> bool:
-    return versions.SECOND_FACTORS.is_available(group.version(tables))
+    return old_rules.SECOND_FACTORS.is_available(group.version(tables))
 
 
 def _has_guards(tables: Tables) -> bool:
-    return versions.FACTOR_GUARDS.is_available(group.version(tables))
+    return old_rules.FACTOR_GUARDS.is_available(group.version(tables))
 
 
 def check_login(

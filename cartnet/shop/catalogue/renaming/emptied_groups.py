@@ -19,7 +19,6 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import among
 from cartnet.shop.catalogue import view
@@ -29,6 +28,7 @@ from cartnet.shop.catalogue.tables import (
     OrphanedItemRow,
     ShrunkGroupRow,
 )
+from cartnet.shop.machines import old_rules
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -41,7 +41,7 @@ def record_changes(tables: Tables, old_rows: Iterable[ItemRow | None]) -> None:
 
     :param old_rows: The rows that those items had before. None stands for a new item.
     """
-    if group.version(tables) < versions.V13:
+    if not old_rules.EMPTIED_GROUPS.is_available(group.version(tables)):
         return
     successors: dict[str, str | None] = {}
     removed = []
@@ -87,7 +87,7 @@ def examine_postponed(tables: Tables, limit: int) -> bool:
 
     All items must have been merged. Return whether no groups are left to examine.
     """
-    if group.version(tables) < versions.V13:
+    if not old_rules.EMPTIED_GROUPS.is_available(group.version(tables)):
         return True
     shrunk = tables.select(ShrunkGroupRow, "TRUE ORDER BY item_group LIMIT ?", limit)
     for row in shrunk:

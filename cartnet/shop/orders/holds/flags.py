@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Final, Literal
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.layout import stored
+from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.tables import IS_UNSHIPPED, OrderRow
 
 if TYPE_CHECKING:
@@ -47,7 +47,7 @@ class OrderFlagsRow(msgspec.Struct, frozen=True, gc=False):
 
 def has_flags(tables: Tables) -> bool:
     """Return whether a shard's format version has the table of flags."""
-    return versions.HOLD_LISTS.is_available(group.version(tables))
+    return old_rules.HOLD_LISTS.is_available(group.version(tables))
 
 
 def find_withdrawals(tables: Tables, order: OrderRow) -> Iterator[tuple[str, str]]:

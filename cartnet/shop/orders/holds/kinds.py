@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, NamedTuple, get_args
 
 from cartnet.base import versions
+from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import exchanges
 from cartnet.shop.orders.holds import flags, refunded
 from cartnet.shop.orders.results import HoldLevel, ShippingHold
@@ -108,7 +109,7 @@ KINDS: Final = (
     Kind(
         "holder",
         "blocked",
-        versions.APP_HOLDS.since,
+        old_rules.APP_HOLDS.since,
         lambda order, _: order.held_by,
         _list_holders,
         query="SELECT log_index FROM orders WHERE held_by IS NOT NULL",
@@ -118,14 +119,14 @@ KINDS: Final = (
     Kind(
         "preorder",
         "blocked",
-        versions.APP_HOLDS.since,
+        old_rules.APP_HOLDS.since,
         lambda order, _: order.held_by,
         _list_preorders,
     ),
     Kind(
         "refunding",
         "blocked",
-        versions.SHIPPING_HOLDS.since,
+        old_rules.SHIPPING_HOLDS.since,
         lambda order, _: order.refunding,
         query="SELECT log_index FROM payments WHERE is_refunding = 1",
         since=versions.SHIPPING_HOLDS.since,
@@ -164,14 +165,14 @@ KINDS: Final = (
     Kind(
         "exchange",
         "manual",
-        versions.OPEN_EXCHANGES.since,
+        old_rules.OPEN_EXCHANGES.since,
         lambda _, known: known.has_exchange_problem,
         find=exchanges.find_held,
     ),
     Kind(
         "withdrawal",
         "manual",
-        versions.HOLD_LISTS.since,
+        old_rules.HOLD_LISTS.since,
         lambda _, known: known.withdrawals,
         _list_withdrawals,
         find=lambda tables, _: flags.find_withdrawn(tables),
@@ -179,20 +180,20 @@ KINDS: Final = (
     Kind(
         "restored",
         "warning",
-        versions.HOLD_LISTS.since,
+        old_rules.HOLD_LISTS.since,
         lambda _, known: known.is_under_review,
     ),
     Kind(
         "original_disputed",
         "warning",
-        versions.ORDER_CHANGES.since,
+        old_rules.ORDER_CHANGES.since,
         lambda _, known: known.disputed_originals,
         lambda _, known: _warn_of("original_disputed", known.disputed_originals),
     ),
     Kind(
         "ships_with",
         "warning",
-        versions.ORDER_CHANGES.since,
+        old_rules.ORDER_CHANGES.since,
         lambda _, known: known.partners,
         lambda _, known: _warn_of("ships_with", known.partners),
     ),

@@ -15,6 +15,7 @@ from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.events import record
@@ -124,7 +125,7 @@ def _next_announcement(
     if order.status == "cancelled" or order.delivery not in (None, "packed"):
         return "", None  # Its holds have ended with that change's own event.
     # An older process would post the event without the hold, as `processing`.
-    can_announce = versions.HOLD_LISTS.is_available(group.writers_version(tables))
+    can_announce = old_rules.HOLD_LISTS.is_available(group.writers_version(tables))
     if order.placed_at is None or not can_announce:
         return flag.announced, None
     current = {hold.kind for hold in find_obstacles(tables, order)}
