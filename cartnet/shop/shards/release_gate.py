@@ -92,8 +92,7 @@ class ReleaseGate:
         :param is_staff: Returns whether the caller is staff, or raises if the caller
             may not make the call.
         """
-        is_new = max(call.since, call.argument_versions.newest) >= FIRST_DERIVED
-        if call.shuts_out_older or (is_new and call.is_staff_write):
+        if call.shuts_out_older or call.is_staff_write:
             return partial(self._call, handler, is_staff)
         return handler
 
