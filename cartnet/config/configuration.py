@@ -126,8 +126,7 @@ def _engine(section: Section, key: str) -> str | None:
 def _tls(section: Section, key: str) -> TlsSettings | None:
     mode = section.choice(key, ("off", "offered", "required"))
     if mode == "off":
-        # Ignore the settings for TLS files. Release 0.1.0 accepted them without ever
-        # encrypting, so they must not turn TLS on.
+        # The settings for TLS files alone do not turn TLS on.
         return None
     for file_key in _TLS_KEYS:
         if section.optional_text(file_key) is None:
@@ -199,9 +198,6 @@ _NAME: Final = Setting(_cluster_name, lambda topology: topology.cluster)
 _SECRET_BYTES: Final = Setting(
     lambda section, key: section.secret(key).encode(), mask_secret
 )
-_NEWER_FLAG: Final = Setting(Section.flag, lambda flag: "yes" if flag else None)
-"""Is printed only if set, because releases before 0.8.0 reject the key."""
-
 _ENGINE: Final = Setting(_engine, mask_url_password)
 _TLS: Final = Setting(_tls, lambda tls: tls.mode if tls else "off")
 _TOKEN: Final = Setting(_bearer_token, mask_secret)
@@ -323,7 +319,7 @@ class Configuration:
         default=None, repr=False
     )
     lossless_failover: Annotated[bool, FLAG.at("cluster")] = False
-    expect_data: Annotated[bool, _NEWER_FLAG.at("cluster")] = False
+    expect_data: Annotated[bool, FLAG.at("cluster")] = False
     tls: Annotated[TlsSettings | None, _TLS.at("cluster")] = None
     tls_certificate: Annotated[str | None, TEXT.at("cluster")] = None
     tls_key: Annotated[str | None, TEXT.at("cluster")] = None
@@ -336,7 +332,7 @@ class Configuration:
     )
     proxies: Annotated[tuple[str, ...], _PROXIES.at("console")] = ()
     origins: Annotated[tuple[str, ...], _ORIGINS.at("console")] = ()
-    private_webhooks: Annotated[bool, _NEWER_FLAG.at("console")] = False
+    private_webhooks: Annotated[bool, FLAG.at("console")] = False
     theme: Annotated[Path | None, PATH.at("console")] = None
     pictures: Annotated[Path | None, PATH.at("console")] = None
     picture_cache_mib: Annotated[int, integer(64, 1024**2).at("console")] = 1024

@@ -97,7 +97,7 @@ def _timezone(section: Section, key: str) -> str:
     standard = timezones.standard_name(name)
     if not timezones.is_installed(standard):
         section.reject(key, "expected a time zone such as Europe/Zurich")
-    # Only warn, because earlier releases accepted names that are not standard.
+    # Only warn, so that an existing file with such a name stays valid.
     if standard != name:
         section.warn(
             key,

@@ -14,7 +14,7 @@ KEY = "ab" * 32
 VARIABLES = {"CARTNET_BACKUP_SECRET_KEY": "abab", "CARTNET_BACKUP_ENCRYPTION_KEY": KEY}
 
 
-def test_a_folder_alone_is_printed_as_in_earlier_releases():
+def test_a_folder_alone_is_printed_without_the_keys_of_a_bucket():
     configuration = parse(f"{SECTION}folder = daily\n", "x.ini", VARIABLES)
 
     assert configuration.offsite is None

@@ -42,7 +42,7 @@ def test_line_appended_to_a_file_with_cr_line_ends() -> None:
 
 
 def test_stray_cr_does_not_end_a_comment() -> None:
-    """As in earlier releases, the text after the CR is part of the comment."""
+    """The text after the CR is part of the comment."""
     assert parse(f"{SHOP}# was:\rcurrency = CHF\n", "x.ini").shop.currency is None
 
 

@@ -147,7 +147,7 @@ class FeedHandlers:
                     feed = Feed(shop, url.rstrip("/"))
                     await feed.build(self._inventory, self._clock, self._wall())
                     self._feed = feed
-                except ApiError as error:  # An outage, or an older inventory.
+                except ApiError as error:
                     self._logger.info("no product feed: {why}", why=error.message)
                 except Exception:
                     # Whatever the cause, anonymous requests must not each start a pass.

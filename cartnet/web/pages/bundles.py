@@ -25,7 +25,8 @@ from cartnet.replication.storage.owner import StartError
 
 MAIN: Final = "js/shop/main.js"
 EARLY_SCRIPTS: Final = ("js/lib/theme_early.js", "js/shop/early.js")
-SHOP_STYLE_SHEETS: Final = (
+STYLE_SHEETS: Final = (
+    "css/base.css",
     "css/shop/page.css",
     "css/shop/header.css",
     "css/shop/footer.css",
@@ -37,10 +38,6 @@ SHOP_STYLE_SHEETS: Final = (
     "css/shop/cart.css",
     "css/shop/orders.css",
     "css/shop/account.css",
-)
-STYLE_SHEETS: Final = (
-    "css/base.css",
-    *SHOP_STYLE_SHEETS,
     "css/checkout.css",
     "css/invoice.css",
     "css/prose.css",
@@ -122,8 +119,6 @@ def bundles(files: Mapping[str, bytes]) -> dict[str, bytes]:
         return {}
     joined = {name: jsmin(text).encode() for name, text in join_scripts(files).items()}
     joined["css/storefront.css"] = b"\n".join(files[name] for name in STYLE_SHEETS)
-    # Edited templates of earlier releases link this name.
-    joined["css/shop.css"] = b"\n".join(files[name] for name in SHOP_STYLE_SHEETS)
     return joined
 
 

@@ -147,7 +147,7 @@ class PageCaching:
 class _AtRevision(msgspec.Struct):
     """The response to a call that has the argument ``with_revision``.
 
-    A replica of an older release sends neither field.
+    The response to ``get_shop``, which lacks that argument, has neither field.
     """
 
     at_revision: int = -1

@@ -103,7 +103,7 @@ class PageLease:
 
     Each reply grants a short lease, during which cached pages may be served.
 
-    There is no lease while the inventory has no leader, or runs release 0.6.0.
+    There is no lease while the inventory has no leader.
     """
 
     def __init__(

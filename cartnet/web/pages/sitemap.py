@@ -111,9 +111,7 @@ async def _part_paths(reader: CatalogueReader) -> list[str]:
     # A sitemap must have at least one address, so an empty shop lists no item parts.
     parts = first.parts if first.ids or first.parts > 1 else 0
     names = ["categories", *(f"items-{part}" for part in range(parts))]
-    # An inventory of an older release does not know this call.
-    own = await reader.read_optional(LIST_PAGES())
-    if own and own.pages:
+    if (await reader.read(LIST_PAGES())).pages:
         names.append("pages")
     return [f"/sitemap-{name}.xml" for name in names]
 

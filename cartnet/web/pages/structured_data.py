@@ -165,8 +165,8 @@ def _offer(item: DisplayItem, shop: Settings, url: str) -> dict[str, Any]:
     if is_available and item.preorder_date:
         offer["availability"] = f"{_SCHEMA}/PreOrder"
         offer["availabilityStarts"] = item.preorder_date
-    # Never a list: programs that read the pages of 0.7.0 expect one object. A struck
-    # price takes that place, and gets no quantity, which belongs to the price to pay.
+    # Never a list: programs that read the pages expect one object. A struck price
+    # takes that place, and gets no quantity, which belongs to the price to pay.
     details: dict[str, Any] = {}
     if item.former_price:
         details["priceType"] = f"{_SCHEMA}/StrikethroughPrice"

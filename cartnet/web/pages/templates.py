@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import dataclasses
 from dataclasses import dataclass, field
 from datetime import date
 from functools import lru_cache, partial
@@ -20,7 +19,6 @@ from cartnet.base.limits import STOCK_MAX
 from cartnet.base.translations import catalogue_for
 from cartnet.shop.addresses.countries import address_form, country_codes
 from cartnet.shop.catalogue.view import LOW_STOCK_MAX
-from cartnet.shop.pages.routes import render_markdown
 from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.menu import MenuEntry, one_row_breakpoint
 from cartnet.web.pages.option_filters import Swatches
@@ -99,7 +97,7 @@ class Templates:
 
     def __init__(self, files: StaticFiles, is_demo: bool = False) -> None:
         sources = {
-            path.name: _update_from_0_6(path.read_text("utf-8"))
+            path.name: path.read_text("utf-8")
             for path in files.templates.glob("*.html")
         }
         environment = _Environment(
@@ -127,7 +125,6 @@ class Templates:
             "expected_text": _expected_text,
             "integer": i18n.format_number,
             "item_url": item_url,
-            "markdown": render_markdown,  # For an edited item.html from 0.8.0.
             "picture_url": picture_url,
             "placeholder": placeholder,
             "tenths": _format_tenths,
@@ -135,7 +132,6 @@ class Templates:
         }
         environment.tests["uploaded"] = is_uploaded
         self._environment = environment
-        self._shows_ratings = "item.rating" in sources.get("item.html", "")
         self._card = lru_cache(CARDS_CACHED_MAX)(self._render_card)
 
     def render(
@@ -153,13 +149,11 @@ class Templates:
         if menu is None:
             menu = [MenuEntry(link) for link in shop.menu]
         elif len(menu) < len(shop.menu):
-            # The templates of earlier releases take the links from the settings.
+            # Templates check `shop.menu` to decide whether there is a menu at all.
             shop = replace(shop, menu=tuple(entry.link for entry in menu))
         language = i18n.current_language()
         currency = Currency(shop.currency, shop.decimals)
         swatches = Swatches(shop)
-        if not self._shows_ratings:
-            page = _without_rating(page)
 
         def shown_stock(stock: int) -> int:
             """Return ``stock``, or ``STOCK_MAX`` (untracked) if pages do not show it.
@@ -217,30 +211,6 @@ class Templates:
             msgspec.json.decode(item, type=DisplayItem), money, lazy, level
         )
         return markup
-
-
-def _update_from_0_6(source: str) -> str:
-    """Adapt a ``components.html`` or ``item.html`` that dates from release 0.6.0.
-
-    Its cards had no level, and its ``item.title`` is now ``item.heading``.
-    """
-    card = "macro card(item, money, lazy"
-    if f"{card})" not in source and "heading = item.title if options" not in source:
-        return source
-    source = source.replace(f"{card})", f"{card}, level)")
-    return source.replace("item.title", "item.heading")
-
-
-def _without_rating(page: Page) -> Page:
-    """Take the rating out of the structured data, for an older ``item.html``.
-
-    Google forbids marking up a rating that visitors cannot see.
-    """
-    structured_data = tuple(
-        {name: value for name, value in data.items() if name != "aggregateRating"}
-        for data in page.structured_data
-    )
-    return dataclasses.replace(page, structured_data=structured_data)
 
 
 def _format_tenths(number: float) -> str:

@@ -16,21 +16,13 @@ from jinja2.defaults import DEFAULT_NAMESPACE
 import cartnet
 from cartnet import __version__
 from cartnet.base.resources import resource
-from tests.released import BEFORE_V8, RELEASES, open_archive, releases_from
+from tests.released import LATEST, open_archive
 
-GUARDED: Final = (*RELEASES[-2:], __version__)
+RELEASES: Final = (LATEST, __version__)
 """The releases whose templates the samples must cover completely."""
 
 _FOLDER: Final = "web_console/templates/"
 _BRANCH: Final = re.compile(r"\{%-?\s*(?:if|elif|else|for|macro)\b.*?%\}", re.DOTALL)
-
-
-def each_release(guarded: pytest.MarkDecorator) -> list[Any]:
-    """Return the releases that have templates, with a mark on the guarded ones."""
-    return [
-        pytest.param(each, marks=guarded if each in GUARDED else ())
-        for each in (*releases_from(BEFORE_V8), __version__)
-    ]
 
 
 @cache
@@ -104,9 +96,8 @@ class Coverage:
         self._patch.setattr(class_, "__init__", record)
 
     def check(self) -> None:
-        if self._release in GUARDED:
-            missed = "\n".join(sorted(self.missed))
-            assert not missed, f"Add samples that reach these places:\n{missed}"
+        missed = "\n".join(sorted(self.missed))
+        assert not missed, f"Add samples that reach these places:\n{missed}"
 
 
 @cache

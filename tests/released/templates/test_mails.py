@@ -44,8 +44,7 @@ from cartnet.shop.settings.entries import (
 from cartnet.shop.withdrawals import mails as withdrawal_mails
 from cartnet.shop.withdrawals.results import Withdrawal
 from cartnet.supervisor.alerts.mail import alert_mail
-from tests.released import BEFORE_V10, RELEASES
-from tests.released.templates.coverage import Coverage, each_release
+from tests.released.templates.coverage import RELEASES, Coverage
 from tests.shop.market import Market
 from tests.shop.memory import counting_bytes, memory_seams
 from tests.shop.notifications.samples import ORDER, Document, shop
@@ -216,7 +215,8 @@ def sample_mails(patch):
     return mails
 
 
-@pytest.mark.parametrize("release", each_release(pytest.mark.standard))
+@pytest.mark.standard
+@pytest.mark.parametrize("release", RELEASES)
 def test_every_mail(release, tmp_path, monkeypatch):
     coverage = Coverage(release, monkeypatch)
     coverage.install(tmp_path, mail=True)
@@ -224,7 +224,6 @@ def test_every_mail(release, tmp_path, monkeypatch):
     monkeypatch.setattr(mail_template, "load_template", lambda: template)
     coverage.watch(MailMessage)
     coverage.watch(Announcement)
-    has_greeting = release not in RELEASES[: RELEASES.index(BEFORE_V10) + 1]
 
     mails = sample_mails(monkeypatch)
 
@@ -234,8 +233,7 @@ def test_every_mail(release, tmp_path, monkeypatch):
         parsed = email.message_from_bytes(content, policy=email.policy.default)
         html = Document(parsed.get_body(("html",)).get_content())
         shown = html.text + " ".join(html.urls)
-        text = (mail if has_greeting else replace_mail(mail, greeting=None)).text
-        lost = [word for word in text.split() if word.rstrip(":") not in shown]
+        lost = [word for word in mail.text.split() if word.rstrip(":") not in shown]
         assert lost == [], mail.title
         embedded = {part["Content-ID"] for part in parsed.walk()} - {None}
         assert embedded == {f"<{u[4:]}>" for u in html.urls if u.startswith("cid:")}

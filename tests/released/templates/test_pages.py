@@ -25,7 +25,7 @@ from cartnet.web.pages import item_page, menu
 from cartnet.web.pages.lists import listings
 from cartnet.web.pages.templates import Page
 from cartnet.web.pages.theme import Theme
-from tests.released.templates.coverage import Coverage, each_release
+from tests.released.templates.coverage import RELEASES, Coverage
 from tests.web.http_harness import ConsoleHarness, asset_folder
 from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import PICTURES, publish_review
@@ -174,7 +174,8 @@ class Shop:
                 assert page.chosen_item == item
 
 
-@pytest.mark.parametrize("release", each_release(pytest.mark.standard))
+@pytest.mark.standard
+@pytest.mark.parametrize("release", RELEASES)
 def test_every_page(release, tmp_path, monkeypatch, request):
     coverage, folder = Coverage(release, monkeypatch), asset_folder(tmp_path)
     coverage.install(folder / "templates", mail=False)
@@ -218,8 +219,8 @@ def test_every_page(release, tmp_path, monkeypatch, request):
         shop.page(UNSUBSCRIBE, 200, "POST")
     shop.page("/items/M-Red?reviews=0-0")
     lamp = shop.page("/items/lamp")
-    is_rating_shown = bool(lamp.texts("section[@id='reviews']"))
-    assert ("aggregateRating" in lamp.structured_data["Product"]) == is_rating_shown
+    assert lamp.texts("section[@id='reviews']")
+    assert "aggregateRating" in lamp.structured_data["Product"]
     refused = shop.page("/products?options=Size", 400)
     assert not any(refused.texts("p[@id='summary']"))
 

@@ -341,7 +341,7 @@ class FeedTests(PagesTestCase):
         early = self.start()
         self.console.clock.advance(20)
         late = self.start()
-        scans.pop().errback(ApiError("bad_request", "unknown call"))
+        scans.pop().errback(ApiError("internal", "the scan has failed"))
         self.assertRaises(IncompleteRead, early.open_response().read)
         self.assertEqual(
             [w.open_response().status for w in (late, self.start())], [503, 503]

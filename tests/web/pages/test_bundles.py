@@ -253,9 +253,9 @@ def test_all_processes_serve_the_same_version() -> None:
     assert other.decode().strip() == StaticFiles(resource("web_console")).version
 
 
-def test_earlier_templates_get_all_styles_through_shop_css():
+def test_storefront_css_has_every_style_sheet_of_the_shop():
     files = shipped_files()
-    joined = bundles(files)["css/shop.css"]
+    joined = bundles(files)["css/storefront.css"]
     parts = [name for name in files if name.startswith("css/shop/")]
     assert parts
     assert [name for name in parts if files[name] not in joined] == []

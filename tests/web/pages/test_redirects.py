@@ -163,15 +163,3 @@ class RedirectTests(PagesTestCase):
         error = ApiError("unavailable", "the inventory is down")
         self.patch(self.console.shop, "send", lambda *_, **__: fail(error))
         self.check(dict.fromkeys(("/products/hat", "/old", "/unknown"), 503))
-
-    @pytest.mark.full
-    def test_older_inventory_has_no_redirects(self) -> None:
-        send = self.console.shop.send
-
-        def send_to_older(member, call, *args, **options):
-            if "redirect" in call:
-                return fail(ApiError("bad_request", "there is no such call"))
-            return send(member, call, *args, **options)
-
-        self.patch(self.console.shop, "send", send_to_older)
-        self.check(dict.fromkeys(("/products/hat", "/unknown"), 404))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from hashlib import sha256
 from textwrap import indent
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -17,7 +17,6 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
 
     from cartnet.shop.notifications.mails.mail_logo import Logo
-    from cartnet.shop.notifications.mails.mail_template import MailTemplate
 
 
 _ISOLATED: Final = "\u2068{}\u2069"
@@ -42,20 +41,14 @@ class Link(NamedTuple):
 
 
 class QuietLink(Link):
-    """A link that is shown as text, so that it does not compete with a button.
-
-    To the templates of releases before 0.13.0, it is a button like any other.
-    """
+    """A link that is shown as text, so that it does not compete with a button."""
 
     __slots__ = ()
     is_quiet = True
 
 
 class OwnerText(str):
-    """A paragraph that the owner wrote. In the HTML, its web addresses are links.
-
-    To the templates of releases before 0.12.0, it is a paragraph like any other.
-    """
+    """A paragraph that the owner wrote. In the HTML, its web addresses are links."""
 
     __slots__ = ()
 
@@ -169,10 +162,8 @@ class MailMessage:
 
     def html(self, logo: Logo | None = None) -> str:
         light, dark = palettes(self.shop.accent or DEFAULT_ACCENT)
-        template = mail_template.load_template()
-        blocks = [new for old in self.blocks for new in _adapt(old, template)]
-        return template.render(
-            mail=replace(self, blocks=blocks),
+        return mail_template.load_template().render(
+            mail=self,
             shop=self.shop,
             logo=logo,
             logo_url=f"cid:{content_id(logo.png)}" if logo else None,
@@ -203,23 +194,6 @@ def _as_text(block: Block) -> str:
         lines += [indent(note, " " * (width + 6)) for note in row.notes]
     rows = "\n".join(lines)
     return "\n\n".join(filter(None, [block.caption, rows]))
-
-
-def _adapt(block: Block, template: MailTemplate) -> Iterator[Block]:
-    """Yield a block, or simpler ones if the template predates a part of it.
-
-    An owner may have kept the template of an earlier release. Those before 0.10.0 know
-    neither panels nor the notes of rows.
-    """
-    if isinstance(block, Panel) and not template.reads("paragraphs"):
-        yield from (block.heading, *block.paragraphs)
-    elif isinstance(block, Table) and not template.reads("notes"):
-        rows = []
-        for row in block.rows:
-            rows += [row, *(Row(note, "") for note in row.notes)]
-        yield block._replace(rows=rows)
-    else:
-        yield block
 
 
 def isolate_bidi(text: str) -> str:

@@ -42,7 +42,6 @@ def customer_letterhead(
     if settings.withdrawal:
         with use_language(settings.language):
             pages.append((_("Withdraw from contract here"), withdrawal_form))
-    # The contact details join the footer, which earlier releases' templates show too.
     footer = "\n".join(filter(None, [settings.footer_contact, settings.footer]))
     return owner_letterhead(shop)._replace(
         language=settings.language,

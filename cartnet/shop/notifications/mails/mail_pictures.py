@@ -57,7 +57,6 @@ class MailPictures:
             self._context.logger.warn(
                 "mails go without pictures: {why}", why=describe_exception(error)
             )
-        # A web server of release 0.8.0 ignores "for", and sends a plain thumbnail.
         urls = {
             item: f"{shop_url.rstrip('/')}/pictures/{name}?width=160&for=mail"
             for item, name in names.items()

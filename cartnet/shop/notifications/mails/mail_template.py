@@ -28,12 +28,6 @@ class MailTemplate:
             lstrip_blocks=True,
         )
         self.render = environment.get_template(_NAME).render
-        # It may include other files.
-        self._sources = [path.read_bytes() for path in folder.rglob("*.html")]
-
-    def reads(self, attribute: str) -> bool:
-        """Return whether the template's source uses an attribute of this name."""
-        return any(f".{attribute}".encode() in source for source in self._sources)
 
 
 @cache

@@ -371,7 +371,6 @@ def _listing_values(
     found: _Found | None,
     text: str = "",
 ) -> dict[str, object]:
-    # Templates of releases up to 0.10.0 do not know `selection.error`.
     is_refused = found is None or bool(selection.error)
     found = found or _Found([])
     query = {"q": text, **filters, "options": OPTIONS_SEPARATOR.join(selection.ticked)}
