@@ -7,10 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.released import FIRST
 from tests.released.comparison import Difference, differences
 from tests.released.conversation import FOLDER, Request, read
-from tests.released.corrections import CORRECTED
 from tests.released.player import Player, play_both
 
 REPLICA_REQUESTS = re.compile(
@@ -30,10 +28,10 @@ def shop_requests(path: Path) -> list[Request]:
 
 
 @pytest.mark.parametrize("name", ["calls", "http", "sockets"])
-def test_responses_match_the_first_release(
+def test_responses_match_the_latest_release(
     name: str, tmp_path: Path, engine: str
 ) -> None:
-    """Every response contains everything that the first release's response does."""
+    """Every response contains everything that the latest release's response does."""
     requests = shop_requests(FOLDER / f"{name}.txt")
     release = Player(tmp_path / "release", release=True)
     database = Player(tmp_path / "database", release=False, engine=engine)
@@ -43,5 +41,4 @@ def test_responses_match_the_first_release(
         assert "failed" not in expected[0], (request.place, expected[0])
         if request.form != "shell":  # Shell output describes the replicas.
             found += differences(request.text, expected[1], actual[1])
-    unexpected = [each for each in found if each not in CORRECTED[FIRST]]
-    assert not unexpected, "\n".join(map(str, unexpected))
+    assert not found, "\n".join(map(str, found))

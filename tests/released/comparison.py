@@ -1,7 +1,7 @@
 """Finds the differences between a release's responses and today's that break programs.
 
 Statuses, error codes, details, fields, columns and keywords must match. New fields,
-lines and trailing columns are allowed, as are the names in :data:`NEW_NAMES`.
+lines and trailing columns are allowed.
 
 Prose, such as an error message or a help text, may be reworded. It must keep its prefix
 (``error:`` or ``cartnet:``), and every option, name and number that it mentions.
@@ -53,7 +53,7 @@ NEW_NAMES: Final = {
         *("filter_values", "seo_title", "seo_description"),
     ],
 }
-"""Fields that list names, and the names that may follow those of the release."""
+"""Fields that list names, and those that may follow the names in an old archive."""
 
 PROSE_PATHS: Final = re.compile(
     r"(.+\.)?(message|errors\.\d+\.reason|notices\.\d+\.text)|err"
@@ -206,11 +206,6 @@ def differences(
                     yield from differences(request, part, today[name], path)
                 else:
                     yield _difference(request, path, part, "(missing)")
-        case list(), list() if has_only_new_names(key, released, today):
-            return
-        case list(), [*rest, {"key": "shipping_holds"}] if len(rest) >= len(released):
-            # Apps find an entry of `meta_data` by its key, so this is like a new field.
-            yield from differences(request, released, rest, at)
         case list(), list() if len(released) == len(today):
             for n, pair in enumerate(zip(released, today, strict=True)):
                 yield from differences(request, *pair, f"{at}.{n}")

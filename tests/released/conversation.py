@@ -8,28 +8,21 @@ of its error message, as in ``! 1 is in use``.
 
 from __future__ import annotations
 
-import json
 import re
-from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Final
 
-from tests.released import BEFORE_V8, FIRST, LATEST, RELEASES, releases_from, source
-
 FOLDER: Final = Path(__file__).with_name("conversations")
-CONVERSATIONS: Final = sorted(FOLDER.glob("*.txt"))
-"""The conversations that cover release 0.1.0."""
+CONVERSATIONS: Final = {
+    path.relative_to(FOLDER).with_suffix("").as_posix(): path
+    for path in sorted(FOLDER.rglob("*.txt"))
+}
+"""The conversations by name. Those in one folder share its configuration files.
 
-ADDED_BY: Final = {
-    release: sorted((FOLDER / release).glob("*.txt")) for release in RELEASES
-} | {FIRST: CONVERSATIONS}
-"""The conversations that cover what each release added."""
-
-_NOTHING_NEW: Final = dict.fromkeys(
-    releases_from(BEFORE_V8), ("documented.txt", "starts.txt")
-)
-"""Earlier conversations that would show nothing more if a release played them too."""
+A folder is named after the release that added its features, but every conversation is
+played against the latest release.
+"""
 
 FORMS: Final = {
     "shell": r"\$ (?P<command>.+)",
@@ -79,31 +72,12 @@ class Request:
     ends: str = ""
 
 
-def conversations_of(release: str) -> list[Path]:
-    """Return the conversations that cover a release, including earlier releases'."""
-    releases = RELEASES[: RELEASES.index(release) + 1]
-    paths = [path for each in releases for path in ADDED_BY[each]]
-    return [path for path in paths if path.name not in _NOTHING_NEW.get(release, ())]
-
-
-def played_against(release: str) -> list[Path]:
-    """Return the conversations whose expected responses come from a release.
-
-    The latest release also plays those of earlier releases, which shows the fields
-    that were added to their responses since. The releases in between need not: the
-    latest one had to keep all their fields.
-    """
-    return conversations_of(release) if release == LATEST else ADDED_BY[release]
-
-
 def read(path: Path) -> list[Request]:
     """Parse a conversation file."""
     requests: list[Request] = []
     for number, line in enumerate(path.read_text("utf-8").splitlines(), 1):
         if line.startswith("! "):
             requests[-1] = replace(requests[-1], ends=line[2:])
-        elif line.startswith("examples of "):
-            requests += _examples(line.removeprefix("examples of "))
         elif line and not line.startswith("#"):
             requests.append(parse(f"{path.name}:{number}", line))
     return requests
@@ -119,29 +93,6 @@ def parse(place: str, line: str) -> Request:
             parts = {name: part or "" for name, part in found.groupdict().items()}
             return Request(place, line, form, parts, int(times or 1), until or "")
     raise AssertionError(f"{place}: {text!r} is no request")
-
-
-def _examples(page: str) -> Iterator[Request]:
-    """Yield the ``nc`` examples on one of the release's documentation pages.
-
-    A request with id 1 opens a new connection. Any other request continues the
-    connection whose last id was one less.
-    """
-    text = (source() / page).read_text("utf-8")
-    reached: dict[str, int] = {}
-    for block, rest in re.findall(
-        r"(?ms)^```json\n(.*?)^```$(.*?)(?=^```json|\Z)", text
-    ):
-        shown, _, _ = rest.partition("\n```\n\n")
-        refused = dict(re.findall(r'(?m)^\{"id":(\d+),"error":\{"code":"(\w+)"', shown))
-        for line in block.splitlines():
-            number = json.loads(line)["id"]
-            who = f"new{len(reached)}"
-            if number > 1:
-                who = [name for name, last in reached.items() if last == number - 1][-1]
-            reached[who] = number
-            request = parse(page, f"{who}@lb0> {line}")
-            yield replace(request, ends=refused.get(str(number), ""))
 
 
 def has_outcome(response: dict[str, Any], ends: str) -> bool:

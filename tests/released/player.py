@@ -19,7 +19,7 @@ from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any, Final
 
-from tests.released import FIRST, source
+from tests.released import LATEST, source
 from tests.released.comparison import normalise
 from tests.released.conversation import FOLDER, Request
 from tests.released.responses import Response, parsed, read_response
@@ -153,8 +153,7 @@ class Player:
     """Plays one side of a comparison, with its own shell, ports and connections.
 
     :ivar names: the value of each ``{name}`` placeholder.
-    :ivar version: the release's version number.
-    :param release: run the released code instead of today's.
+    :param release: run the latest release's code instead of today's.
     :param engine: the PostgreSQL URL, or "" to use replicas.
     :param files: the folder with the conversation's configuration and other files.
     """
@@ -165,11 +164,9 @@ class Player:
         *,
         release: bool,
         engine: str = "",
-        version: str = FIRST,
         files: Path = FOLDER,
     ) -> None:
         folder.mkdir(parents=True)
-        self.version = version
         ports = map(str, free_ports(len(PORTS)))
         self.names = {
             **LENGTHS,
@@ -188,12 +185,12 @@ class Player:
                 (folder / path.name).write_text(text, "utf-8")
             elif path.suffix == ".py":
                 shutil.copy(path, folder)
-        (folder / "examples").symlink_to(source(version) / "examples")
+        (folder / "examples").symlink_to(source(LATEST) / "examples")
         environment = dict(os.environ)
         scripts = sysconfig.get_path("scripts")
         environment["PATH"] = os.pathsep.join([scripts, environment["PATH"]])
         if release:
-            environment["PYTHONPATH"] = str(source(version))
+            environment["PYTHONPATH"] = str(source(LATEST))
         self._shell = Shell(folder, environment)
 
     def close(self) -> None:

@@ -1,4 +1,4 @@
-"""The conversations use every name in the interfaces of each release since 0.5.0."""
+"""The conversations use every name in the interfaces of the latest release."""
 
 from __future__ import annotations
 
@@ -11,43 +11,24 @@ from typing import Any, Final
 
 import pytest
 
+from cartnet.base import versions
 from cartnet.ops.backups.go_back import _NEW_KEYS
-from tests.released import (
-    BEFORE_V7,
-    BEFORE_V9,
-    BEFORE_V10,
-    FORMATS,
-    LATEST,
-    RELEASES,
-    releases_from,
-    source,
-)
-from tests.released.conversation import conversations_of, read
+from tests.released import LATEST, source
+from tests.released.conversation import CONVERSATIONS, FOLDER, read
 from tests.released.documented_calls import read_arguments, read_routes
 from tests.repository import TOP
-
-each_release = pytest.mark.parametrize("release", releases_from(BEFORE_V7))
-
-IMPORTS_BEFORE_V7: Final = """
-from cartnet.tools.main import _parser
-from cartnet.topology.settings import KEYS
-from cartnet.wire.verbs import VERBS
-"""
-
-IMPORTS: Final = """
-from cartnet.config.configuration import KEYS
-from cartnet.config.settings import list_keys
-from cartnet.config.stripe import StripeConfig
-from cartnet.shop.api.admin_commands import ADMIN_COMMANDS as VERBS
-from cartnet.tools.main import make_parser as _parser
-
-KEYS = {**KEYS, "stripe": list_keys(StripeConfig, "stripe")}
-"""
 
 LIST_NAMES: Final = """
 import argparse, json
 
-tools = _parser()._subparsers._group_actions[0].choices
+from cartnet.config.configuration import KEYS
+from cartnet.config.settings import list_keys
+from cartnet.config.stripe import StripeConfig
+from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
+from cartnet.tools.main import make_parser
+
+KEYS = {**KEYS, "stripe": list_keys(StripeConfig, "stripe")}
+tools = make_parser()._subparsers._group_actions[0].choices
 print(json.dumps({
     "tools": {
         name: [max(each.option_strings, key=len) for each in tool._actions
@@ -55,7 +36,7 @@ print(json.dumps({
         for name, tool in tools.items()
     },
     "keys": [key for keys in KEYS.values() for key in keys],
-    "verbs": list(VERBS),
+    "verbs": list(ADMIN_COMMANDS),
 }))
 """
 
@@ -70,10 +51,16 @@ SHARED_OPTIONS: Final = {"--help", "--config", "--data"}
 """Defined once for many tools, so one use is enough."""
 
 
-def requests(release: str) -> list[str]:
-    """Return the text of every request that covers a release."""
-    paths = conversations_of(release)
-    return [request.text for path in paths for request in read(path)]
+NOT_PROVOKED: Final = {
+    "internal": "it needs a bug",
+    "4408": "it needs ten minutes of silence",
+}
+"""The error codes and close codes that no conversation shows, and why."""
+
+
+def requests() -> list[str]:
+    """Return the text of every request."""
+    return [request.text for path in CONVERSATIONS.values() for request in read(path)]
 
 
 def is_requested(method: str, path_pattern: str, texts: str) -> bool:
@@ -81,16 +68,15 @@ def is_requested(method: str, path_pattern: str, texts: str) -> bool:
     return bool(re.search(rf"(?m)curl {option}'?{path_pattern}([ ?']|$)", texts))
 
 
-def list_names(code: Path, imports: str) -> Any:
+def list_names(code: Path) -> Any:
     """Return the tools, configuration keys and admin commands of a source folder."""
-    command = [sys.executable, "-c", imports + LIST_NAMES]
+    command = [sys.executable, "-c", LIST_NAMES]
     return json.loads(subprocess.check_output(command, cwd=code))
 
 
-@each_release
-def test_calls_and_their_arguments(release: str) -> None:
-    calls = read_arguments(source(release) / "docs")
-    texts = requests(release)
+def test_calls_and_their_arguments() -> None:
+    calls = read_arguments(source(LATEST) / "docs")
+    texts = requests()
 
     missing = set()
     for call, arguments in calls.items():
@@ -101,10 +87,9 @@ def test_calls_and_their_arguments(release: str) -> None:
     assert missing == set()
 
 
-@each_release
-def test_routes(release: str) -> None:
-    routes = read_routes(source(release) / "docs")
-    texts = "\n".join(requests(release))
+def test_routes() -> None:
+    routes = read_routes(source(LATEST) / "docs")
+    texts = "\n".join(requests())
 
     missing = set()
     for method, path in routes:
@@ -115,15 +100,24 @@ def test_routes(release: str) -> None:
     assert missing == set()
 
 
-@each_release
-def test_tools_admin_commands_and_keys(release: str) -> None:
-    imports = IMPORTS_BEFORE_V7 if release == BEFORE_V7 else IMPORTS
-    names = list_names(source(release), imports)
-    texts = requests(release)
+def test_error_codes_and_close_codes() -> None:
+    pages = source(LATEST) / "docs" / "integrator"
+    http = (pages / "http.md").read_text("utf-8")
+    protocol = (pages / "protocol.md").read_text("utf-8")
+    # A row begins with its codes, and explains them after a colon.
+    errors = " ".join(re.findall(r"(?m)^\| \d{3} \| ([^:|]+)", http))
+    closes = " ".join(re.findall(r"(?m)^\| (\d{4}[\d, ]*) \|", protocol))
+    codes = set(re.findall(r"\w+", f"{errors} {closes}"))
+
+    outcomes = {each.ends for path in CONVERSATIONS.values() for each in read(path)}
+    assert codes - {end.rpartition(" ")[2] for end in outcomes} == set(NOT_PROVOKED)
+
+
+def test_tools_admin_commands_and_keys() -> None:
+    names = list_names(source(LATEST))
+    texts = requests()
     admin = " ".join(text for text in texts if "@admin>" in text).split()
-    folders = {path.parent for path in conversations_of(release)}
-    files = [path for folder in folders for path in folder.glob("*.ini")]
-    settings = "".join(path.read_text("utf-8") for path in files)
+    settings = "".join(path.read_text("utf-8") for path in FOLDER.rglob("*.ini"))
 
     missing = {verb for verb in names["verbs"] if verb not in admin}
     missing |= {key for key in names["keys"] if f"\n{key} =" not in settings}
@@ -134,22 +128,19 @@ def test_tools_admin_commands_and_keys(release: str) -> None:
     assert missing == set()
 
 
-@pytest.mark.parametrize(
-    "release",
-    [*releases_from(BEFORE_V9)[:-1], pytest.param(LATEST, marks=pytest.mark.standard)],
-)
-def test_go_back_knows_the_keys_that_a_release_rejects(release: str) -> None:
-    known = set(list_names(source(release), IMPORTS)["keys"])
-    added = set(list_names(TOP, IMPORTS)["keys"]) - known
+@pytest.mark.standard
+def test_go_back_knows_the_keys_that_the_release_rejects() -> None:
+    known = set(list_names(source(LATEST))["keys"])
+    added = set(list_names(TOP)["keys"]) - known
 
-    assert added == {k for k, since in _NEW_KEYS.items() if since > FORMATS[release]}
+    (latest,) = (n for n, release in versions.RELEASES.items() if release == LATEST)
+    assert added == {key for key, since in _NEW_KEYS.items() if since > latest}
 
 
-@pytest.mark.parametrize("release", releases_from(BEFORE_V10))
-def test_woocommerce_routes(release: str) -> None:
+def test_woocommerce_routes() -> None:
     command = [sys.executable, "-c", LIST_WOOCOMMERCE_ROUTES]
-    routes = json.loads(subprocess.check_output(command, cwd=source(release)))
-    texts = "\n".join(requests(release))
+    routes = json.loads(subprocess.check_output(command, cwd=source(LATEST)))
+    texts = "\n".join(requests())
 
     missing = set()
     for method, path in routes:
@@ -164,6 +155,6 @@ def test_woocommerce_routes(release: str) -> None:
 
 
 @pytest.mark.quick
-def test_full_tier_simulates_an_upgrade_from_each_release() -> None:
+def test_full_tier_simulates_an_upgrade_from_the_release() -> None:
     script = (TOP / ".ci" / "seeds").read_text("utf-8")
-    assert re.findall(r"(?m)^simulate (\S+) ", script) == list(RELEASES)
+    assert set(re.findall(r"(?m)^simulate (\S+) ", script)) == {LATEST}

@@ -1,4 +1,4 @@
-"""The repair script in release 0.1.0's manual still works.
+"""The repair script in the latest release's manual works.
 
 The script imports cartnet, and operators may have kept a copy of it.
 """
@@ -13,7 +13,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.released import source
+from tests.released import LATEST, source
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 
@@ -21,7 +21,7 @@ INVENTORY_OF_THREE = {"lb": 1, "s1": 1, "it": 3}
 
 
 class RepairTests(SynchronousTestCase):
-    """Runs the script from "Repairing a stopped group" on today's files."""
+    """Runs the script for a stopped group on today's files."""
 
     def test_most_are_lost(self) -> None:
         """A group that lost two of three files serves the third one's data again."""
@@ -42,7 +42,7 @@ class RepairTests(SynchronousTestCase):
             )
             cluster.stop()
 
-            manual = (source() / "docs" / "operations.md").read_text("utf-8")
+            manual = (source(LATEST) / "docs/operator/repair.md").read_text("utf-8")
             (script,) = re.findall(r"(?ms)^ +```python\n(.*?)^ +```$", manual)
             (cluster.folder / "repair.py").write_text(textwrap.dedent(script), "utf-8")
             repair = [sys.executable, "repair.py", "db/it0.db", "db/it1.db"]
