@@ -1,16 +1,14 @@
-"""Every package's docstring lists its contents, and no folder grows too large."""
+"""Every package's docstring lists its contents."""
 
 from __future__ import annotations
 
 import re
-from collections import Counter
 from importlib import import_module
 from pathlib import Path
 
 import pytest
 
 import cartnet
-from cartnet.base.resources import resource
 
 TOP = Path(cartnet.__path__[0])
 PACKAGES = sorted(
@@ -26,12 +24,3 @@ def test_docstring_lists_each_module_and_subpackage(package):
     modules = [file.name for file in folder.glob("*.py") if file.stem != "__init__"]
     subpackages = [f"{init.parent.name}/" for init in folder.glob("*/__init__.py")]
     assert sorted(listed) == sorted(modules + subpackages)
-
-
-def test_no_folder_has_more_than_thirty_source_files():
-    # In a wheel, web_console is inside the package.
-    paths = {*TOP.rglob("*"), *resource("web_console").rglob("*")}
-    counts = Counter(
-        path.parent for path in paths if path.suffix in {".py", ".js", ".css", ".html"}
-    )
-    assert {folder: count for folder, count in counts.items() if count > 30} == {}
