@@ -34,10 +34,6 @@ other code, the request had no effect.
 """
 
 
-CODE_VERSIONS: Final[dict[str, int]] = {"cart_changed": 3}
-"""For each error code added after release 0.1.0, the format version that added it."""
-
-
 class ApiError(Exception):
     """An error response to a request.
 
@@ -83,16 +79,6 @@ class ApiError(Exception):
         not yet been upgraded to the format version that the call needs.
         """
         return self.is_from_older_release or bool(self.details.get("upgrading"))
-
-    def for_version(self, version: int) -> ApiError:
-        """Return this error with a code that a peer at format ``version`` knows.
-
-        An older peer would treat a code that it does not know as ``internal``, and so
-        conclude that the request may have taken effect.
-        """
-        if CODE_VERSIONS.get(self.code, 0) <= version:
-            return self
-        return ApiError("conflict", self.message, self.details)
 
     @override
     def __str__(self) -> str:

@@ -205,6 +205,10 @@ class DatabaseStore:
             partial(self._query, query), idempotent=True, writes=False
         )
 
+    def read_at_any_format(self, query: Callable[[Tables], T]) -> Deferred[T]:
+        """Run a query. The tables are migrated before any store uses them."""
+        return self.read(query)
+
     def _run_with_timeout(
         self,
         job: Job[T],

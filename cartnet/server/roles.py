@@ -51,6 +51,7 @@ from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.in_process import InProcessSupervisor
 from cartnet.supervisor.lifeline import SUPERVISED
 from cartnet.supervisor.membership_admin import MembershipAdmin, warn_on_member_mismatch
+from cartnet.supervisor.minimum_version import MinimumVersionCheck
 from cartnet.supervisor.shard_admin import ShardAdmin
 from cartnet.supervisor.shard_launcher import ShardLauncher
 from cartnet.supervisor.shop_section_check import ShopSectionCheck
@@ -185,10 +186,14 @@ def make_service(
     )
     _run_while_open(check.start, check.stop, groups, reactor)
     shop_clients = admin_clients if groups is None else groups.clients
+    gate = ReleaseGate(
+        configuration.topology, shop_clients, environment.clock, health.shard_map
+    )
+    if groups is None:  # On PostgreSQL, the migration raises the minimum.
+        minimum = MinimumVersionCheck(gate, environment.clock, logger)
+        _run_while_open(minimum.start, minimum.stop, groups, reactor)
     upgrade = UpgradeAdmin(
-        ReleaseGate(
-            configuration.topology, shop_clients, environment.clock, health.shard_map
-        ),
+        gate,
         shop_clients[configuration.topology.inventory.name],
         lambda: groups is None and _runs_every_replica(cluster),
         environment.clock,

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 
 
@@ -13,17 +12,6 @@ class ApiErrorTests(SynchronousTestCase):
         error = ApiError("unavailable", "it1 did not start", {"leader": None})
 
         self.assertEqual(str(error), "it1 did not start")
-
-    def test_unknown_code_becomes_conflict_for_an_older_peer(self) -> None:
-        error = ApiError("cart_changed", "no", {"cart": {}})
-
-        self.assertIs(error.for_version(versions.NEWEST), error)
-        converted = error.for_version(versions.FIRST)
-        self.assertEqual(
-            (converted.code, converted.details), ("conflict", {"cart": {}})
-        )
-        known = ApiError("empty_cart", "no")
-        self.assertIs(known.for_version(versions.FIRST), known)
 
     def test_older_release_is_told_apart_from_an_unfinished_upgrade(self) -> None:
         refused = ApiError("bad_request", "There is no such call.")

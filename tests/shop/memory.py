@@ -296,6 +296,9 @@ class MemoryLog:
         tables.notes = dict(self._tables.notes)  # A read from the cache sees them too.
         return execute(query, tables)
 
+    def read_at_any_format(self, query: Callable[[Tables], T]) -> Deferred[T]:
+        return self.read(query, stale=True)
+
     def catch_up(self) -> CommandResult | None:
         """Apply all committed entries, and return the last one's result."""
         self.lagging = False

@@ -7,7 +7,12 @@ from typing import TYPE_CHECKING
 
 from cartnet.base.limits import CHALLENGE_BYTES
 from cartnet.replication.rpc.dialer import OutboundConnection, dial
-from cartnet.replication.rpc.handshake import Handshake, Identity, Purpose
+from cartnet.replication.rpc.handshake import (
+    Handshake,
+    Identity,
+    Purpose,
+    unsupported_release_reason,
+)
 
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
@@ -41,7 +46,7 @@ def make_dialer(
     ) -> Deferred[OutboundConnection]:
         def check(remote: Identity) -> str | None:
             if (remote.group, remote.replica) == (group.name, member.name):
-                return None
+                return unsupported_release_reason(member.name, remote.speaks)
             return (
                 f"expected replica {member.name} at this address, but found "
                 f"{remote.replica}"

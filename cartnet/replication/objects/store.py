@@ -73,7 +73,10 @@ class Store(Protocol):
 
     @property
     def version(self) -> int:
-        """The format version that all members are known to support."""
+        """The format version that all members are known to support.
+
+        No call or leader's task runs while it is below ``versions.OLDEST_SERVED``.
+        """
 
     @property
     def atomic_checkout(self) -> bool:
@@ -121,4 +124,10 @@ class Store(Protocol):
         A ``stale`` query instead runs at once on this member's current state. Fails
         with :class:`~cartnet.base.errors.ApiError`: ``not_leader``, ``unavailable`` or
         ``overloaded``.
+        """
+
+    def read_at_any_format(self, query: Callable[[Tables], T]) -> Deferred[T]:
+        """Run a stale query, even if the tables' format is too old to be served.
+
+        The query must work on the tables of every format version.
         """

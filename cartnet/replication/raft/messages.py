@@ -75,12 +75,10 @@ class Upgrade(
 ):
     """A log command that migrates the group to a newer format version.
 
-    The leader proposes it once every member supports that version
-    (:mod:`cartnet.base.versions`). A duplicate from another leader has no effect.
+    See :mod:`cartnet.replication.replica.version_upgrade` for when a leader proposes
+    it. A duplicate from another leader has no effect.
 
-    :ivar required: whether the group's clients must support the version too. It is set
-        only after the group itself has moved to that version, and never for versions
-        below 7.
+    :ivar required: whether the group's clients must support the version too.
     """
 
     upgrade: int

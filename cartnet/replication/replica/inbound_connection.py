@@ -583,11 +583,8 @@ class InboundConnection(protocol.Protocol):
             self._line_handler = self._handle_raft_message
             self._listener.on_peer_authenticated(self, identity)
         else:
-            limits, peer_version = _TRUSTED_LIMITS, identity.speaks
             self._set_dispatcher(
-                RequestDispatcher(
-                    self._listener, self, limits, peer_version=peer_version
-                )
+                RequestDispatcher(self._listener, self, _TRUSTED_LIMITS)
             )
 
     def _handle_raft_message(self, line: bytes) -> None:

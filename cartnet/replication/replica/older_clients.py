@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 from cartnet import __version__
 from cartnet.base import versions
 from cartnet.replication.objects.store import ClientProcess
+from cartnet.replication.rpc.handshake import unsupported_release_reason
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -43,12 +44,16 @@ class OlderClients:
         self._refused_at: dict[ClientProcess, float] = {}
         self._last_left_at = clock.seconds()
 
+    def is_shut_out(self, speaks: int) -> bool:
+        """Return whether a client whose newest format is ``speaks`` is refused."""
+        return speaks < max(self._minimum_version(), versions.OLDEST_SERVED)
+
     def admit(self, connection: InboundConnection, client: Identity) -> bool:
         """Return whether an authenticated client may stay. If not, disconnect it."""
         if client.speaks >= versions.NEWEST:
             return True
         process = ClientProcess(client.replica, connection.address, client.speaks)
-        if client.speaks < self._minimum_version():
+        if self.is_shut_out(client.speaks):
             # `cartnet backup` shows a call's error, but not a handshake's. So it is
             # admitted, and its calls are refused.
             if is_backup(client):
@@ -67,17 +72,17 @@ class OlderClients:
     def disconnect_shut_out(self) -> None:
         """Disconnect the clients that were admitted before they were shut out."""
         for connection, process in list(self._connected.items()):
-            if process.speaks < self._minimum_version():
+            if self.is_shut_out(process.speaks):
                 self.forget(connection)
                 self._refuse(connection, process)
 
     def _refuse(self, connection: InboundConnection, process: ClientProcess) -> None:
-        connection.reject(
+        reason = unsupported_release_reason(process.name, process.speaks) or (
             f"the shop uses features of format version {self._minimum_version()}, but"
             f" this client's release supports only version {process.speaks}: restart"
-            f" the client with cartnet {__version__}",
-            source=process.host,
+            f" the client with cartnet {__version__}"
         )
+        connection.reject(reason, source=process.host)
 
     def list_active(self) -> tuple[ClientProcess, ...]:
         """Return the connected processes, apart from those that have fallen silent."""

@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from twisted.python.failure import Failure
 
-from cartnet.base import versions
 from cartnet.base.limits import TICK_SECONDS
 from cartnet.replication.objects.group import original_id
 from cartnet.replication.objects.tables import NotInMemory
@@ -115,13 +114,6 @@ class PeerSessions:
         self.peer_set.on_membership_changed()
         self._update_quorum()
 
-    def peer_version(self, voter: str) -> int:
-        """Return the newest format version that a member is known to support.
-
-        If nothing is known about the member, return ``versions.FIRST``.
-        """
-        return self._bootstrap.peer_version(voter) or versions.FIRST
-
     def abort(self) -> None:
         """Abort the outbound connections."""
         self.peers.abort()
@@ -139,8 +131,6 @@ class PeerSessions:
     def identity(self) -> Identity:
         """Return the identity that this replica currently presents in handshakes."""
         raft = self._driver.raft
-        # Send the address only if needed: releases without membership changes reject
-        # it.
         may_be_unknown = (
             raft.configurations.latest.index > 0 or raft.name not in raft.voters
         )
@@ -158,7 +148,7 @@ class PeerSessions:
         """Return the reason to reject an inbound peer, or None to accept it."""
         name, config = identity.replica, self._config
         local = self.identity()
-        if local.supersedes(identity) and identity.speaks >= versions.V6_MEMBERSHIP:
+        if local.supersedes(identity):
             # Accept a peer from an earlier epoch, whatever its name and release. Our
             # reply tells it that it has been superseded, which fences it.
             return None
@@ -193,11 +183,7 @@ class PeerSessions:
                 "the `replicas` setting, so check that every host's "
                 "configuration has a `-` for each removed replica"
             )
-        if (
-            local.epoch
-            and identity.file_incarnation is None
-            and identity.speaks >= versions.V6_MEMBERSHIP
-        ):
+        if local.epoch and identity.file_incarnation is None:
             # This is the brief first hello. Continue the handshake, so that our proof
             # of a newer epoch can fence the peer. The peer's full hello is checked
             # next.
@@ -324,7 +310,7 @@ class PeerSessions:
         Reconnecting makes the handshake reject that peer, so it is sent nothing that it
         cannot read.
         """
-        self._upgrader.set_version(version)
+        self._upgrader.set_versions(version, self._storage.minimum_version)
         for name in self._driver.raft.others:
             peer_version = self._bootstrap.peer_version(name)
             if peer_version is not None and peer_version < version:

@@ -17,7 +17,6 @@ from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred, succeed
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import HELLO_MEMBERS_MAX
 from cartnet.replication.cluster.address import normalise_address, split
@@ -33,7 +32,6 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.bootstrap import Bootstrap
     from cartnet.replication.replica.config import ReplicaConfig
     from cartnet.replication.replica.driver import Driver
-    from cartnet.replication.replica.version_upgrade import VersionUpgrader
 
 
 class Reconfiguration:
@@ -44,7 +42,6 @@ class Reconfiguration:
         config: ReplicaConfig,
         driver: Driver,
         bootstrap: Bootstrap,
-        upgrader: VersionUpgrader,
         address_of: Callable[[str], str],
         not_leader_error: Callable[[], ApiError],
         logger: Logger,
@@ -53,7 +50,6 @@ class Reconfiguration:
         self._driver = driver
         self._raft = driver.raft
         self._bootstrap = bootstrap
-        self._upgrader = upgrader
         self._address_of = address_of
         self._not_leader_error = not_leader_error
         self._logger = logger
@@ -168,13 +164,6 @@ class Reconfiguration:
                 "unavailable",
                 "an election or another membership change is in progress; try "
                 "again shortly",
-            )
-        if self._upgrader.version < versions.V6_MEMBERSHIP:
-            raise ApiError(
-                "conflict",
-                "membership changes need format version "
-                f"{versions.V6_MEMBERSHIP}, but the group is at version "
-                f"{self._upgrader.version}: upgrade all its replicas first",
             )
         return self._raft.configurations.latest
 

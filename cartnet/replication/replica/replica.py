@@ -150,6 +150,7 @@ class Replica:
         self._environment = environment
         self._storage = storage
         self._decode_arguments = calls.decode_arguments
+        self._calls_at_any_format = calls.at_any_format
         self._backup_source = BackupSource(storage, environment.clock, self.on_failure)
         self._supervise = supervise
         self._find_witness = find_witness
@@ -163,6 +164,8 @@ class Replica:
         self._port: IListeningPort | None = None
         self._components: ReplicaComponents | None = None
         self._ended = False
+        self._is_elected = False
+        self._is_serving = False
         self._ticks_unreported = 0
         self._ticker = Ticker(
             environment.real_clock, TICK_SECONDS, self._tick, self.on_failure
@@ -369,7 +372,12 @@ class Replica:
 
     @property
     def is_leader(self) -> bool:
-        return self._components is not None and self._components.driver.raft.may_serve
+        components = self._components
+        return (
+            components is not None
+            and components.driver.raft.may_serve
+            and components.upgrader.has_served_minimum
+        )
 
     @property
     def leader(self) -> str | None:
@@ -394,7 +402,7 @@ class Replica:
         """See :meth:`cartnet.replication.objects.store.Store.require_version`."""
         assert version <= self.version, "the group is upgraded before its clients"
         entry = msgspec.Raw(_encode(Upgrade(version, required=True)))
-        return self._require_running().driver.propose(entry)
+        return self._require_served_format().driver.propose(entry)
 
     def confirm_new(self) -> Deferred[None]:
         """See :meth:`cartnet.replication.objects.store.Store.confirm_new`."""
@@ -415,35 +423,56 @@ class Replica:
                 f"the command has {len(payload)} bytes, but the limit is "
                 f"{PROPOSAL_BYTES_MAX}",
             )
-        return self._require_running().driver.propose(msgspec.Raw(payload))
+        return self._require_upgraded().driver.propose(msgspec.Raw(payload))
 
     def read(self, query: Callable[[Tables], T], *, stale: bool = False) -> Deferred[T]:
         """See :meth:`cartnet.replication.objects.store.Store.read`."""
-        driver = self._require_running().driver
-        return driver.read_applied(query) if stale else driver.read(query)
+        if stale:
+            return self._require_served_format().driver.read_applied(query)
+        return self._require_upgraded().driver.read(query)
+
+    def read_at_any_format(self, query: Callable[[Tables], T]) -> Deferred[T]:
+        """See :meth:`cartnet.replication.objects.store.Store.read_at_any_format`."""
+        return self._require_running().driver.read_applied(query)
 
     def _require_running(self) -> ReplicaComponents:
         if self._components is None or self._ended:
             raise ApiError("unavailable", f"{self.name} is starting or stopping")
         return self._components
 
+    def _require_served_format(self) -> ReplicaComponents:
+        components = self._require_running()
+        if not components.upgrader.has_served_format:
+            raise self._not_upgraded_error()
+        return components
+
+    def _require_upgraded(self) -> ReplicaComponents:
+        """Also refuse while a leader is still shutting out the older releases."""
+        components = self._require_served_format()
+        upgrader = components.upgrader
+        if not upgrader.has_served_minimum and components.driver.raft.is_leader:
+            raise self._not_upgraded_error()
+        return components
+
+    def _not_upgraded_error(self) -> ApiError:
+        return ApiError(
+            "unavailable",
+            f"{self.name} is not serving yet: it waits for a leader of its group to "
+            "bring its tables up to date",
+        )
+
     # --- the DriverCallbacks interface ----------------------------------------------
 
     def send(self, voter: str, message: PeerMessage) -> None:
-        sessions = self._open_components.sessions
-        # Release 0.1.0 rejects unknown fields, so omit `clock_ms` from the messages to
-        # members that run it.
-        if type(message) is Heartbeat and sessions.peer_version(voter) > versions.FIRST:
+        if type(message) is Heartbeat:
             message = replace(message, clock_ms=self._log_time.now_ms)
-        elif (
-            type(message) is HeartbeatReply
-            and sessions.peer_version(voter) > versions.FIRST
-        ):
+        elif type(message) is HeartbeatReply:
             message = replace(message, clock_ms=self._log_time.wall_ms)
-        sessions.peers.send(voter, message)
+        self._open_components.sessions.peers.send(voter, message)
 
     def on_applied(self, index: int) -> None:
-        self._handler.on_applied(index)
+        if self._open_components.upgrader.has_served_format:
+            self._handler.on_applied(index)
 
     def on_snapshot_installed(self, last_index: int, founders: dict[str, str]) -> None:
         self._open_components.sessions.on_snapshot_installed(last_index, founders)
@@ -451,6 +480,7 @@ class Replica:
     def on_version(self, version: int) -> None:
         self._open_components.sessions.on_version(version)
         self._listener.older_clients.disconnect_shut_out()
+        self._update_serving()
 
     def on_file_admitted(self, admitted: AppliedAdmission) -> None:
         self._open_components.sessions.on_file_admitted(admitted)
@@ -471,11 +501,24 @@ class Replica:
     def on_serving_changed(self, may_serve: bool) -> None:
         components = self._open_components
         components.reporter.log_serving(may_serve)
+        self._is_elected = may_serve
+        self._update_serving()
         if may_serve:
+            components.upgrader.tick()
+        else:
+            components.leadership.on_step_down()
+
+    def _update_serving(self) -> None:
+        """Tell the handler when this replica starts or ceases to accept commands."""
+        upgrader = self._open_components.upgrader
+        is_serving = self._is_elected and upgrader.has_served_minimum
+        if is_serving == self._is_serving:
+            return
+        self._is_serving = is_serving
+        if is_serving:
             self._handler.on_elected()
         else:
             self._handler.on_step_down()
-            components.leadership.on_step_down()
 
     def on_dispute_changed(self, dispute: Dispute | None) -> None:
         self._open_components.reporter.log_dispute(dispute)
@@ -565,7 +608,7 @@ class Replica:
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         client = caller.client if isinstance(caller, InboundConnection) else None
         speaks = versions.NEWEST if client is None else client.speaks
-        is_too_old = speaks < self._storage.minimum_version
+        is_too_old = self._listener.older_clients.is_shut_out(speaks)
         # Other clients are disconnected instead, since a resent write may have applied.
         if is_too_old and client and is_backup(client) and request.call != "heartbeat":
             raise ApiError("conflict", READER_TOO_OLD)
@@ -604,20 +647,23 @@ class Replica:
                         request.call, request.args, trusted=caller.trusted
                     )
                 )
-            case _:
+            case name if name in self._calls_at_any_format:
                 self._require_running()
+                return self._handler.call(request, caller)
+            case _:
+                self._require_served_format()
                 return self._handler.call(request, caller)
 
     def _handle_membership_call(self, arguments: Arguments) -> Deferred[Any]:
-        reconfiguration = self._require_running().reconfiguration
+        if not isinstance(arguments, AddReplica | RemoveReplica):
+            return succeed(self._require_running().reconfiguration.members())
+        reconfiguration = self._require_served_format().reconfiguration
         if isinstance(arguments, AddReplica):
             return reconfiguration.add(arguments.name, arguments.address)
-        if isinstance(arguments, RemoveReplica):
-            return reconfiguration.remove(arguments.name)
-        return succeed(reconfiguration.members())
+        return reconfiguration.remove(arguments.name)
 
     def _handle_backup_call(self, arguments: Arguments, speaks: int) -> Deferred[Any]:
-        components = self._require_running()
+        components = self._require_served_format()
         driver = components.driver
         if isinstance(arguments, HoldLog):
             driver.holds.hold(arguments.reader, arguments.after)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Final
 
+from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.limits import TICK_SECONDS
 from cartnet.base.logs.latencies import milliseconds
@@ -124,6 +125,7 @@ class StatusReporter:
             version=self._upgrader.version,
             awaited=self._upgrader.blockers,
             speaks=versions.NEWEST,
+            not_ready=self._not_ready_reason,
             ahead_seconds=self.ahead_seconds if raft.is_leader else 0,
             removed=membership.index > 0
             and self._config.was_removed(raft.name, membership),
@@ -153,6 +155,16 @@ class StatusReporter:
             )
             for voter in raft.others
             if voter in raft.configurations.latest.members
+        )
+
+    @property
+    def _not_ready_reason(self) -> str | None:
+        # An empty file has the first format too, but nothing to upgrade.
+        if self._upgrader.has_served_format or not self._raft.applied_index:
+            return None
+        return (
+            f"its tables have format version {self._upgrader.version}, and wait for a "
+            f"leader that runs cartnet {__version__} to upgrade them"
         )
 
     @property

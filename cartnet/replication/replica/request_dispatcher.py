@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any, Protocol
 import msgspec
 from twisted.python.failure import Failure
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import LINE_BYTES_MAX, PENDING_RESPONSE_BYTES_MAX
@@ -175,13 +174,9 @@ class RequestDispatcher:
         connection: RequestConnection,
         limits: ConnectionLimits,
         session: str | None = None,
-        peer_version: int = versions.NEWEST,
     ) -> None:
         """
         :param session: the session that the connection starts with, if any.
-        :param peer_version: the newest format version of the remote process; newer
-            error codes are translated for it. External clients get the default, because
-            they see new codes only if they use new features.
         """
         self.in_flight: dict[int | str, _InFlight] = {}
         self.watches: dict[int | str, _ActiveWatch] = {}
@@ -190,7 +185,6 @@ class RequestDispatcher:
         self._connection = connection
         self._calls = service.calls
         self._limits = limits
-        self._peer_version = peer_version
         self._expected_reply_bytes = 0
         # The size of the largest reply so far, for each large call.
         self._largest_reply: dict[str, int] = {}
@@ -317,7 +311,7 @@ class RequestDispatcher:
     def _to_api_error(self, failure: Failure, call: str) -> ApiError:
         """Convert a failure to an API error. Unexpected ones are logged and hidden."""
         if isinstance(failure.value, ApiError):
-            return failure.value.for_version(self._peer_version)
+            return failure.value
         self._service.logger.failure(
             "unexpected error in the call {call}", failure, call=quote_value(call)
         )

@@ -141,11 +141,9 @@ class Status(msgspec.Struct, frozen=True):
         none. ``write_p99_ms`` is the 99th percentile.
     :ivar queue_depth: the number of pending reads and proposals.
     :ivar stopped: why the group cannot serve until an operator repairs it, or None.
-    :ivar version: the group's format version. Release 0.1.0 (format 2) omits it, as
-        well as ``speaks`` and ``awaited``.
+    :ivar version: the group's format version.
     :ivar awaited: on a leader, the members that block an upgrade, each with the reason.
-    :ivar speaks: the newest format version that this replica's release supports. A
-        release that omits the field supports only the first format version.
+    :ivar speaks: the newest format version that this replica's release supports.
     :ivar waits: for a dead replica that will restart by itself, what it is waiting for.
     :ivar ahead_seconds: on a leader, how far the log's time is ahead of the members'
         clocks. This happens after most of those clocks were wrong.

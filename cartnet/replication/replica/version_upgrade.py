@@ -1,9 +1,14 @@
-"""Raises a group's format version during a rolling upgrade (guarantee S4).
+"""Raises a group's format version (guarantee S4).
 
 A log entry migrates the tables of every replica at the same index. The leader proposes
-it once all members have reported that they support the new version. Older processes can
-therefore be replaced one by one, in any order, while the group serves. Afterwards a
-member that runs the older release is rejected, because it could not apply the log.
+it once all members have reported that they support the new version. The previous
+release's processes can therefore be replaced one by one, in any order, while the group
+serves. Afterwards a member that runs that release is rejected, because it could not
+apply the log.
+
+A group with a format below ``versions.OLDEST_SERVED`` only replays its log. Its leader
+raises it to that version without waiting for absent members, because a member that
+could not apply the entry cannot connect.
 """
 
 from __future__ import annotations
@@ -18,6 +23,7 @@ from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.raft.messages import Upgrade, decode_group_command
+from cartnet.replication.rpc.handshake import unsupported_release_reason
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -35,6 +41,8 @@ class VersionUpgrader:
     """Tracks the group's format version, and on the leader proposes upgrades.
 
     :ivar version: the format version, according to this replica's applied log.
+    :ivar minimum_version: the format version that the group's clients must support,
+        according to that log.
     """
 
     def __init__(
@@ -43,6 +51,7 @@ class VersionUpgrader:
         driver: Driver,
         bootstrap: Bootstrap,
         version: int,
+        minimum_version: int,
         logger: Logger,
         on_failure: Callable[[Failure], None],
         *,
@@ -55,6 +64,7 @@ class VersionUpgrader:
             version, and its step to the group's version is not logged as an upgrade.
         """
         self.version = version
+        self.minimum_version = minimum_version
         self._config = config
         self._driver = driver
         self._bootstrap = bootstrap
@@ -64,14 +74,37 @@ class VersionUpgrader:
         self._proposed_version = 0
         self._logged_blockers: dict[str, str] = {}
 
+    @property
+    def has_served_format(self) -> bool:
+        """Whether this replica's tables are recent enough for a handler to read."""
+        return self.version >= versions.OLDEST_SERVED
+
+    @property
+    def has_served_minimum(self) -> bool:
+        """Whether the group also refuses every release before the previous one.
+
+        Some rules refuse features until it does. Only a leader waits for this, because
+        a leader that runs the previous release does not raise the minimum by itself.
+        """
+        return self.minimum_version >= versions.OLDEST_SERVED
+
     def tick(self) -> None:
-        """On the leader, propose an upgrade once all members support it."""
-        if self.version == versions.NEWEST or not self._driver.raft.may_serve:
+        """On the leader, propose the next upgrade that is due, if there is one."""
+        if self._proposed_version or not self._driver.raft.may_serve:
             return
         blockers = self.blockers
+        # This comes first, so that a new group opens with the newest format.
+        if self.version < versions.NEWEST and not blockers:
+            self._propose(Upgrade(versions.NEWEST))
+        elif not self.has_served_minimum:
+            self._propose(Upgrade(versions.OLDEST_SERVED, required=True))
+        elif blockers:
+            self._log_blockers(blockers)
+
+    def _log_blockers(self, blockers: dict[str, str]) -> None:
         # A new group's members may still be connecting, but none should be older.
         self._is_new &= {*blockers.values()} <= {"not connected"}
-        if blockers and blockers != self._logged_blockers and not self._is_new:
+        if blockers != self._logged_blockers and not self._is_new:
             self._logged_blockers = blockers
             self._logger.info(
                 "the group is at format version {version}; the upgrade to "
@@ -80,8 +113,6 @@ class VersionUpgrader:
                 next=versions.NEWEST,
                 members=describe_blockers(blockers),
             )
-        if not blockers and not self._proposed_version:
-            self._propose(versions.NEWEST)
 
     @property
     def blockers(self) -> dict[str, str]:
@@ -103,29 +134,37 @@ class VersionUpgrader:
                 blockers[name] = f"speaks version {peer_version}"
         return blockers
 
-    def _propose(self, version: int) -> None:
-        self._proposed_version = version
-        entry = msgspec.Raw(msgspec.json.encode(Upgrade(version)))
+    def _propose(self, upgrade: Upgrade) -> None:
+        self._proposed_version = upgrade.upgrade
+        entry = msgspec.Raw(msgspec.json.encode(upgrade))
         proposed = maybeDeferred(self._driver.propose, entry)
-        # If the proposal fails, the next tick tries again.
-        proposed.addErrback(lambda failure: failure.trap(ApiError))
-        proposed.addCallback(self._on_proposal_done).addErrback(self._on_failure)
+        proposed.addCallbacks(self._on_applied, self._on_proposal_failed)
+        proposed.addErrback(self._on_failure)
 
-    def _on_proposal_done(self, _: object) -> None:
+    def _on_applied(self, _: object) -> None:
         self._proposed_version = 0
+        self.tick()
 
-    def set_version(self, version: int) -> None:
-        """Record the version that a log entry or a snapshot gave the tables."""
+    def _on_proposal_failed(self, failure: Failure) -> None:
+        failure.trap(ApiError)
+        self._proposed_version = 0  # The next tick tries again.
+
+    def set_versions(self, version: int, minimum_version: int) -> None:
+        """Record the versions that a log entry or a snapshot gave the tables."""
+        self.minimum_version = minimum_version
         if version > self.version:
             self.version = version
             if not self._is_new:
                 self._logger.info(
                     "the group is now at format version {version}", version=version
                 )
-            self._is_new = False
+            # A new group may pass through this version while its members connect.
+            self._is_new &= version == versions.OLDEST_SERVED
 
     def too_old_reason(self, identity: Identity) -> str | None:
         """Return why a member's release is too old to take part, or None."""
+        if reason := unsupported_release_reason(identity.replica, identity.speaks):
+            return reason
         # Include uncommitted upgrades, because a new peer would be sent them too.
         version = max(self.version, self._proposed_version, *self._unapplied_versions())
         if identity.speaks >= version:

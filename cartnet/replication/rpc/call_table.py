@@ -29,6 +29,8 @@ class CallTable:
         set, for any replica to answer.
     :ivar internal: the calls that only the cluster's own processes may make.
     :ivar large: the calls whose reply may approach the protocol's maximum line size.
+    :ivar at_any_format: the calls that a replica answers even while its tables have a
+        format that is too old to be served.
     :ivar downgrade_arguments: takes a peer's format version, a call's name and its
         arguments, and omits the optional ones that this version does not know.
     """
@@ -36,5 +38,6 @@ class CallTable:
     reads: frozenset[str]
     internal: frozenset[str]
     large: frozenset[str]
+    at_any_format: frozenset[str]
     decode_arguments: ArgumentDecoder
     downgrade_arguments: Callable[[int, str, Any], Any]

@@ -15,11 +15,8 @@ side and all hellos. It can therefore be neither reflected nor replayed. A side 
 finds a mismatch describes it in one line and closes the connection.
 
 A challenge starts with the sender's newest format version, as in ``r3.8f1c...``, and
-the proofs cover it. The version goes there because release 0.1.0 accepts any challenge,
-but rejects a hello with an unknown field. That release sends no version, and does not
-expect the listener's proof to come with a hello. A 0.1.0 replica therefore gets the
-full hello at once, if its group still accepts that release. A 0.1.0 client gets only
-the brief hello.
+the proofs cover it. The version goes there because every release accepts any challenge,
+but rejects a hello with an unknown field.
 """
 
 from __future__ import annotations
@@ -33,6 +30,7 @@ from typing import Annotated, Final, Literal
 import msgspec
 from msgspec.structs import replace
 
+from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.escapes import one_line, quote_value
 from cartnet.base.limits import HELLO_MEMBERS_MAX
@@ -103,14 +101,6 @@ class Identity(
     speaks: int = versions.FIRST
     address: Name = ""
     epoch: int = 0
-
-    def for_version(self, version: int) -> Identity:
-        """Return this identity without the fields that ``version`` does not know."""
-        return (
-            self
-            if version >= versions.V6_MEMBERSHIP
-            else replace(self, address="", epoch=0)
-        )
 
     def supersedes(self, other: Identity) -> bool:
         """Return whether ``other`` has data from before this replica's last restore.
@@ -247,7 +237,7 @@ class Handshake:
         remote = hello.hello
         if prefix is not None:
             remote = replace(remote, speaks=int(prefix[1]))
-        local = self._identity().for_version(remote.speaks)
+        local = self._identity()
         if remote.cluster != local.cluster:
             raise HandshakeError(
                 f"the other side is in cluster {quote_value(remote.cluster)}, "
@@ -256,12 +246,10 @@ class Handshake:
         if self._side == "listener":
             self._accept(remote)
             self._lines["dialer"] = line
-            send_full = remote.purpose == "peer" and not _supports_brief_hello(remote)
-            return self._make_hello(local if send_full else local.brief_for(remote))
+            return self._make_hello(local.brief_for(remote))
         # A brief hello has no members hash, so assume a match until the full hello
         # arrives.
-        brief = _supports_brief_hello(remote)
-        self._accept(replace(remote, members=local.members) if brief else remote)
+        self._accept(replace(remote, members=local.members))
         self._lines["listener"] = line
         return msgspec.json.encode(_Proof(self._proof_of("dialer")))
 
@@ -286,16 +274,13 @@ class Handshake:
             raise HandshakeError("the two sides have different cluster secrets")
         if self._side == "listener":
             self.done = True
-            return self._reply_to_proof(self.peer)
-        if _supports_brief_hello(self.peer):
-            self._accept(replace(_decode_identity(full_hello), speaks=self.peer.speaks))
+            return self._reply_to_proof()
+        self._accept(replace(_decode_identity(full_hello), speaks=self.peer.speaks))
         self.done = True
         return None
 
-    def _reply_to_proof(self, remote: Identity) -> bytes:
-        if not _supports_brief_hello(remote):
-            return msgspec.json.encode(_Proof(self._proof_of("listener")))
-        full_hello = msgspec.json.encode(self._identity().for_version(remote.speaks))
+    def _reply_to_proof(self) -> bytes:
+        full_hello = msgspec.json.encode(self._identity())
         proof = self._proof_of("listener", full_hello)
         return msgspec.json.encode(_Proof(proof, msgspec.Raw(full_hello)))
 
@@ -314,11 +299,6 @@ class Handshake:
         return hmac.new(key, b"\n".join(parts), hashlib.sha256).hexdigest()
 
 
-def _supports_brief_hello(remote: Identity) -> bool:
-    """Return whether a peer's release supports a hello in the listener's proof."""
-    return remote.speaks > versions.FIRST
-
-
 _SIDES: Final[tuple[Side, ...]] = ("dialer", "listener")
 
 
@@ -333,6 +313,20 @@ def is_supervisor_hello(line: bytes) -> bool:
 def is_hello(line: bytes) -> bool:
     """Return whether a connection's first line starts a handshake."""
     return _HELLO.match(line) is not None
+
+
+def unsupported_release_reason(name: str, speaks: int) -> str | None:
+    """Return why a process is too old to run beside this release, or None.
+
+    :param speaks: the newest format version that the process supports.
+    """
+    if speaks >= versions.OLDEST_SERVED:
+        return None
+    return (
+        f"{one_line(name)} runs a release before "
+        f"{versions.RELEASES[versions.OLDEST_SERVED]}, which cannot run beside "
+        f"cartnet {__version__}: install {__version__} on its host"
+    )
 
 
 def peer_mismatch(local: Identity, remote: Identity, name: str | None) -> str | None:

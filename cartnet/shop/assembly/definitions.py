@@ -8,15 +8,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final, get_args
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.replication.rpc.call_table import CallTable
 from cartnet.shop.api.annotations import Omittable, annotated_fields
 from cartnet.shop.api.call import AnyCall
+from cartnet.shop.api.calls import LIST_KNOWN_GROUPS
 from cartnet.shop.assembly.feature import Topic
 from cartnet.shop.assembly.features import FEATURES
-from cartnet.shop.machines.callers import CallerId
 
 if TYPE_CHECKING:
     import msgspec
@@ -82,11 +81,8 @@ def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments
 def downgrade_arguments(version: int, call: str, args: Any) -> Any:
     """Adapt a request's arguments to a peer at an older format ``version``.
 
-    Drop the caller's kind, and any omittable or unused argument, that the peer lacks.
+    Drop any omittable or unused argument that the peer lacks.
     """
-    is_old = not versions.CALLER_KINDS.is_available(version)
-    if is_old and isinstance(args, dict) and args.get("by"):
-        args = {**args, "by": CallerId.parse(args["by"]).name}
     annotations = _OMITTABLE.get(call, {})
     newer = [
         name for name, annotation in annotations.items() if annotation.since > version
@@ -102,6 +98,7 @@ CALL_TABLE: Final = CallTable(
     reads=frozenset(name for name, call in CALLS.items() if call.is_read),
     internal=frozenset(INTERNAL),
     large=frozenset(name for name, call in CALLS.items() if call.is_large),
+    at_any_format=frozenset({LIST_KNOWN_GROUPS.name}),
     decode_arguments=decode_arguments,
     downgrade_arguments=downgrade_arguments,
 )

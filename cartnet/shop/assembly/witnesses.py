@@ -4,6 +4,9 @@ The directory and the inventory record the ids of the shards, so they can answer
 shard. No group records the id of the directory or the inventory. Instead, a registered
 account on any shard proves that the directory had data, and an order proves that the
 inventory did.
+
+A replica answers whatever its format. A new group could otherwise never form, and a
+group that lost its files during an upgrade would find no witness.
 """
 
 from __future__ import annotations
@@ -54,7 +57,7 @@ class WitnessHandlers:
 
     async def _list(self, context: RequestContext) -> KnownGroups:
         dispatcher, store = self._dispatcher, self._dispatcher.store
-        reading = store.read(partial(known_groups, store.group), stale=True)
+        reading = store.read_at_any_format(partial(known_groups, store.group))
         groups = await dispatcher.wait_until(context.deadline, reading, read_timed_out)
         return KnownGroups(store.name, groups)
 
@@ -143,8 +146,6 @@ async def _ask_once(
     answers = 0
     for outcome in outcomes:
         if isinstance(outcome, ApiError):
-            # A replica of an older release does not know the call, but has answered.
-            answers += outcome.is_from_older_release
             continue
         known = LIST_KNOWN_GROUPS.decode_response(outcome)
         if about in known.groups:

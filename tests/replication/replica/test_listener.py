@@ -9,7 +9,6 @@ from twisted.internet.testing import AccumulatingProtocol
 from twisted.test import iosim
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CLOSE_SECONDS_MAX,
@@ -746,19 +745,6 @@ class AuthenticatedTests(ListenerTestCase):
         self.assertEqual(
             [trusted for _, trusted in self.responder.requests], [True, False]
         )
-
-    def test_codes_that_an_older_process_does_not_know(self) -> None:
-        """New error codes are translated for an older process."""
-        self.responder.answers["checkout"] = refuse("cart_changed")
-        replies = []
-        for newest in (versions.FIRST, versions.NEWEST):
-            self.patch(versions, "NEWEST", newest)
-            client = identity("lb0", group="lb", purpose="client")
-            connection = self.harness.connect().authenticate(client)
-            connection.send_request(1, "checkout")
-            replies.append(connection.read_replies()[-1]["error"]["code"])
-
-        self.assertEqual(replies, ["conflict", "cart_changed"])
 
     def test_trusted_connection_remembers_no_session(self) -> None:
         """One user's login must not serve another's request of the same balancer."""

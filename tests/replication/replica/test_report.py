@@ -65,6 +65,7 @@ class ReportTests(SynchronousTestCase):
             self.driver,
             self.bootstrap,
             versions.NEWEST,
+            versions.OLDEST_SERVED,
             logger(self.events),
             nothing,
         )

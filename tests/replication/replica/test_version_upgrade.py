@@ -10,6 +10,7 @@ from twisted.logger import LogEvent, formatEvent
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.topology import Group, Member
@@ -24,7 +25,8 @@ from tests.replication.raft.replicas import TICKS
 from tests.replication.replica.listener_harness import logger
 
 MEMBERS = tuple(Member(name, f"127.0.0.1:{at}") for at, name in enumerate("abc"))
-OLD, NEW = versions.FIRST, versions.NEWEST
+OLD, NEW = versions.OLDEST_SERVED, versions.NEWEST
+REQUIRE_OLD = b'{"upgrade":%d,"required":true}' % OLD
 
 
 class FakeLeader:
@@ -55,7 +57,7 @@ class VersionUpgraderTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.start(is_new=False)
 
-    def start(self, *, is_new: bool) -> None:
+    def start(self, *, is_new: bool, version: int = OLD, minimum: int = OLD) -> None:
         self.leader = FakeLeader()
         self.events: list[LogEvent] = []
         self.failures: list[Failure] = []
@@ -68,7 +70,8 @@ class VersionUpgraderTests(SynchronousTestCase):
             config,
             cast("Any", self.leader),
             self.bootstrap,
-            OLD,
+            version,
+            minimum,
             logger(self.events),
             self.failures.append,
             is_new=is_new,
@@ -90,13 +93,13 @@ class VersionUpgraderTests(SynchronousTestCase):
         self.upgrader.tick()
         self.upgrader.tick()
         self.assertEqual(
-            self.upgrader.blockers, {"b": "speaks version 2", "c": "not connected"}
+            self.upgrader.blockers, {"b": f"speaks version {OLD}", "c": "not connected"}
         )
         self.assertEqual(
             self.log_lines(),
             [
-                f"the group is at format version 2; the upgrade to version {NEW}"
-                " is waiting for b (speaks version 2), c (not connected)"
+                f"the group is at format version {OLD}; the upgrade to version {NEW}"
+                f" is waiting for b (speaks version {OLD}), c (not connected)"
             ],
         )
 
@@ -120,7 +123,7 @@ class VersionUpgraderTests(SynchronousTestCase):
 
         self.upgrader.tick()
         self.assertEqual(len(self.leader.proposed), 2)
-        self.upgrader.set_version(NEW)
+        self.upgrader.set_versions(NEW, OLD)
         self.leader.proposed[1][1].callback(None)
         self.upgrader.tick()
 
@@ -132,10 +135,11 @@ class VersionUpgraderTests(SynchronousTestCase):
 
     def test_new_group_reports_no_upgrade(self) -> None:
         """A new group gets its format version silently, while its members connect."""
-        self.start(is_new=True)
+        self.start(is_new=True, version=versions.FIRST, minimum=0)
         self.connect("b", NEW)
         self.upgrader.tick()
-        self.upgrader.set_version(NEW)
+        self.upgrader.set_versions(OLD, OLD)
+        self.upgrader.set_versions(NEW, OLD)
 
         self.assertEqual((self.upgrader.version, self.log_lines()), (NEW, []))
 
@@ -144,21 +148,55 @@ class VersionUpgraderTests(SynchronousTestCase):
         self.start(is_new=True)
         self.connect("b", OLD)
         self.upgrader.tick()
-        self.upgrader.set_version(NEW)
+        self.upgrader.set_versions(NEW, OLD)
 
         waiting, done = self.log_lines()
-        self.assertIn("is waiting for b (speaks version 2)", waiting)
+        self.assertIn(f"is waiting for b (speaks version {OLD})", waiting)
         self.assertEqual(done, f"the group is now at format version {NEW}")
 
-    def test_new_file_reports_later_upgrades(self) -> None:
-        """Only the first version that a new file gets is not logged."""
-        self.start(is_new=True)
-        self.upgrader.set_version(NEW - 1)
-        self.upgrader.set_version(NEW)
+    def proposed(self) -> list[bytes]:
+        return [entry for entry, _ in self.leader.proposed]
 
-        self.assertEqual(
-            self.log_lines(), [f"the group is now at format version {NEW}"]
-        )
+    def test_old_format_waits_for_no_member(self) -> None:
+        """An absent member delays only the step to the newest version."""
+        self.start(is_new=False, version=OLD - 1, minimum=0)
+        self.connect("b", NEW)
+        self.upgrader.tick()
+        self.upgrader.tick()
+        self.assertFalse(self.upgrader.has_served_format)
+
+        self.upgrader.set_versions(OLD, OLD)
+        self.leader.proposed[0][1].callback(None)
+
+        self.assertEqual(self.proposed(), [REQUIRE_OLD])
+        self.assertTrue(self.upgrader.has_served_format)
+
+    def test_complete_group_opens_with_the_newest_format(self) -> None:
+        """The entry that lets the leader serve comes after the upgrade."""
+        self.start(is_new=True, version=versions.FIRST, minimum=0)
+        for name in "bc":
+            self.connect(name, NEW)
+        self.upgrader.tick()
+        self.upgrader.set_versions(NEW, 0)
+        self.leader.proposed[0][1].callback(None)
+
+        self.assertEqual(self.proposed(), [b'{"upgrade":%d}' % NEW, REQUIRE_OLD])
+        self.assertFalse(self.upgrader.has_served_minimum)
+
+    def test_minimum_is_raised_beside_the_previous_release(self) -> None:
+        """The previous release created its shops without a minimum version."""
+        self.start(is_new=False, minimum=0)
+        self.connect("b", OLD)
+        self.upgrader.tick()
+
+        self.assertEqual(self.proposed(), [REQUIRE_OLD])
+
+    def test_release_before_the_previous_one_is_always_rejected(self) -> None:
+        self.start(is_new=False, version=OLD - 1, minimum=0)
+
+        reason = self.upgrader.too_old_reason(self.connect("b", OLD - 1))
+
+        self.assertIn(f"install {__version__} on its host", str(reason))
 
     def test_follower_does_not_propose(self) -> None:
         """A follower proposes nothing, and reports no blockers."""
@@ -182,6 +220,7 @@ class VersionUpgraderTests(SynchronousTestCase):
 
         reason = self.upgrader.too_old_reason(older)
         self.assertIn(
-            f"version {NEW}, but the release of b supports only version 2", str(reason)
+            f"version {NEW}, but the release of b supports only version {OLD}",
+            str(reason),
         )
         self.assertIsNone(self.upgrader.too_old_reason(self.connect("b", NEW)))

@@ -153,8 +153,8 @@ class HandshakeTests(SynchronousTestCase):
             "s1r1 is configured with different members", str(raised.exception)
         )
 
-    def test_release_0_1_0(self) -> None:
-        """A hello from release 0.1.0 is accepted, and implies the first version."""
+    def test_hello_without_a_version(self) -> None:
+        """It implies the first version, so that the refusal can say what to do."""
         hello = (
             b'{"hello":{"cluster":"demo","replica":"s1r1","purpose":"peer","group":"s1",'
             b'"members":"abc","incarnation":"1","file":null,"starts":0,"lives":{},'
@@ -163,16 +163,10 @@ class HandshakeTests(SynchronousTestCase):
         )
         listener = side("listener", identity())
 
-        answer = listener.receive(hello)
+        listener.receive(hello)
 
         assert listener.peer is not None
-        assert answer is not None
         self.assertEqual(listener.peer.speaks, versions.FIRST)
-        # That release rejects unknown fields, so the reply must have none.
-        sent = msgspec.json.decode(answer)
-        known = msgspec.json.decode(hello)
-        self.assertEqual(sent.keys(), known.keys())
-        self.assertLessEqual(sent["hello"].keys(), known["hello"].keys())
 
     def test_without_a_secret(self) -> None:
         """The handshake works with the empty secret that a loopback cluster may use."""
