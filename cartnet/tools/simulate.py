@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING, Final, TextIO, TypeVar
 from cartnet.ops.errors import INTERRUPTED, ToolError
 from cartnet.tap import GC_THRESHOLD_OBJECTS
 from cartnet.verification.simulator.options import SimulationOptions, draw, draw_quick
+from cartnet.verification.simulator.release import load
 from cartnet.verification.simulator.run import RunResult, Simulation
 from cartnet.verification.workload.findings import Tally
 
@@ -59,6 +60,8 @@ def run(parsed: argparse.Namespace) -> int:
         raise UsageError(
             f"--upgrade-from {old_release}: there is no cartnet/__init__.py in it"
         )
+    if old_release is not None:
+        load(old_release)  # Refuse another release, even if no seed draws an upgrade.
     if parsed.trace and len(seeds) > 1:
         raise UsageError("--trace needs a single seed: --seed N --trace")
     minutes = None if parsed.quick else parsed.minutes

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from tests.released import BEFORE_V7, source
+from tests.released import LATEST, source
 from tests.simulator.mutants.plans import PLANS, PROFILES
 from tests.simulator.mutants.search import MUTANTS, run, search
 from tests.simulator.profiles import NotReached, ScriptedRun, scripted
@@ -57,15 +57,7 @@ def test_every_replacement_takes_the_arguments_of_its_original() -> None:
 )
 def test_caught(name: str) -> None:
     """An expected check catches the mutant within its budget."""
-    result = search(name, source())
-
-    assert result.caught, str(result)
-
-
-@pytest.mark.parametrize("name", ["M86", "M87"])
-def test_caught_in_upgrade_from_latest_release(name: str) -> None:
-    """The checks know which versions the former release supports."""
-    result = search(name, source(BEFORE_V7))
+    result = search(name, source(LATEST))
 
     assert result.caught, str(result)
 
@@ -73,7 +65,7 @@ def test_caught_in_upgrade_from_latest_release(name: str) -> None:
 @pytest.mark.parametrize("name", PROFILES)
 def test_profile_passes_without_mutant(name: str) -> None:
     """A script reaches its situation, and no check fails without a mutant."""
-    outcome = PROFILES[name].run(1, source())
+    outcome = PROFILES[name].run(1, source(LATEST))
 
     assert outcome.status == 0, outcome.error
 
@@ -89,8 +81,8 @@ def test_script_that_misses_its_situation_fails() -> None:
 
 def test_a_failure_replays() -> None:
     """A mutant's failing seed fails again in the same way, to the last byte."""
-    seed = search("M9", source()).seeds
-    one, other = (run("M9", seed, source()) for _ in range(2))
+    seed = search("M9", source(LATEST)).seeds
+    one, other = (run("M9", seed, source(LATEST)) for _ in range(2))
 
     assert one.status == 129
     assert (one.error, one.digest) == (other.error, other.digest)
@@ -98,7 +90,7 @@ def test_a_failure_replays() -> None:
 
 def test_nothing_stays_broken() -> None:
     """Once a mutant is removed, the seed that caught it passes."""
-    result = search("M1", source())
+    result = search("M1", source(LATEST))
     outcome = PROFILES[PLANS["M1"].profile].run(result.seeds)
 
     assert result.caught

@@ -12,18 +12,19 @@ import pytest
 from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
+from cartnet.base import versions
 from cartnet.config.shop import Terms
 from cartnet.verification.simulator.checks import convergence
 from cartnet.verification.simulator.options import FAULTS, draw, draw_quick
 from cartnet.verification.simulator.run import Simulation
 from cartnet.verification.workload.findings import GuaranteeViolation, LivenessTimeout
-from tests.released import LATEST, RELEASES, source
+from tests.released import LATEST, source
 from tests.simulator.assertions import assert_clean, assert_reached
 from tests.simulator.processes import output_of
 from tests.simulator.profiles import DEFAULTS, ScriptedRun
 
 UPGRADED = (2, 5, 10)
-"""Seeds that draw an upgrade if an older release is given."""
+"""Seeds that draw an upgrade if the previous release is given."""
 
 
 def seeds() -> list[tuple[int, float]]:
@@ -79,24 +80,35 @@ class RunTests(SynchronousTestCase):
             assert_clean(seed, minutes)
 
     def test_upgrades(self) -> None:
-        """Every guarantee holds during an upgrade from each older release."""
-        for release in RELEASES:
-            for seed in UPGRADED:
-                assert_clean(seed, 0.1, former=source(release))
+        """Every guarantee holds during an upgrade from the previous release."""
+        for seed in UPGRADED:
+            assert_clean(seed, 0.1, former=source(LATEST))
+
+    def test_upgrades_with_and_without_a_minimum_version(self) -> None:
+        """A new shop of the previous release has no minimum, unlike an upgraded one."""
+        for minimum in (0, versions.OLDEST_SERVED):
+            assert_reached(
+                f"a host was upgraded at minimum version {minimum}",
+                former=source(LATEST),
+                requires_former=minimum > 0,
+                faults=("crash leader",),
+                faults_while_forming=False,
+                sizes=DEFAULTS.sizes,
+                users=2,
+            )
 
     def test_upgrades_with_failing_syncs(self) -> None:
-        """A failed sync can be injected into each older release."""
-        for release in RELEASES:
-            assert_reached(
-                "an old release's sync failed",
-                former=source(release),
-                faults=("sync error",),
-                pause_seconds=0.3,
-                sizes=DEFAULTS.sizes,
-                target="s1",
-                users=1,
-                think_seconds=0.2,
-            )
+        """A failed sync can be injected into the previous release."""
+        assert_reached(
+            "an old release's sync failed",
+            former=source(LATEST),
+            faults=("sync error",),
+            pause_seconds=0.3,
+            sizes=DEFAULTS.sizes,
+            target="s1",
+            users=1,
+            think_seconds=0.2,
+        )
 
     def test_upgrade_crashes_end_with_the_bootstrap_faults(self) -> None:
         """A crash that an upgrade has scheduled does not strike after the healing."""
@@ -141,7 +153,7 @@ class RunTests(SynchronousTestCase):
 
     def test_one_seed_is_one_history(self) -> None:
         """A seed gives the same output in every process, whatever the hash seed."""
-        upgraded = ("--minutes", 0.05, "--upgrade-from", source())
+        upgraded = ("--minutes", 0.05, "--upgrade-from", source(LATEST))
         for seed, *options in ((3,), (UPGRADED[0], *upgraded)):
             arguments = ("simulate", "--seed", seed, "--minutes", 0.1, *options)
             one, other = (
@@ -202,11 +214,11 @@ class RunTests(SynchronousTestCase):
                 self.assertEqual(60 * minutes, 5)
 
     def test_options_of_upgrades(self) -> None:
-        """Offering an older release changes no option except ``former``."""
-        drawn = [(draw(seed), draw(seed, source())) for seed in range(60)]
+        """Offering the previous release changes no option except ``former``."""
+        drawn = [(draw(seed), draw(seed, source(LATEST))) for seed in range(60)]
 
         upgraded = [one for one, other in drawn if one != other]
         self.assertTrue(10 < len(upgraded) < 30, len(upgraded))
         for one, other in drawn:
             self.assertEqual(one, replace(other, former=None))
-        self.assertTrue(all(draw(seed, source()).former for seed in UPGRADED))
+        self.assertTrue(all(draw(seed, source(LATEST)).former for seed in UPGRADED))

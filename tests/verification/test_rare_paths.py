@@ -11,7 +11,6 @@ import pytest
 import cartnet
 from cartnet.verification.simulator.rare_paths import RARE_PATHS, count_rare_paths
 from cartnet.verification.workload.findings import Tally
-from tests.released import source
 
 pytestmark = pytest.mark.full
 
@@ -39,23 +38,10 @@ def test_current_code_has_every_message() -> None:
     assert [path.name for path in RARE_PATHS if path.text not in texts] == []
 
 
-def test_old_release_has_every_message() -> None:
-    package = source("0.5.0") / "cartnet"
-    folders = [package / name for name in ("replica", "storage", "wire", "checkout")]
-    texts = "\n".join(string_literals(*folders))
-
-    missing = [p.name for p in RARE_PATHS if (p.old_text or p.text) not in texts]
-    assert missing == []
-
-
-def test_old_and_new_wording_are_counted_together() -> None:
+def test_lines_are_counted_by_their_message() -> None:
     tally = Tally()
-    lines = [
-        "this replica discards its database and rebuilds: damaged",
-        "this replica begins anew: damaged",
-        "leads",
-    ]
+    lines = ["this replica discards its database and rebuilds: damaged", "leads"]
 
     count_rare_paths(lines, tally)
 
-    assert +tally.reached == {"a file was rebuilt": 2}
+    assert +tally.reached == {"a file was rebuilt": 1}

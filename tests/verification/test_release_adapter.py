@@ -7,9 +7,11 @@ from pathlib import Path
 
 import pytest
 
+from cartnet.base import versions
+from cartnet.tools.main import main
 from cartnet.verification.simulator.release import UnsupportedRelease, load
 from cartnet.verification.simulator.run import Simulation
-from tests.released import RELEASES, source
+from tests.released import LATEST, source
 from tests.simulator.profiles import DEFAULTS
 
 CHECKS = {
@@ -24,11 +26,8 @@ CHECKS = {
 
 
 @pytest.mark.full
-@pytest.mark.parametrize(
-    "release", [*RELEASES[:-1], pytest.param(RELEASES[-1], marks=pytest.mark.full)]
-)
-def test_checks_run_on_a_cluster_of_only_old_replicas(release: str) -> None:
-    simulation = Simulation(1, replace(DEFAULTS, former=source(release)))
+def test_checks_run_on_a_cluster_of_only_old_replicas() -> None:
+    simulation = Simulation(1, replace(DEFAULTS, former=source(LATEST)))
     cluster = simulation.cluster
     cluster.old_hosts.update(cluster.topology.names)
 
@@ -45,3 +44,20 @@ def test_checks_run_on_a_cluster_of_only_old_replicas(release: str) -> None:
 def test_unknown_source_layout_is_rejected(tmp_path: Path) -> None:
     with pytest.raises(UnsupportedRelease, match="cannot simulate an upgrade"):
         load(tmp_path)
+
+
+@pytest.mark.parametrize("version", [versions.OLDEST_SERVED - 1, versions.NEWEST])
+def test_only_the_previous_release_is_accepted(
+    version: int, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """The command refuses even a seed that draws no upgrade."""
+    base = tmp_path / "cartnet" / "base"
+    base.mkdir(parents=True)
+    for package in (base, base.parent):
+        (package / "__init__.py").touch()
+    (base / "versions.py").write_text(f"NEWEST = {version}\n")
+
+    status = main(["simulate", "--seed", "1", "--upgrade-from", str(tmp_path)])
+
+    assert status == 2
+    assert f"Use the source of cartnet {LATEST}." in capsys.readouterr().err

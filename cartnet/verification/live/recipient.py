@@ -34,12 +34,7 @@ async def checkout_arguments(call: Call, *, sends_mail: bool) -> dict[str, Any]:
         have no email address, because every test order would leave an undelivered mail.
     :raises ApiError: the shop did not respond.
     """
-    try:
-        settings = msgspec.json.decode(await call("get_settings", {}), type=Settings)
-    except ApiError as error:
-        if not error.is_from_older_release:
-            raise
-        return {}  # The cluster runs a release that has no such call.
+    settings = msgspec.json.decode(await call("get_settings", {}), type=Settings)
     arguments: dict[str, Any] = {}
     contact = {
         name: EMAIL if name == "email" else PLACEHOLDER

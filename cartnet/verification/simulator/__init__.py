@@ -11,9 +11,8 @@ Read in this order::
     transport.py         a TCP transport for Twisted protocols
     endpoints.py         listening ports and connection attempts
     disk.py              in-memory SQLite with latency and power cuts
-    release.py           loads an older release for upgrade tests
-    release_adapter.py   builds the replicas and clients of 0.6.0 and later
-    early_release_adapter.py  builds those of releases 0.1.0 to 0.5.0
+    release.py           loads the previous release for upgrade tests
+    release_adapter.py   builds the replicas and clients of that release
     stripe.py            a Stripe account with outages and unreliable webhooks
     stripe_disputes.py   the banks that dispute Stripe payments
     stripe_connection.py  one process's connection to the simulated Stripe

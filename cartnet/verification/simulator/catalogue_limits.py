@@ -66,8 +66,7 @@ class CatalogueLimits:
             for each in (size, rules, imports, cache):
                 patches.addPatch(each, "SMALL_CATALOGUE_ITEMS_MAX", self.small_items)
         patches.addPatch(import_jobs, "IMPORT_STEP_ROWS", self.step_rows)
-        if scans := getattr(import_jobs, "rename_rules", None):
-            patches.addPatch(scans, "SCAN_STEP_ROWS", self.step_rows)
+        patches.addPatch(import_jobs.rename_rules, "SCAN_STEP_ROWS", self.step_rows)
         patches.addPatch(import_jobs, "IMPORT_IDLE_SECONDS_MAX", self.idle_seconds)
         capacity = (self.cached_items,)
         patches.addPatch(cache.CatalogueCache.__init__, "__defaults__", capacity)

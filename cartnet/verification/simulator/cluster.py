@@ -502,7 +502,6 @@ class SimulatedCluster:
     def add_stripe(self, tally: Tally) -> SimulatedStripe:
         """Give the shop a Stripe account, whose webhooks arrive on the host ``web``."""
         self.stripe = SimulatedStripe(self.world, tally)
-        self.stripe.disputes.has_inquiries = self.old_release is None
         environment = self.environment("web")
         logger = self.logs.replica_logger("web", lambda: 0)
         view = self._membership_view("web", self._plan) or MembershipView(self.topology)

@@ -102,7 +102,12 @@ accepted writes and finished the pending orders.
 """
 
 UPGRADE_PROBABILITY: Final = 1 / 3
-"""The probability that a simulation starts on an older release, if one is available."""
+"""The probability that a simulation starts on the previous release, if it is given."""
+
+RAISED_MINIMUM_PROBABILITY: Final = 0.5
+"""The probability that a shop already requires the previous release when it is
+upgraded.
+"""
 
 FINISH_PROBABILITY: Final = 0.5
 """The probability that the operator of a simulated upgrade runs ``finish-upgrade``."""
@@ -188,6 +193,8 @@ class SimulationOptions:
     :ivar user_timeout: whether the connecting side closes a connection whose writes
         stay unacknowledged, as on Linux.
     :ivar former: the directory of the release to upgrade from, or None for no upgrade.
+    :ivar requires_former: whether that release's format is the shop's minimum version
+        before the upgrade. A new shop of that release has no minimum.
     :ivar finishes_upgrade: whether an upgrade ends with ``finish-upgrade``.
     :ivar large_files: whether replicas start without verifying their files first, as
         they do with large files. Ignored if the "flipped byte" fault is enabled.
@@ -224,6 +231,7 @@ class SimulationOptions:
     faults_while_forming: bool = False
     user_timeout: bool = True
     former: Path | None = None
+    requires_former: bool = False
     finishes_upgrade: bool = False
     large_files: bool = False
     changes: bool = False
@@ -265,11 +273,7 @@ class SimulationOptions:
     @property
     def load_profile(self) -> LoadProfile:
         """The load that customers put on the cluster."""
-        imports, is_upgrade = self.catalogue is not None, self.former is not None
-        # With a fifth item, the operator's edits alone can make the catalogue large.
-        # That is left out during an upgrade, because the simulator can shrink only this
-        # release's limits.
-        has_fifth_item = imports and not is_upgrade
+        imports = self.catalogue is not None
         return LoadProfile(
             self.users,
             self.think_seconds,
@@ -283,10 +287,10 @@ class SimulationOptions:
             offers=self.offers and self.settings,
             reviews=self.reviews and self.settings,
             books=self.books,
-            bulk_edits=self.bulk_edits and not self.sale and not is_upgrade,
-            scope=Scope(items=tuple("ABCED")) if has_fifth_item else Scope(),
+            bulk_edits=self.bulk_edits and not self.sale,
+            # With a fifth item, the operator's edits can make the catalogue large.
+            scope=Scope(items=tuple("ABCED")) if imports else Scope(),
             imports=imports,
-            is_upgrade=is_upgrade,
         )
 
     def link(self) -> NetworkLink:
@@ -309,7 +313,7 @@ class SimulationOptions:
 def draw(seed: int, former: Path | None = None) -> SimulationOptions:
     """Generate the options for a seed.
 
-    :param former: the directory of an older release, which some runs start on.
+    :param former: the directory of the previous release, which some runs start on.
     """
     random = Random(f"{seed} options")
     fraction = Random(f"{seed} faults").choice(FAULT_FRACTIONS)
@@ -351,6 +355,7 @@ def draw(seed: int, former: Path | None = None) -> SimulationOptions:
         former=former
         if Random(f"{seed} upgrade").random() < UPGRADE_PROBABILITY
         else None,
+        requires_former=Random(f"{seed} minimum").random() < RAISED_MINIMUM_PROBABILITY,
         finishes_upgrade=Random(f"{seed} finish").random() < FINISH_PROBABILITY,
         large_files=Random(f"{seed} large files").random() < 0.3,
         many_digests=Random(f"{seed} digests").random() < 0.3,

@@ -18,29 +18,21 @@ class RarePath(NamedTuple):
 
     :ivar name: the name under which the simulator's summary counts it.
     :ivar text: the part of the message.
-    :ivar old_text: the corresponding part in release 0.5.0, if it differs.
     """
 
     name: str
     text: str
-    old_text: str | None = None
-
-    def is_in(self, line: str) -> bool:
-        """Return whether a log line contains this path's message, in new or old
-        wording.
-        """
-        return self.text in line or (self.old_text or self.text) in line
 
 
 RARE_PATHS: Final = (
     RarePath("a snapshot was installed", "installed a snapshot"),
-    RarePath("a file was rebuilt", "discards its database and rebuilds", "begins anew"),
+    RarePath("a file was rebuilt", "discards its database and rebuilds"),
     RarePath("an old copy was detected", "an old copy"),
     RarePath("a checksum did not match", "does not match its checksum"),
     RarePath("tables differed from a digest", "tables differ"),
-    RarePath("a disk error stopped a replica", "stops: disk error", "its disk says"),
+    RarePath("a disk error stopped a replica", "stops: disk error"),
     RarePath("a replica had a new file", "the new file of"),
-    RarePath("a leader stepped down", "is no longer the leader", "leads no longer"),
+    RarePath("a leader stepped down", "is no longer the leader"),
     RarePath("an order stayed pending", "stays pending for now"),
     RarePath("a wrong clock was ignored", "this machine's clock is"),
     RarePath("an invalid message was rejected", "a bad message: "),
@@ -51,4 +43,4 @@ RARE_PATHS: Final = (
 def count_rare_paths(lines: Sequence[str], tally: Tally) -> None:
     """Add the number of log lines from each rare path to ``tally.reached``."""
     for path in RARE_PATHS:
-        tally.reached[path.name] += sum(map(path.is_in, lines))
+        tally.reached[path.name] += sum(path.text in line for line in lines)

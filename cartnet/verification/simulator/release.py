@@ -1,7 +1,7 @@
-"""Loads an older release of cartnet into the same process as this one.
+"""Loads the previous release of cartnet into the same process as this one.
 
 A cluster is upgraded one process at a time, so two releases serve together for a while.
-The older release is imported under a separate package name, and its own ``import
+The previous release is imported under a separate package name, and its own ``import
 cartnet`` statements are redirected to that package. It runs in the same simulated
 environment as this release.
 """
@@ -23,8 +23,8 @@ from typing import Any, Final
 
 from typing_extensions import override
 
+from cartnet.base import versions
 from cartnet.ops.errors import ToolError
-from cartnet.verification.simulator.early_release_adapter import EarlyReleaseAdapter
 from cartnet.verification.simulator.release_adapter import ReleaseAdapter
 
 PACKAGE: Final = "cartnet"
@@ -39,24 +39,28 @@ class UnsupportedRelease(ToolError):
 
 
 class Release:
-    """An older release, imported under a package name of its own.
+    """The previous release, imported under a package name of its own.
 
     :ivar adapter: builds the release's replicas and clients for the simulator.
     """
 
     def __init__(self, folder: Path) -> None:
-        """:param folder: the parent directory of the release's ``cartnet`` package."""
-        is_early = (folder / PACKAGE / "seams.py").exists()
-        if not (is_early or (folder / PACKAGE / "base" / "versions.py").exists()):
-            raise UnsupportedRelease(
-                f"cannot simulate an upgrade from {folder}: only the source of"
-                " an earlier release of cartnet is supported"
-            )
+        """
+        :param folder: the parent directory of the release's ``cartnet`` package.
+        :raises UnsupportedRelease: the folder does not hold the previous release.
+        """
         self._package = f"{PACKAGE}_release_{next(_NUMBERS)}"
         sys.meta_path.insert(0, _Finder(self._package, folder / PACKAGE))
-        self.adapter = (EarlyReleaseAdapter if is_early else ReleaseAdapter)(
-            self.module
-        )
+        if not (
+            (folder / PACKAGE / "base" / "versions.py").exists()
+            and self.module("base.versions").NEWEST == versions.OLDEST_SERVED
+        ):
+            previous = versions.RELEASES[versions.OLDEST_SERVED]
+            raise UnsupportedRelease(
+                f"cannot simulate an upgrade from {folder}, because this release runs"
+                f" only beside the previous one. Use the source of cartnet {previous}."
+            )
+        self.adapter = ReleaseAdapter(self.module)
 
     def module(self, name: str) -> Any:
         """Import one of the release's modules, such as ``base.errors``."""

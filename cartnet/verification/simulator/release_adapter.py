@@ -1,8 +1,8 @@
-"""Adapts release 0.6.0 and later ones to the simulator.
+"""Adapts the previous release to the simulator.
 
 The simulator handles an old replica exactly like a current one, and the type checker
 cannot see the difference. If you rename something that the simulator uses on a replica,
-map the new name to the old one here and in ``early_release_adapter``.
+map the new name to the old one here.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from cartnet.base import stripe_api, versions
+from cartnet.base import stripe_api
 from cartnet.base.errors import ApiError
 from cartnet.replication.raft import messages
 from cartnet.replication.rpc.raft_messages import encode_message
@@ -37,17 +37,13 @@ Importer = Callable[[str], Any]
 
 
 class ReleaseAdapter:
-    """Builds an old release's replicas and clients, with the current interfaces.
-
-    :ivar newest_version: the newest format version that the release supports.
-    """
+    """Builds an old release's replicas and clients, with the current interfaces."""
 
     def __init__(self, module: Importer) -> None:
         self._module = module
         share_exception(module("base.errors"), "ApiError", ApiError)
         share_exception(module("replication.storage.syncs"), "SyncFailed", SyncFailed)
         share_exception(module("replication.storage.owner"), "StartError", StartError)
-        self.newest_version: int = module("base.versions").NEWEST
 
     def replica(
         self,
@@ -100,10 +96,7 @@ class _OldStripe:
 
     def __init__(self, stripe: stripe_api.StripeApi, module: Importer) -> None:
         self._stripe = stripe
-        self._is_v7 = module("base.versions").NEWEST == versions.V7
-        self._old_api = module(
-            "shop.payments.stripe.api" if self._is_v7 else "base.stripe_api"
-        )
+        self._old_api = module("base.stripe_api")
         self._old_errors = module("base.errors")
         self.livemode = stripe.livemode
         self.list_problems = stripe.list_problems
@@ -111,8 +104,6 @@ class _OldStripe:
 
     def __getattr__(self, method: str) -> Callable[..., Deferred[Any]]:
         def request(*args: Any, **options: Any) -> Deferred[Any]:
-            if method == "create_session":
-                args = args[:1]  # Release 0.6.0 also passes an idempotency key.
             response: Deferred[Any] = getattr(self._stripe, method)(
                 *(_convert(each, stripe_api) for each in args), **options
             )
@@ -125,9 +116,8 @@ class _OldStripe:
     def _convert_error(self, failure: Failure) -> Failure:
         error = failure.value
         if isinstance(error, stripe_api.StripeRefusedError):
-            code = () if self._is_v7 else (error.code,)
-            raise self._old_api.StripeRefusedError(str(error), *code)
-        if isinstance(error, stripe_api.StripeUnavailableError) and not self._is_v7:
+            raise self._old_api.StripeRefusedError(str(error), error.code)
+        if isinstance(error, stripe_api.StripeUnavailableError):
             raise getattr(self._old_api, type(error).__name__)(error.failure)
         if isinstance(error, ApiError):
             raise self._old_errors.ApiError(error.code, error.message)
@@ -137,9 +127,7 @@ class _OldStripe:
 def _convert(value: Any, module: Any) -> Any:
     """Convert a struct, or a list of them, to the class of that name in ``module``."""
     if isinstance(value, list):
-        # Release 0.6.0 does not ask Stripe for the events of disputes.
-        known = [each for each in value if hasattr(module, type(each).__name__)]
-        return [_convert(each, module) for each in known]
+        return [_convert(each, module) for each in value]
     if isinstance(value, msgspec.Struct):
         target = getattr(module, type(value).__name__)
         return msgspec.convert(msgspec.to_builtins(value), target)

@@ -31,7 +31,6 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.replica.inbound_connection import ACTIVE_SECONDS
 from cartnet.shop.api.leader_tasks import CLOCK_SKEW_CHECK_SECONDS
-from cartnet.shop.confirmations.routes import ConfirmationRoutes
 from cartnet.shop.payments.stripe.job import STRIPE_RETRY_SECONDS_MAX
 from cartnet.shop.shards.probe import SILENT_SECONDS
 from cartnet.verification.simulator.checks import (
@@ -170,11 +169,10 @@ class Simulation:
         if options.large_files and "flipped byte" not in options.faults:
             self.cluster.checked_first_bytes = 0
         self.cluster.has_member_changes = options.changes and old_release is None
-        # The shop refuses these features while a process of an older release is
-        # connected. The customers' clients count as processes, because they know the
-        # cluster's secret. So runs with these features have no old clients.
-        self.cluster.has_old_clients = not options.finishes_upgrade and not any(
-            (options.settings, options.books, options.catalogue, options.shard_changes)
+        # The customers' clients count as processes, because they know the cluster's
+        # secret. Old ones would block ``finish-upgrade``, and know no added shard.
+        self.cluster.has_old_clients = not (
+            options.finishes_upgrade or options.shard_changes
         )
         world = self.cluster.world
         self._seed = seed
@@ -242,9 +240,7 @@ class Simulation:
         message, status = "", 0
         gc.collect()  # Do not blame this run for an earlier run's unhandled errors.
         patches = MonkeyPatcher()
-        self._shrink_limits(patches, current_module)
-        # Let staff resend confirmations, although no simulated shop has mail.
-        patches.addPatch(ConfirmationRoutes, "_require_mail", lambda *_: succeed(None))
+        self._patch_release(patches, current_module)
         if self.withdrawals is not None:
             self.withdrawals.add_to(patches)
         if self.reviews is not None:
@@ -253,9 +249,8 @@ class Simulation:
             self.visits.add_to(patches)
         if self.backup is not None:
             self.backup.add_to(patches)
-        old = self.cluster.old_release
-        if old is not None and old.adapter.newest_version >= versions.V7:
-            self._shrink_limits(patches, old.module)
+        if self.cluster.old_release is not None:
+            self._patch_release(patches, self.cluster.old_release.module)
         try:
             with patches, self.cluster.logs.collect_unhandled_errors():
                 self._run_phases(minutes)
@@ -285,8 +280,11 @@ class Simulation:
             self.backup.stop()
         return result
 
-    def _shrink_limits(self, patches: MonkeyPatcher, module: Importer) -> None:
-        """Add the patches that put this run's limits into one release."""
+    def _patch_release(self, patches: MonkeyPatcher, module: Importer) -> None:
+        """Add the patches that adapt one release to this run."""
+        # Let staff resend confirmations, although no simulated shop has mail.
+        routes = module("shop.confirmations.routes").ConfirmationRoutes
+        patches.addPatch(routes, "_require_mail", lambda *_: succeed(None))
         options, tables = self._options, module("replication.objects.tables")
         patches.addPatch(tables, "OBJECTS_CACHED_MAX", options.objects_kept)
         if options.many_digests:
@@ -330,6 +328,16 @@ class Simulation:
         self._wait_until(
             "the groups bootstrap", BOOTSTRAP_SECONDS_MAX, self._leaderless_groups
         )
+        if self.rollout is not None:
+            # The previous release serves a new group even before it has raised the
+            # group's format, and the reference models know no such format.
+            self._wait_until(
+                "the groups reach a served format",
+                BOOTSTRAP_SECONDS_MAX,
+                partial(self._outdated_replicas, versions.OLDEST_SERVED),
+            )
+            if self._options.requires_former:
+                self.rollout.require_old_release()
         self.workload.start()
         if self.finisher is not None:
             self.finisher.start()
@@ -338,11 +346,10 @@ class Simulation:
         if self.visits is not None:
             self.visits.start()
         if self.backup is not None:
-            # Giving an item a picture shuts out old releases, and increases the item's
-            # size. So use no pictures during an upgrade, or if the catalogue is limited
-            # by bytes.
+            # A picture increases an item's size, so use none if the catalogue is
+            # limited by bytes.
             limits = self._options.catalogue
-            has_pictures = self.rollout is None and not (limits and limits.by_length)
+            has_pictures = not (limits and limits.by_length)
             self.backup.start(self.workload.operator if has_pictures else None)
         self._inject_faults(seconds, self._options.pause_seconds)
 
@@ -352,10 +359,6 @@ class Simulation:
         random = cluster.world.random("onset of starvation")
 
         def begin() -> None:
-            # The older releases cannot elect a leader while they are starved.
-            if self.rollout is not None and not self.workload.is_started:
-                cluster.world.clock.callLater(0.1, begin)
-                return
             self._record("fault: starvation")
             self.tally.faults["starvation (until a run ends)"] += 1
             starve_at_random(cluster)
@@ -464,7 +467,7 @@ class Simulation:
                 self.visits.unsent,
             )
         if self.reviews is not None:
-            # An upgrade, or dense faults, may have kept reviews turned off until now.
+            # Dense faults may have kept reviews turned off until now.
             self.workload.review_again()
             self._wait_until(
                 "S10 the reviewer gets responses",
@@ -657,10 +660,10 @@ class Simulation:
         without = [name for name in groups if not self.cluster.is_fully_joined(name)]
         return ", ".join(without) or None
 
-    def _outdated_replicas(self) -> str | None:
-        """Name the replicas that are not yet at the newest format version."""
+    def _outdated_replicas(self, version: int = versions.NEWEST) -> str | None:
+        """Name the replicas that are not yet at a format version."""
         replicas = self.cluster.replicas.values()
-        behind = [each.name for each in replicas if each.version != versions.NEWEST]
+        behind = [each.name for each in replicas if each.version < version]
         return ", ".join(behind) or None
 
     def _leaderless_groups(self) -> str | None:

@@ -68,10 +68,6 @@ class StripeConnection:
             )
         )
 
-    def has_failed(self, payment: str) -> Deferred[bool]:
-        """Answer release 0.7.0, which calls this instead of :meth:`get_payment`."""
-        return self._request(lambda: payment in self._stripe.failed)
-
     def list_disputes(self, payment: str) -> Deferred[Sequence[StripeDispute]]:
         return self._request(self._stripe.disputes.of, payment)
 

@@ -40,8 +40,6 @@ class SimulatedDisputes:
     :ivar by_payment: each payment's disputes by id, oldest first.
     :ivar refunded_in_inquiry: the payments that were refunded during an inquiry. Stripe
         allows any such refund, but the shop should send only a full one.
-    :ivar has_inquiries: whether banks open inquiries. Turn this off for release 0.6.0,
-        which does not look for them.
     :param announce: sends an event to the shop.
     :param later: calls a function after some seconds.
     :param stop_refunds: fails a payment's pending refunds.
@@ -57,7 +55,6 @@ class SimulatedDisputes:
     ) -> None:
         self.by_payment: dict[str, dict[str, StripeDispute]] = defaultdict(dict)
         self.refunded_in_inquiry: set[str] = set()
-        self.has_inquiries = True
         self._random = world.random("disputes")
         self._tally = tally
         self._announce = announce
@@ -68,7 +65,7 @@ class SimulatedDisputes:
         return [*self.by_payment[payment].values()]
 
     def on_payment(self, payment: str, total: int) -> None:
-        if self.has_inquiries and self._random.random() < INQUIRY_PROBABILITY:
+        if self._random.random() < INQUIRY_PROBABILITY:
             self.inquire(payment, total)
         elif self._random.random() < CHARGEBACK_PROBABILITY:
             self._after_a_while(partial(self.open, payment, total))

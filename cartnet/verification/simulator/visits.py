@@ -12,7 +12,6 @@ from __future__ import annotations
 from datetime import date, timedelta
 from typing import TYPE_CHECKING, Any, Final, cast
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.visits import rules
 from cartnet.shop.visits import tally as visit_tally
@@ -121,7 +120,7 @@ class SimulatedVisits:
         self._is_healed = True
 
     def visit_again(self) -> None:
-        """Send some last visitors, because an upgrade may have prevented all others."""
+        """Send some last visitors, whose batches meet no faults."""
         for _ in range(10):
             self._arrive()
 
@@ -137,19 +136,9 @@ class SimulatedVisits:
     def _arrive(self) -> None:
         random, host = self._random, self._random.choice(HOSTS)
         if host not in self._running:
-            if not self._can_count():
-                return
             self._running[host] = _WebServer(self._cluster, host, self._loses_reply)
         day = _CLOSED_DAY if random.random() < 0.02 else random.choice(_OPEN_DAYS)
         self._running[host].count(day, random.choice(_SOURCES))
-
-    def _can_count(self) -> bool:
-        """Return whether the inventory's format lets the owner turn statistics on."""
-        return any(
-            replica.group.name == self._cluster.topology.inventory.name
-            and versions.STATISTICS.is_available(replica.version)
-            for replica in self._cluster.replicas.values()
-        )
 
     def _kill(self) -> None:
         if server := self._running.pop(self._random.choice(HOSTS), None):

@@ -27,10 +27,6 @@ PAGE_SIZES: Final = (7, 100)
 class Accountant(WorkloadClient):
     """Keeps the books while the other staff work. Never use it in a real shop.
 
-    In an upgraded shop it starts an invoice series as soon as it can, so that the
-    orders from before the upgrade are added to the books while faults are being
-    injected.
-
     :ivar stopping: set this to stop after the current operation.
     """
 
@@ -39,7 +35,6 @@ class Accountant(WorkloadClient):
         self.stopping = False
         self._think_seconds = THINK_TIME_FACTOR * profile.think_seconds
         self._password = profile.operator_password
-        self._needs_series = profile.is_upgrade
         self._has_places = profile.offers
         self._journal: dict[str, dict[str, Any]] = {}
 
@@ -53,7 +48,7 @@ class Accountant(WorkloadClient):
         while not self.stopping:
             await self.pause(self.random.expovariate(1 / self._think_seconds))
             chance = self.random.random()
-            if self._needs_series or chance < 0.1:
+            if chance < 0.1:
                 await self._start_series()
             elif chance < 0.3:
                 await self._check_report()
@@ -68,7 +63,6 @@ class Accountant(WorkloadClient):
             NAME, "start_invoice_series", args, key=self.new_key()
         )
         if started.outcome == "ok":
-            self._needs_series = False
             await self.maybe_reuse_key(started)
 
     async def _handle_order(self) -> None:

@@ -43,7 +43,7 @@ FORM_FRACTION: Final = 0.9
 
 It applies only to workloads in which a simulated owner changes the shop's settings.
 
-The other checkouts skip the quote, like clients written for earlier releases.
+The other checkouts skip the quote.
 """
 
 SALE_TRIES_MAX: Final = 1_000
@@ -77,7 +77,6 @@ class Device(WorkloadClient):
         self.user = user
         self.stopping = False
         self._version = 0
-        self._checkout_accepts_version = False
         self._clients = context.clients
         self._passwords = [self.scope.password(f"{user}.{n}") for n in range(devices)]
         self._number = number
@@ -245,7 +244,7 @@ class Device(WorkloadClient):
             if cart.outcome == "ok" and cart.response["total"] is not None:
                 total = cart.response["total"]
                 args["expected_total"] = total + self._shipping(total)
-        if self._checkout_accepts_version and self.random.random() < 0.5:
+        if self.random.random() < 0.5:
             # Another device may have changed the cart since this one last saw it.
             args["version"] = self._version
         no_retry = self.random.random() < 0.2
@@ -353,10 +352,6 @@ class Device(WorkloadClient):
             f" after version {self._version}",
         )
         self._version = cart["version"]
-        if not operation.direct:
-            # Read `checkout_takes` only from a balancer's response. The balancer may
-            # run an older release than the shard, and accept fewer arguments.
-            self._checkout_accepts_version = "version" in cart.get("checkout_takes", ())
 
     async def sell_out(self, item: str) -> None:
         """Buy one unit at a time until a checkout fails with ``out_of_stock``.

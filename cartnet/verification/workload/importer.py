@@ -27,14 +27,11 @@ class Importer(InventoryOperator):
 
     def __init__(self, context: ClientContext, profile: LoadProfile) -> None:
         super().__init__(context, profile, None, name="importer")
-        # An older release does not use the simulator's small limits. So during an
-        # upgrade, edit items only after an import job has shut that release out.
-        self._may_edit = not profile.is_upgrade
 
     @override
     async def _random_operation(self) -> None:
         random = self.random
-        match random.randrange(10) if self._may_edit else None:
+        match random.randrange(10):
             case 0 | 1:
                 await self.put(random.choice(EXTRA_ITEMS), self._stock)
             case 2 | 3:
@@ -58,7 +55,6 @@ class Importer(InventoryOperator):
         begun = await self._call_job("begin_import", batch, replace=replaces)
         if begun.outcome != "ok":
             return
-        self._may_edit = True
         changes = [self._random_change(item) for item in self._random_items(replaces)]
         is_staged = await self._stage(batch, changes)
         ending = random.random()

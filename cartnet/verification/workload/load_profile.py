@@ -39,7 +39,6 @@ class LoadProfile:
     :ivar withdrawal: whether the owner offers the withdrawal form.
     :ivar bulk_edits: whether the operator edits several items in one call.
     :ivar imports: whether an importer runs jobs that make the catalogue large.
-    :ivar is_upgrade: whether the shop starts on an older release.
     """
 
     users: int
@@ -60,4 +59,3 @@ class LoadProfile:
     withdrawal: bool = False
     bulk_edits: bool = False
     imports: bool = False
-    is_upgrade: bool = False

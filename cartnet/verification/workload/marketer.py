@@ -32,10 +32,7 @@ class Marketer(Owner):
 
     @override
     async def _manage(self) -> None:
-        # The first sale shuts out older releases, which refuse all that follows.
-        first = self._new_sale()
-        while not self.stopping and (await self._schedule(first)).outcome != "ok":
-            await self.pause(5 * self._think_seconds)
+        await self._schedule(self._new_sale())
         await self._change_welcome_code()
         steps = [self._change_settings, self._load_tax_table, self._restrict_code]
         steps += [self._change_welcome_code, self._raise_order_number, self._rename]
@@ -83,8 +80,7 @@ class Marketer(Owner):
         details = offers.draw_details(self.random)
         if self.random.random() < 0.3:
             details["position"] = self.random.randrange(3)
-        if not self._is_upgrade:  # The workload never shuts out release 0.12.0.
-            details |= offers.draw_shipping_details(self.random)
+        details |= offers.draw_shipping_details(self.random)
         await self._write("change_item", item=item, **details)
 
     async def _rename(self) -> None:
@@ -153,8 +149,7 @@ class Marketer(Owner):
         for method in settings["shipping_methods"]:
             if "US" in method.get("countries", ()):
                 method.update(offers.draw_regions(self.random))
-            if not self._is_upgrade:
-                method.update(offers.draw_shipping_rules(self.random))
+            method.update(offers.draw_shipping_rules(self.random))
         return {
             **settings,
             **offers.SHOP_ADDRESS,

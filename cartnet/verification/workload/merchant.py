@@ -65,7 +65,6 @@ class Merchant(WorkloadClient):
         self._think_seconds = profile.think_seconds
         self._password = profile.operator_password
         self._makes_refunds = profile.settings
-        self._keeps_fees = not profile.is_upgrade  # An older release refuses them.
         self._provider: tuple[str, str] | None = None
         self._paid: dict[tuple[str, str], Any] = {}
 
@@ -169,7 +168,7 @@ class Merchant(WorkloadClient):
                 "amount": random.choice((0, 0, 50, order["total"] // 2)),
                 "restock": random.random() < 0.8,
             }
-            if self._keeps_fees and random.random() < 0.4:
+            if random.random() < 0.4:
                 args["fee"] = random.choice((1, 45, order["total"] // 3))
             done = await self._handle("refund_order", order, args)
             if done.outcome == "ok" and args.get("fee"):
@@ -213,11 +212,6 @@ class Merchant(WorkloadClient):
         done = await self.call(user, call, args, key=self.new_key(), session=session)
         if done.outcome == "ok":
             after, before = comparable_fields(done.response, order)
-            if user != NAME:
-                # A balancer rewrites the order for a provider. That of release 0.8.0
-                # drops the tax class, which it does not know.
-                for line in *after["lines"], *before["lines"]:
-                    line.pop("tax_class", None)
             self.tally.require(
                 "O2 an order's lines and total survive every status change",
                 order["total"] is None or after == before,

@@ -18,13 +18,10 @@ if TYPE_CHECKING:
 SUBSCRIPTION_SECONDS: Final = 3.0
 """The mean time that the reader stays subscribed before it disconnects."""
 
-VARYING_FIELDS: Final = frozenset(
-    {"pay_by", "currency", "decimals", "access_key", "payment_action", "shipping_holds"}
-)
+VARYING_FIELDS: Final = frozenset({"pay_by", "payment_action", "shipping_holds"})
 """Order fields that may differ when the same event is read twice. ``pay_by`` and
 ``payment_action`` disappear once the order is paid or cancelled. ``shipping_holds`` has
-the current holds of exchanges and withdrawals. The other fields appear with the upgrade
-to format version 7.
+the current holds of exchanges and withdrawals.
 """
 
 CONTACT_FIELDS: Final = frozenset(
@@ -126,9 +123,7 @@ class OrderFeedReader(WorkloadClient):
             _without(each, TEXT_FIELDS) for each in order.get("lines", ())
         ]
         order["refunds"] = [
-            _without(each, VARYING_REFUND_FIELDS)
-            for each in order.get("refunds", ())
-            if each["id"] != "cancellation"  # Older releases do not show that refund.
+            _without(each, VARYING_REFUND_FIELDS) for each in order.get("refunds", ())
         ]
         order["disputes"] = [
             _without(each, VARYING_DISPUTE_FIELDS) for each in order.get("disputes", ())

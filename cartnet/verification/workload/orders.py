@@ -22,7 +22,7 @@ IMMUTABLE_FIELDS: Final = (
     "tax",
 )
 """The fields of an order that never change, unless a swap changes the lines. The user
-is left out because older releases do not return it.
+is left out because an erasure changes it.
 """
 
 ORDER_CALLS: Final = ("checkout", "create_order")
@@ -156,19 +156,11 @@ def _check_complete(listed: Operation, known: dict[str, Any], tally: Tally) -> N
         before = known.get(order["id"], {}).get("changes", [])
         tally.require(
             "K4 O2 an order's changes are never undone",
-            _begins_with(order.get("changes", []), before),
+            order.get("changes", [])[: len(before)] == before,
             listed,
             ", but the earlier changes were ",
             before,
         )
-
-
-def _begins_with(changes: list[Any], earlier: list[Any]) -> bool:
-    """Compare two histories. Releases before 0.8.0 show names instead of "staff"."""
-    return len(changes) >= len(earlier) and all(
-        new in (old, {**old, "by": "staff"}) or old == {**new, "by": "staff"}
-        for new, old in zip(changes, earlier, strict=False)
-    )
 
 
 def _check_sequence(

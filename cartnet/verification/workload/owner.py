@@ -57,7 +57,6 @@ class Owner(WorkloadClient):
         self.stopping = False
         self._think_seconds = THINK_TIME_FACTOR * profile.think_seconds
         self._password = profile.operator_password
-        self._is_upgrade = profile.is_upgrade
         self._payment_methods = [*PAYMENT_METHODS]
         if profile.visit_stripe is not None:
             self._payment_methods.append({"id": "stripe"})
@@ -121,8 +120,7 @@ class Owner(WorkloadClient):
         version, key = found.response["version"], self.new_key()
         # The unique name shows under which settings an order was sold.
         args = {"expected_version": version, "name": key, **self._random_settings()}
-        if not self._is_upgrade:  # An older release refuses the argument.
-            args["stripe_methods"] = self.random.choice(("cards", "dashboard"))
+        args["stripe_methods"] = self.random.choice(("cards", "dashboard"))
         saved = await self.call(NAME, "change_settings", args, key=key)
         self.tally.require(
             "S5 valid settings are refused only if their version is outdated",

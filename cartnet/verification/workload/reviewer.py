@@ -21,10 +21,9 @@ SETTINGS: Final = {
     "product_reviews": True,
     "marketing_consent_text": "Send me news.",
     "review_request_days": 1,
+    "low_stock_mail": True,
+    "low_stock": 40,
 }
-
-_LOW_STOCK_SETTINGS: Final = {"low_stock_mail": True, "low_stock": 40}
-"""These are left out during an upgrade, where they would delay the other settings."""
 
 _DECISIONS: Final = (
     *[{"status": "published"}] * 3,
@@ -57,7 +56,6 @@ class Reviewer(WorkloadClient):
         self.stopping = False
         self._think_seconds = profile.think_seconds
         self._password = profile.operator_password
-        self._is_upgrade = profile.is_upgrade
         self._guests: dict[str, str] = {}
         self._orders: list[_Order] = []
         self._has_settings = False
@@ -89,15 +87,12 @@ class Reviewer(WorkloadClient):
                 await step()
 
     async def _turn_on(self) -> bool:
-        """Turn reviews on, once the owner has saved settings and no host is old."""
+        """Turn reviews on, once the owner has saved settings."""
         found = (await self.call(NAME, "get_settings")).response
         if found and found["version"]:
             args = {"expected_version": found["version"], **SETTINGS}
-            if not self._is_upgrade:
-                args |= _LOW_STOCK_SETTINGS
             saved = await self.call(NAME, "change_settings", args, key=self.new_key())
-            # The cluster's own clients do not send new settings to an older balancer.
-            self._has_settings = (saved.response or {}).get("product_reviews", False)
+            self._has_settings = saved.outcome == "ok"
         return self._has_settings
 
     async def _sell(self) -> None:
@@ -192,11 +187,7 @@ class Reviewer(WorkloadClient):
         }
         for _ in range(self.random.choice((1, 1, 2))):
             done = await self.call("", "submit_product_review", args, anonymous=True)
-            is_stored = done.outcome == "ok"
-            self.tally.reached["a product was reviewed"] += is_stored
-            self.tally.reached["a product was reviewed after an upgrade"] += (
-                is_stored and self._is_upgrade
-            )
+            self.tally.reached["a product was reviewed"] += done.outcome == "ok"
 
     async def _erase(self, order: _Order) -> None:
         await self.call(NAME, "erase_guest", {"email": order["contact"]["email"]})

@@ -10,9 +10,11 @@ import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
+from cartnet.base import versions
 from cartnet.replication.objects.layout import create
 from cartnet.replication.objects.machine import Machine
 from cartnet.replication.objects.tables import Tables
+from cartnet.replication.storage.apply import migrate
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.verification.simulator.checks import tables
 from cartnet.verification.simulator.checks.directory_model import DirectoryModel
@@ -33,6 +35,7 @@ class Replayed:
         self._index = 0
         self._tables = Tables(self.cursor)
         create(self.cursor, machine.kinds)
+        migrate(self._tables, versions.NEWEST)
         self.apply("found", group_id="g")
 
     def apply(self, do: str, **command: Any) -> None:
@@ -157,7 +160,8 @@ class ShardTests(TablesTests):
         updates = (
             "UPDATE accounts SET password_hash = 'other'",
             "UPDATE accounts SET creation_key = NULL",
-            "INSERT INTO accounts VALUES ('bob', 'h', NULL, 1)",
+            "INSERT INTO accounts (username, password_hash, created_at)"
+            " VALUES ('bob', 'h', 1)",
         )
         self.assert_each_incorrect(updates, "S1 D1 accounts")
 
@@ -168,7 +172,8 @@ class ShardTests(TablesTests):
             "UPDATE carts SET pending = NULL",
             "UPDATE cart_lines SET added_index = 9 WHERE item = 'A'",
             "UPDATE cart_lines SET quantity = 1 WHERE item = 'A'",
-            "INSERT INTO cart_lines VALUES ('bob', 'A', 1, 1)",
+            "INSERT INTO cart_lines (username, item, quantity, added_index)"
+            " VALUES ('bob', 'A', 1, 1)",
         )
         self.assert_each_incorrect(updates, "K1 K2 K5")
 
@@ -181,7 +186,8 @@ class ShardTests(TablesTests):
             "DELETE FROM orders",
             "UPDATE order_lines SET position = 9 WHERE item = 'A'",
             "UPDATE order_lines SET price = 1 WHERE item = 'A'",
-            "INSERT INTO order_lines VALUES (1, 1, 'A', 1, 'Item A', 1)",
+            "INSERT INTO order_lines (log_index, position, item, quantity)"
+            " VALUES (1, 1, 'A', 1)",
         ]
         for placed in (False, True):
             for sql in changes:

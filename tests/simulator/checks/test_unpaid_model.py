@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.verification.simulator.checks.log_model import Outcome
 from cartnet.verification.simulator.checks.shard_model import ShardModel
@@ -35,7 +34,6 @@ def test_model_accepts_the_same_checkouts(request):
         orders.append(market.ask("checkout", ann, **checkout)["id"])
 
     model, machine = ShardModel(), MachineFixture("shard")
-    model.version = versions.NEWEST
     for index, payload in enumerate(market.groups["s1"].entries, 1):
         if payload == b"null":
             continue  # A new leader's empty entry.

@@ -33,6 +33,7 @@ product has no switch for it. Read in this order::
     copy_scripts.py  the same, for copies, successors and exchanges
     swap_scripts.py  the same, for swaps
     hold_scripts.py  the same, for shipping holds
+    opening_scripts.py  the same, for a group's first upgrade
     plans.py        each mutant's fault profile, expected checks and search budget
     search.py       runs a profile with one seed after another until a mutant is caught
     __main__.py     searches for all of them: python -m tests.simulator.mutants

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from functools import partial
 
 from cartnet.tools.simulate import in_processes
-from tests.released import source
+from tests.released import LATEST, source
 from tests.simulator.mutants.plans import PLANS
 from tests.simulator.mutants.search import Result, measure, search
 
@@ -31,10 +31,10 @@ def main() -> int:
     parsed = parser.parse_args()
     work: Callable[[str], Result]
     if parsed.measure is None:
-        work = partial(search, former=source(), first_seed=parsed.first_seed)
+        work = partial(search, former=source(LATEST), first_seed=parsed.first_seed)
     else:
         seeds = range(parsed.first_seed, parsed.first_seed + parsed.measure)
-        work = partial(measure, former=source(), seeds=seeds)
+        work = partial(measure, former=source(LATEST), seeds=seeds)
     results = []
     for result in in_processes(work, parsed.mutant or PLANS, parsed.jobs):
         print(result, flush=True)

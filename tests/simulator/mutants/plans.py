@@ -8,6 +8,7 @@ shows the share. No plan names a seed.
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from cartnet.config.shop import Terms
@@ -18,6 +19,7 @@ from tests.simulator.mutants import (
     books_scripts,
     copy_scripts,
     hold_scripts,
+    opening_scripts,
     scripts,
     shard_scripts,
     staff_scripts,
@@ -232,6 +234,10 @@ PROFILES: dict[str, Profile] = {
     "old followers": scripted(
         scripts.lead_old_followers, seconds=3, upgrade=True, lexical=True
     ),
+    "first leader dies": scripted(
+        partial(opening_scripts.crash_while_opening, moment="elected", everyone=False),
+        sizes={"lb": 3, "s1": 3, "it": 3},
+    ),
     "old release returns": scripted(
         scripts.return_with_old_release, seconds=3, upgrade=True
     ),
@@ -324,6 +330,7 @@ PLANS = {
     "M87": Plan("old followers", "S4"),
     "M468": Plan("finished upgrade", "S4"),
     "M469": Plan("finished upgrade", "S4"),
+    "M582": Plan("first leader dies", "S4"),
     "M88": Plan("empty disk", "L1"),
     "M89": Plan("leader crashes", "S4 S1"),
     "M90": Plan("crashes", "S4 R5"),

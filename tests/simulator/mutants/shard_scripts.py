@@ -22,7 +22,9 @@ class Visitor:
     def __init__(self, run: ScriptedRun) -> None:
         run.open_idle_shop()
         replicas = run.cluster.replicas.values()
-        run.wait("the upgrade", lambda: all(r.version >= versions.V8 for r in replicas))
+        run.wait(
+            "the upgrade", lambda: all(r.version == versions.NEWEST for r in replicas)
+        )
         self._cluster = run.cluster
         self._clients = run.cluster.clients("visitor")
         self.operator = self.insist(

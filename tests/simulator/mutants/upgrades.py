@@ -1,7 +1,8 @@
-"""Mutants of rolling upgrades. Each run starts with an older release."""
+"""Mutants of rolling upgrades. Most runs start with the previous release."""
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 from cartnet.base import versions
@@ -11,6 +12,7 @@ from cartnet.replication.replica.older_clients import OlderClients
 from cartnet.replication.replica.version_upgrade import VersionUpgrader
 from cartnet.replication.storage import apply, digest, schema
 from cartnet.replication.storage.storage import Storage
+from cartnet.shop.assembly.machines import ShardMachine
 from cartnet.shop.checkout import handlers
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.shards.release_gate import ReleaseGate
@@ -35,15 +37,21 @@ def _(replace: Replace) -> None:
     replace(Tables, "_width", lambda self, _, table: len(table.first_columns))
 
 
-class VerboseBeginCheckout(
-    BeginCheckout, frozen=True, omit_defaults=False, tag="begin_checkout"
-):
-    """A command that also encodes the fields which have their default value."""
+class GiftBeginCheckout(BeginCheckout, frozen=True, tag="begin_checkout"):
+    """A command with a field that the previous release does not know."""
+
+    is_gift: bool = False
 
 
 @mutant("M85", "a command includes new fields before the group is upgraded")
 def _(replace: Replace) -> None:
-    replace(handlers, "BeginCheckout", VerboseBeginCheckout)
+    def apply(self: Any, tables: Any, index: int, payload: Any) -> Any:
+        # This release accepts the field, so only the previous one can fail.
+        known = bytes(payload).replace(b',"is_gift":true', b"")
+        return original(self, tables, index, known)
+
+    original = replace(ShardMachine, "apply", apply)
+    replace(handlers, "BeginCheckout", partial(GiftBeginCheckout, is_gift=True))
 
 
 @mutant("M86", "the older release is accepted after the upgrade")
@@ -73,3 +81,9 @@ def _(replace: Replace) -> None:
 @mutant("M469", "a replica admits a process that is shut out")
 def _(replace: Replace) -> None:
     replace(OlderClients, "admit", lambda self, connection, client: True)
+
+
+@mutant("M582", "a group serves before it is raised to a served format")
+def _(replace: Replace) -> None:
+    for name in ("has_served_format", "has_served_minimum"):
+        replace(VersionUpgrader, name, property(lambda self: True))

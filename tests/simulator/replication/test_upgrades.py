@@ -11,20 +11,21 @@ from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.faults.rollout import Rollout
 from cartnet.verification.simulator.release import load
 from cartnet.verification.workload.findings import Tally
-from tests.released import source
+from tests.released import LATEST, source
 from tests.simulator.shopper import Shopper
 
 SHARD = ("s1r0", "s1r1", "s1r2")
 
 
 class UpgradeTests(SynchronousTestCase):
-    """Three groups of three, which all start with the older release."""
+    """Three groups of three, which all start with the previous release."""
 
     def setUp(self) -> None:
-        self.cluster = SimulatedCluster(seed=1, old_release=load(source()))
+        self.cluster = SimulatedCluster(seed=1, old_release=load(source(LATEST)))
         self.cluster.old_hosts.update(self.cluster.topology.names)
         self.cluster.start()
-        self.cluster.run_until_serving()
+        replicas = self.cluster.replicas.values()
+        self.until(lambda: {e.version for e in replicas} == {versions.OLDEST_SERVED})
 
     def change(self, name: str, *, back: bool = False, wiped: bool = False) -> None:
         """Restart a replica with the new release, or with the old one if ``back``."""
@@ -55,7 +56,7 @@ class UpgradeTests(SynchronousTestCase):
         return any(text in line for line in self.cluster.logs.lines)
 
     def test_one_by_one(self) -> None:
-        """Shopping continues, and new features appear after the last member."""
+        """Shopping continues, and the format rises after the last member."""
         environment = self.cluster.world.host("client").environment
         shopper = Shopper("ada", self.cluster.client(), environment)
         account = {"username": "ada", "password": "password1"}
@@ -64,31 +65,32 @@ class UpgradeTests(SynchronousTestCase):
         )
         self.cluster.run_until_complete(shopper.log_in())
 
-        def shop() -> tuple[Any, Any]:
+        def shop() -> Any:
             item = {"item": "A", "quantity": 1}
-            cart = self.cluster.run_until_complete(
+            self.cluster.run_until_complete(
                 shopper.call_with_retry("add_to_cart", item)
             )
-            return cart, self.cluster.run_until_complete(
+            return self.cluster.run_until_complete(
                 shopper.call_with_retry("checkout", {})
             )
 
         orders = []
         for name in reversed(self.cluster.topology.names):
-            cart, order = shop()
-            orders.append(order)
-            self.assertNotIn("checkout_takes", cart)
+            orders.append(shop())
+            self.assertEqual(
+                self.cluster.replicas[name].version, versions.OLDEST_SERVED
+            )
             self.change(name)
             self.cluster.run_for(1)
 
         self.assertEqual(
             {e.version for e in self.cluster.replicas.values()}, {versions.NEWEST}
         )
-        self.assertEqual(shop()[0]["checkout_takes"], ["version", "contact"])
+        shop()
         listed = self.cluster.run_until_complete(
             shopper.call_with_retry("list_orders", {})
         )["orders"]
-        # The new version adds fields to orders, so compare only the old ones.
+        # The new version may add fields to orders, so compare only the old ones.
         for order, listed_order in zip(reversed(orders), listed[1:], strict=True):
             self.assertEqual(order, {name: listed_order[name] for name in order})
 
@@ -103,8 +105,8 @@ class UpgradeTests(SynchronousTestCase):
         self.change("s1r1", back=True, wiped=True)
 
         self.until(lambda: self.cluster.is_fully_joined("s1"))
-        self.assertTrue(self.was_logged("the new file of s1r1 is admitted"))
-        self.assertEqual(self.cluster.replicas["s1r0"].version, versions.FIRST)
+        self.assertTrue(self.was_logged("registered the new file of s1r1"))
+        self.assertEqual(self.cluster.replicas["s1r0"].version, versions.OLDEST_SERVED)
 
     def test_downgrade_after_upgrade(self) -> None:
         """After the upgrade the old release is rejected, but the new one can use its
@@ -167,7 +169,7 @@ class UpgradeTests(SynchronousTestCase):
         goes.end_stall()
         self.change("s1r2", back=True, wiped=True)
         self.cluster.run_for(1)
-        self.assertEqual(leader.version, versions.FIRST)
+        self.assertEqual(leader.version, versions.OLDEST_SERVED)
         self.assertTrue(self.was_logged("start s1r2 with cartnet"))
 
         hangs.end_stall()
@@ -187,7 +189,7 @@ class UpgradeTests(SynchronousTestCase):
 
         self.change("s1r2", back=True, wiped=True)
         self.cluster.run_for(0.5)
-        self.assertEqual(self.cluster.replicas["s1r1"].version, versions.FIRST)
+        self.assertEqual(self.cluster.replicas["s1r1"].version, versions.OLDEST_SERVED)
         disk.end_stall()
         self.until(lambda: self.cluster.replicas["s1r1"].version == versions.NEWEST)
         leader.transfer("s1r1")

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 
 from cartnet.verification.workload import merchant
-from tests.released import BEFORE_V7, BEFORE_V8, FIRST, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.profiles import BUSY_SHOP
 
@@ -24,21 +23,6 @@ def test_leaders_crash_and_hang(monkeypatch: pytest.MonkeyPatch) -> None:
         seeds_min=3,
         sizes={"lb": 1, "s1": 3, "s2": 1, "it": 3},
         faults=("crash leader", "pause"),
-        pause_seconds=1.0,
-        books=True,
-        **BUSY_SHOP,
-    )
-
-
-@pytest.mark.parametrize("release", [FIRST, BEFORE_V7, BEFORE_V8])
-def test_upgrade(release: str) -> None:
-    """An older release's orders are added to the books while leaders crash."""
-    assert_reached(
-        "crash leader",
-        "an older order's document was numbered",
-        former=source(release),
-        sizes={"lb": 1, "s1": 3, "it": 1},
-        faults=("crash leader",),
         pause_seconds=1.0,
         books=True,
         **BUSY_SHOP,

@@ -10,7 +10,7 @@ from twisted.internet.defer import Deferred
 
 from cartnet.config.shop import Terms
 from cartnet.shop.staff_orders.job import PAYMENT_MOVE_SECONDS
-from tests.released import BEFORE_V11, source
+from tests.released import LATEST, source
 from tests.shop.books.bookshop import ADDRESS
 from tests.simulator.assertions import assert_reached
 from tests.simulator.mutants import copy_scripts
@@ -58,7 +58,7 @@ def test_clerks_amid_faults(kind: str) -> None:
         "a text was corrected",
         "crash leader",
         minutes=0.2,
-        former=source(BEFORE_V11) if kind == "upgrade" else None,
+        former=source(LATEST) if kind == "upgrade" else None,
         sizes={"lb": 1, "s1": 3, "it": 1},
         faults=("crash leader", "reset"),
         pause_seconds=2.0,

@@ -6,7 +6,7 @@ import pytest
 
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.options import draw
-from tests.released import source
+from tests.released import LATEST, source
 from tests.simulator.assertions import assert_reached
 
 BUSY = {
@@ -59,12 +59,10 @@ def test_bulk_edits_are_atomic_beside_import_jobs() -> None:
     )
 
 
-@pytest.mark.parametrize("release", ["0.5.0", "0.6.0"])
-def test_import_during_an_upgrade(release: str) -> None:
-    """A job waits until 0.5.0 is gone, and runs on replicas of 0.6.0."""
+def test_import_during_an_upgrade() -> None:
     assert_reached(
         "an import was committed",
-        former=source(release),
+        former=source(LATEST),
         catalogue=CatalogueLimits(),
         faults=(),
         seeds_min=2,

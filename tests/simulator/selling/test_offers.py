@@ -6,7 +6,7 @@ import pytest
 
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.world import EPOCH
-from tests.released import BEFORE_V9, releases_from, source
+from tests.released import LATEST, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.profiles import BUSY_SHOP, ScriptedRun, scripted
 
@@ -36,12 +36,11 @@ def test_leaders_crash_and_clocks_jump() -> None:
     )
 
 
-@pytest.mark.parametrize("release", releases_from(BEFORE_V9))
-def test_features_arrive_by_a_rolling_upgrade(release: str) -> None:
+def test_upgrade() -> None:
     assert_reached(
         *ORDERS,
         minutes=0.25,
-        former=source(release),
+        former=source(LATEST),
         faults=("reset",),
         sizes=SIZES,
         offers=True,

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import pytest
-
-from tests.released import RELEASES, source
+from tests.released import LATEST, source
 from tests.simulator.assertions import SEEDS_MAX, assert_reached
 from tests.simulator.mutants.plans import PROFILES
 from tests.simulator.profiles import BUSY_SHOP
@@ -43,12 +41,11 @@ def test_many_debits_and_disputes() -> None:
     assert escalations >= 3
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_upgrade(release: str) -> None:
-    """An owner who keeps trying during an upgrade can take cards once it is over."""
+def test_upgrade() -> None:
+    """Cards are taken while both releases run."""
     assert_reached(
         "a shopper paid at Stripe",
-        former=source(release),
+        former=source(LATEST),
         sizes={"lb": 1, "s1": 1, "it": 3},
         faults=(),
         pause_seconds=0.3,

@@ -5,15 +5,13 @@ from __future__ import annotations
 import pytest
 from twisted.internet.defer import Deferred
 
-from tests.released import BEFORE_V11, BEFORE_V12, source
+from tests.released import LATEST, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.mutants.staff_scripts import ask, open_market
 from tests.simulator.profiles import BUSY_SHOP, ScriptedRun, scripted
 
-UPGRADES = {"upgrade": BEFORE_V11, "upgrade with pre-orders": BEFORE_V12}
 
-
-@pytest.mark.parametrize("kind", ["saved settings", "flat terms", *UPGRADES])
+@pytest.mark.parametrize("kind", ["saved settings", "flat terms", "upgrade"])
 def test_batches_amid_faults(kind: str) -> None:
     assert_reached(
         "a shopper pre-ordered with a text",
@@ -21,7 +19,7 @@ def test_batches_amid_faults(kind: str) -> None:
         "a delay was announced",
         "crash leader",
         minutes=0.2,
-        former=source(UPGRADES[kind]) if kind in UPGRADES else None,
+        former=source(LATEST) if kind == "upgrade" else None,
         sizes={"lb": 1, "s1": 3, "s2": 1, "it": 1},
         faults=("crash leader", "reset"),
         pause_seconds=2.0,

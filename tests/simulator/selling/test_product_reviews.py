@@ -11,7 +11,7 @@ from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.reviewer import SUBSCRIBERS, Reviewer
-from tests.released import BEFORE_V13, BEFORE_V14, source
+from tests.released import LATEST, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.profiles import BUSY_SHOP
 from tests.simulator.restored_shop import LOSSES, RestoredShop
@@ -49,19 +49,10 @@ def test_leaders_crash_and_hang() -> None:
 
 def test_upgrade() -> None:
     assert_reached(
-        "a product was reviewed after an upgrade",
-        "a review was requested",
-        former=source(BEFORE_V13),
-        sizes={"lb": 1, "s1": 3, "it": 3},
-        faults=(),
-        **SHOP,
-    )
-
-
-def test_uploads_are_removed_after_an_upgrade() -> None:
-    assert_reached(
+        "a product was reviewed",
         "uploaded reviews were removed",
-        former=source(BEFORE_V14),
+        "a review was requested",
+        former=source(LATEST),
         sizes={"lb": 1, "s1": 3, "it": 3},
         faults=(),
         **SHOP,

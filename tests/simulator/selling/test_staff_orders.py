@@ -6,7 +6,6 @@ import pytest
 from twisted.internet.defer import Deferred
 
 from cartnet.config.shop import Terms
-from tests.released import BEFORE_V10, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.mutants.staff_scripts import MARKET_SALE, ask, open_market
 from tests.simulator.profiles import BUSY_SHOP, ScriptedRun, scripted
@@ -60,18 +59,6 @@ def test_clerk_under_the_terms_of_the_configuration_file() -> None:
         pause_seconds=2.0,
         books=True,
         **{**FEW_SHOPPERS, "settings": False, "terms": terms},
-    )
-
-
-def test_staff_orders_arrive_by_a_rolling_upgrade() -> None:
-    assert_reached(
-        *CLERK,
-        minutes=0.25,
-        former=source(BEFORE_V10),
-        sizes={"lb": 1, "s1": 3, "it": 1},
-        faults=("reset",),
-        books=True,
-        **FEW_SHOPPERS,
     )
 
 

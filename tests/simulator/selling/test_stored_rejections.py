@@ -7,19 +7,19 @@ from typing import Any
 import msgspec
 import pytest
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.replica.scrubber import DIGEST_MARKER_SECONDS
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.options import OPERATOR_PASSWORD
 from cartnet.verification.simulator.release import load
-from tests.released import FORMATS, source
+from tests.released import LATEST, source
 
 
-@pytest.mark.parametrize("release", ["0.5.0", "0.6.0"])
 @pytest.mark.parametrize("new_members", [(0,), (1, 2)], ids=["leader", "followers"])
-def test_members_on_both_releases_store_the_same_rejections(new_members, release):
+def test_members_on_both_releases_store_the_same_rejections(new_members):
     """The tables stay equal, and a retry gets the same error from either release."""
-    cluster = SimulatedCluster(seed=1, old_release=load(source(release)))
+    cluster = SimulatedCluster(seed=1, old_release=load(source(LATEST)))
     groups = {name: cluster.topology.group(name).names for name in ("s1", "it")}
     upgraded = {names[at] for names in groups.values() for at in new_members}
     cluster.old_hosts.update(cluster.topology.names)
@@ -82,7 +82,7 @@ def test_members_on_both_releases_store_the_same_rejections(new_members, release
     cluster.check()
     for group, names in groups.items():
         assert cluster.is_fully_joined(group)
-        assert cluster.replicas[names[new_members[0]]].version == FORMATS[release]
+        assert cluster.replicas[names[new_members[0]]].version == versions.OLDEST_SERVED
         keys = [cluster.tables(name)["remembered_keys"] for name in names]
         assert any("message" in str(row) for row in keys[0])
         assert keys[0] == keys[1] == keys[2]

@@ -7,7 +7,7 @@ from functools import partial
 import pytest
 
 from cartnet.config.shop import Terms
-from tests.released import BEFORE_V14, source
+from tests.released import LATEST, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.mutants import swap_scripts
 from tests.simulator.mutants.staff_scripts import ask
@@ -47,7 +47,7 @@ def test_swapper_amid_faults(kind: str) -> None:
         "an exchange restocked its returned units",
         "crash leader",
         minutes=0.15,
-        former=source(BEFORE_V14) if kind == "upgrade" else None,
+        former=source(LATEST) if kind == "upgrade" else None,
         sizes={"lb": 1, "s1": 3, "it": 1},
         faults=("crash leader", "reset"),
         pause_seconds=2.0,

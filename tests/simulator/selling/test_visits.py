@@ -8,7 +8,7 @@ from cartnet.shop.documents.days import date_at
 from cartnet.shop.visits.sources import DIRECT
 from cartnet.shop.visits.tally import VisitTally
 from cartnet.verification.simulator.world import EPOCH
-from tests.released import BEFORE_V14, RELEASES, source
+from tests.released import LATEST, source
 from tests.shop.memory import quiet
 from tests.simulator.assertions import assert_reached
 from tests.simulator.restored_shop import RestoredShop
@@ -31,11 +31,10 @@ def test_leaders_and_web_servers_die() -> None:
     )
 
 
-@pytest.mark.parametrize("release", [RELEASES[0], BEFORE_V14])
-def test_upgrade(release: str) -> None:
+def test_upgrade() -> None:
     assert_reached(
         "visits were counted",
-        former=source(release),
+        former=source(LATEST),
         sizes={"lb": 1, "s1": 1, "it": 3},
         faults=(),
         **SHOP,

@@ -8,7 +8,7 @@ import pytest
 
 from cartnet.config.shop import Terms
 from cartnet.verification.simulator.options import draw
-from tests.released import RELEASES, source
+from tests.released import LATEST, source
 from tests.simulator.assertions import assert_reached
 
 GROWING_SHOP: dict[str, Any] = {
@@ -51,12 +51,11 @@ def test_members_change() -> None:
     )
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_upgrade(release: str) -> None:
-    """An operator who keeps trying during an upgrade adds a shard once it is over."""
+def test_upgrade() -> None:
+    """A shard is added while both releases run."""
     assert_reached(
         SHOPPER,
-        former=source(release),
+        former=source(LATEST),
         sizes={"lb": 3, "s1": 1, "it": 1},
         faults=(),
         **GROWING_SHOP,

@@ -10,8 +10,6 @@ from cartnet.shop.accounts.results import UsernameList
 from cartnet.shop.assembly.shard_handlers import ShardHandlers
 from cartnet.shop.customers import guest_orders
 from cartnet.shop.customers import handlers as release_handlers
-from cartnet.verification.simulator.release import load
-from tests.released import BEFORE_V8, source
 from tests.simulator.growing_shop import BALANCERS, GrowingShop, ShopTestCase
 
 OLD, NEW = "the old password", "the new password"
@@ -175,29 +173,3 @@ class LostShardTests(LostShardTestCase):
         self.until(lambda: self.error("open_shard", name="s2") is None)
 
         self.assertEqual(self.error("get_cart", self.ann), "unavailable")
-
-
-class OlderReleaseTests(LostShardTestCase):
-    def test_names_are_taken_only_after_the_upgrade(self) -> None:
-        """An older balancer would send the name's logins to the old shard for ever."""
-        shop = GrowingShop(old_release=load(source(BEFORE_V8)))
-        shop.old_hosts.update(BALANCERS)
-        self.start(shop)
-        self.add()
-        old = self.register_on_s2(ANN)
-        self.lose()
-
-        def error() -> str | None:
-            return self.error("create_account", username=ANN, password=NEW)
-
-        shop.old_hosts = {"lb2"}
-        shop.restart("lb0", "lb1")
-        self.until(lambda: shop.leader("lb") == "lb0")
-        self.assertEqual(error(), "unavailable")
-        self.assertIn("cannot be registered again yet", "".join(shop.logs.lines))
-        shop.old_hosts.clear()
-        shop.restart("lb2")
-        self.until(lambda: error() is None)
-        self.reopen()
-
-        self.assertEqual(self.error("get_cart", old), "unauthenticated")

@@ -12,8 +12,6 @@ from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.server.clients import group_clients
 from cartnet.shop.shards import follower
 from cartnet.shop.shards.clients import ShardClients
-from cartnet.verification.simulator.release import load
-from tests.released import source
 from tests.simulator.growing_shop import (
     ADDRESS,
     BALANCERS,
@@ -244,28 +242,3 @@ class AddedShardTests(ShopTestCase):
         shop.restart(*BALANCERS)
 
         self.assert_served()
-
-
-class OlderReleaseTests(ShopTestCase):
-    def test_shard_is_added_only_after_the_upgrade(self) -> None:
-        shop = GrowingShop(old_release=load(source("0.5.0")))
-        shop.old_hosts.update(["lb2", "it2"])
-        self.start(shop)
-        shop.start("s2r0")
-
-        def error() -> str | None:
-            return self.error("add_shard", name="s2", addresses=[ADDRESS])
-
-        self.assertEqual(error(), "unavailable")
-        self.assertEqual(self.call("get_shard_map")["shards"], [])
-        self.assertEqual(self.new_homes(), {"s1"})
-
-        shop.old_hosts.remove("lb2")
-        shop.restart("lb2")
-        self.until(lambda: self.call("get_shard_map")["shards"])
-        self.assertEqual(error(), "unavailable")
-
-        shop.old_hosts.clear()
-        shop.restart("it2")
-        self.until(lambda: error() is None)
-        self.until_state("open")

@@ -23,19 +23,17 @@ from tests.replication.replica.listener_harness import fake_environment
 class FakeGroup:
     """A group that always returns the same cart and rejects every checkout.
 
-    :ivar takes: the optional checkout arguments that the cart advertises.
     :ivar checkouts: the arguments of each checkout received.
     """
 
-    def __init__(self, *takes: str) -> None:
-        self.takes = takes
+    def __init__(self) -> None:
         self.checkouts: list[dict[str, Any]] = []
 
     async def call(self, call: str, args: dict[str, Any], **_: Any) -> bytes:
         if call == "checkout":
             self.checkouts.append(args)
             raise ApiError("conflict", "no order is taken")
-        cart = {"version": 7, "items": [], "total": 0, "checkout_takes": self.takes}
+        cart = {"version": 7, "items": [], "total": 0}
         return msgspec.json.encode(cart)
 
 
@@ -43,7 +41,7 @@ class DeviceTests(SynchronousTestCase):
     """Tests which optional checkout arguments a device sends."""
 
     def setUp(self) -> None:
-        self.balancers, self.shard = FakeGroup(), FakeGroup("version")
+        self.balancers, self.shard = FakeGroup(), FakeGroup()
         clients = cast("Any", {"lb": self.balancers, "s1": self.shard})
         profile = LoadProfile(1, 0.1, 1, "")
         random, history = Random(1), OperationHistory()
@@ -61,10 +59,5 @@ class DeviceTests(SynchronousTestCase):
         checkouts, self.balancers.checkouts = self.balancers.checkouts, []
         return checkouts
 
-    def test_version_is_sent_only_if_balancers_accept_it(self) -> None:
-        """A balancer may be older than the shard, so the shard's capabilities do not
-        count.
-        """
-        self.assertFalse(any("version" in args for args in self.shop()))
-        self.balancers.takes = ("version",)
-        self.assertTrue(any(args.get("version") == 7 for args in self.shop()))
+    def test_some_checkouts_name_the_version_of_the_cart(self) -> None:
+        self.assertEqual({args.get("version") for args in self.shop()}, {None, 7})

@@ -11,6 +11,7 @@ Read in this order::
     files.py            each replica's file after each transaction (R3, R5, R7)
     votes.py            votes on the network against votes on disk (R7)
     requests.py         linearizable reads and rejected proposals (R12, S10)
+    old_formats.py      no command precedes the upgrade to a served format (S4)
     committed_log.py    the committed entries, and the digest at each index
     log_model.py        the base class of the reference models
     directory_model.py  the reference model of the directory

@@ -38,6 +38,7 @@ from cartnet.verification.simulator.checks.effect_times import EffectTimes
 from cartnet.verification.simulator.checks.files import FileChecker
 from cartnet.verification.simulator.checks.inventory_model import InventoryModel
 from cartnet.verification.simulator.checks.log_model import Outcome
+from cartnet.verification.simulator.checks.old_formats import OldFormatChecker
 from cartnet.verification.simulator.checks.order_changes import checks as order_changes
 from cartnet.verification.simulator.checks.replay import replay
 from cartnet.verification.simulator.checks.requests import RequestChecker
@@ -75,6 +76,7 @@ class ClusterChecks:
         self.committed_logs: dict[str, CommittedLog] = {}
         self._files: dict[str, FileChecker] = {}
         self._consensus: dict[str, ConsensusChecker] = {}
+        self._old_formats: dict[str, OldFormatChecker] = {}
         self._requests: dict[str, RequestChecker] = {}
         self._effect_times: EffectTimes | None = None
         cluster.on_step = self.on_step
@@ -90,6 +92,7 @@ class ClusterChecks:
         log = self.committed_logs[group.name] = CommittedLog(group, tally)
         files = self._files[group.name] = FileChecker(log, tally, world.clock.seconds)
         self._consensus[group.name] = ConsensusChecker(log, files, tally)
+        self._old_formats[group.name] = OldFormatChecker(log, tally)
         self._requests[group.name] = RequestChecker(log, tally)
         world.delivery_observers.append(VoteChecker(group, files, tally).on_delivery)
         for name in group.names:
@@ -125,14 +128,17 @@ class ClusterChecks:
             self._requests[replica.group.name].on_step(replica)
             if self._effect_times is not None and replica.group.name == "it":
                 self._effect_times.update()
-            if replica.name in self._cluster.old_hosts:
+            is_old = replica.name in self._cluster.old_hosts
+            self._old_formats[replica.group.name].on_step(
+                replica, raft, is_old_release=is_old
+            )
+            if is_old:
                 self._check_old_release(replica.name, raft)
 
     def _check_old_release(self, name: str, raft: Raft) -> None:
         """Check that an old release never commits an upgrade that it cannot read."""
         committed_log = self.committed_logs[self._cluster.topology.group_of(name).name]
-        assert self._cluster.old_release is not None
-        newest = self._cluster.old_release.adapter.newest_version
+        newest = versions.OLDEST_SERVED
         upgraded = min(
             (
                 index
@@ -268,8 +274,7 @@ class ClusterChecks:
             shipping_holds.check_shipments(model, self._tally)
             shipping_holds.check_events(model, self._tally)
             self._check_allocations(model, inventory)
-            if model.version >= versions.V11:
-                preorders.check_lines(model, inventory, replayed[name], self._tally)
+            preorders.check_lines(model, inventory, replayed[name], self._tally)
         order_changes.check_stock(shards.values(), inventory, self._tally)
         money.check_totals(workload.history, self._tally)
         self._check_end_state(replayed)
@@ -323,13 +328,14 @@ class ClusterChecks:
             items = offers.ItemChecker(model, self._tally)
 
         def applied(cursor: Any, index: int, command: bytes, result: object) -> None:
-            model.version = committed_log.version(index)
             model.outcome = Outcome(cursor, result)
             model.apply(index, command)
+            if committed_log.version(index) < versions.OLDEST_SERVED:
+                return  # The previous release has founded the group before raising it.
             if items is not None:
                 items.check_entry(cursor, index, msgspec.json.decode(command)[1])
             tables.check_entry(model, cursor, index, self._tally)
-            if books_checker is not None and model.version >= versions.V8:
+            if books_checker is not None:
                 books_checker.check_entry(cursor, msgspec.json.decode(command)[1])
 
         return replay(committed_log, self._tally, applied)

@@ -153,7 +153,7 @@ class InventoryModel(LogModel):
         self.tokens: dict[str, TokenModel] = {}
         self.accounts: dict[str, tuple[str, str | None]] = {}
         self.keys: dict[str, str] = {}
-        self._initialised = self._records_prices = False
+        self._initialised = False
         self._refused: set[OrderKey] = set()
         self._finished: dict[str, int] = defaultdict(int)
         self._staged: dict[str, dict[int, Any]] = defaultdict(dict)
@@ -187,9 +187,6 @@ class InventoryModel(LogModel):
         kind, self.sales, self.batch = command.pop("do"), [], set()
         self.sold_items, self.checkouts, self.imports.event = [], [], None
         self.verdicts = []
-        if self.version >= versions.V9 and not self._records_prices:
-            self._records_prices = True
-            self.offers.forget_edits(self.date)
         if kind == "found":
             if not self._initialised:
                 self._initialised = True
@@ -505,8 +502,7 @@ class InventoryModel(LogModel):
         priced = [(item["id"], count, item["price"]) for item, count in cart]
         if self.settings:
             assert decision is not None
-            if self.version >= versions.V8:  # Version 7 taxes shipping differently.
-                self._price(decision, cart, chosen, tax_batch)
+            self._price(decision, cart, chosen, tax_batch)
             purchase = self._accept_amounts(decision, priced, chosen)
         else:
             purchase = _flat_purchase(priced, chosen, shipping, shipping_free_from, tax)
@@ -524,7 +520,7 @@ class InventoryModel(LogModel):
         self.allocations[order], self.units[order] = purchase, Counter(dict(requested))
         self.tax_terms[order] = (
             (self._settings_version, self.offers.tax_batch, chosen["postcode"]),
-            (tax, self.version >= versions.V8),
+            tax,
             [self.offers.tax_history(item) for item, _ in requested],
         )
         for item, count in requested:
@@ -553,7 +549,7 @@ class InventoryModel(LogModel):
         """Return whether an allocated order counts towards its code."""
         if "staff_discount" in choice:  # A successor inherits any code that exists.
             return bool(code)
-        if self.version < versions.V10 or not code.get("free_shipping"):
+        if not code.get("free_shipping"):
             return True
         if choice.get("handed_over") or choice.get("shipping_price") is not None:
             return False

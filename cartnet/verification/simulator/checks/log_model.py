@@ -6,8 +6,6 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from cartnet.base import versions
-
 
 class Outcome(NamedTuple):
     """The production state machine's tables and result after a log entry."""
@@ -21,7 +19,6 @@ class LogModel:
 
     :ivar time: the replicated clock: the latest timestamp in the log, plus the recorded
         clock skew.
-    :ivar version: the group's format version, which the caller keeps up to date.
     :ivar outcome: the production code's outcome for the entry that is applied next,
         which the caller supplies. A model copies from this outcome only the values that
         the model does not predict: refunds, changes to a payment deadline, and the
@@ -32,7 +29,6 @@ class LogModel:
 
     def __init__(self) -> None:
         self.time = 0
-        self.version = versions.FIRST
         self.outcome = Outcome(None, None)
         self._clock_skew = 0
 

@@ -56,15 +56,10 @@ def check_confirmations(
 ) -> None:
     """Check that the shop has a record of each payment that was confirmed to it.
 
-    The payment must be recorded on its order, or be listed as due for a refund. Older
-    releases refuse a payment that does not fit its order, and do not record it. The
-    check therefore begins when the settings are first saved, since no older release
-    runs after that.
+    The payment must be recorded on its order, or be listed as due for a refund.
     """
     known = _accounted_payments(shards, inventory_cursor)
-    is_upgraded = False
     for operation in history.operations:
-        is_upgraded |= operation.call == "change_settings" and operation.outcome == "ok"
         is_answered = operation.outcome == "ok" or (
             operation.outcome == "refused"
             and operation.error is not None
@@ -72,7 +67,7 @@ def check_confirmations(
             # This asks staff whether the successor already has the payment.
             and operation.error.details.get("reason") != "already_replaced"
         )
-        if is_upgraded and is_answered and operation.call == "confirm_payment":
+        if is_answered and operation.call == "confirm_payment":
             tally.require(
                 "P5 a confirmed payment is on its order or listed as due",
                 (operation.args["order"], operation.args["reference"]) in known,

@@ -70,9 +70,6 @@ class ItemChecker:
 
     def check_entry(self, cursor: Any, index: int, command: Json) -> None:
         offers, require = self._model.offers, self._tally.require
-        recorded = sale_prices.schedule(Tables(cursor))
-        if recorded.at and recorded.offers_since is None:
-            offers.forget_edits(self._model.date)  # The model has only today's rules.
         if not offers.sales:
             return
         page = rules.list_page(Tables(cursor), None, _EXPORT_BYTES_MAX)

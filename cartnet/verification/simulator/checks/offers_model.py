@@ -83,11 +83,6 @@ class OffersModel:
             del self.items[item]
             self.edits[item].append((now, None))
 
-    def forget_edits(self, now: int) -> None:
-        """Begin the recorded period again."""
-        self.edits.clear()
-        self.edits.update({name: [(now, item)] for name, item in self.items.items()})
-
     def change_sales(self, kind: str, command: Json, now: int) -> None:
         """Apply ``put_sale``, ``remove_sale`` or ``advance_sales``."""
         if now >= self.shown_at - _JITTER_SECONDS:

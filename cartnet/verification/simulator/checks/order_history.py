@@ -45,7 +45,7 @@ STATUS_TRANSITIONS: Final = {
 
 def check_transitions(model: ShardModel, tally: Tally) -> None:
     """Check that every status change of an order is a legal transition."""
-    known = dict.fromkeys(model.orders.before_events, "placed")
+    known: dict[str, str] = {}
     for event in model.orders.events:
         before = known.get(event.order)
         tally.require(

@@ -226,18 +226,12 @@ class ShardOrdersModel:
     :ivar known: the orders that were not rejected, by id, oldest first.
     :ivar begun: all orders, including the rejected ones.
     :ivar events: the events, oldest first, numbered from 1.
-    :ivar before_events: the orders placed before the format version that has events.
-    :ivar matches_payments: whether late payments are compared with the successors'.
-    :ivar holds_refunded: whether an order with only refunded units is always on hold.
     :ivar shipments: the attempts to ship an order, oldest first.
     """
 
     known: dict[str, OrderModel] = field(default_factory=dict)
     begun: dict[str, OrderModel] = field(default_factory=dict)
     events: list[OrderEventModel] = field(default_factory=list)
-    before_events: list[str] = field(default_factory=list)
-    matches_payments: bool = False
-    holds_refunded: bool = False
     shipments: list[Shipment] = field(default_factory=list)
 
     def begin(self, name: str, order: OrderModel) -> None:
@@ -306,13 +300,10 @@ class ShardOrdersModel:
         purchase: Purchase | None,
         ends_at: int | None,
         date: int,
-        *,
-        has_events: bool,
     ) -> None:
         """End a pending order's checkout. Drop the order if no stock was allocated.
 
         :param ends_at: the payment deadline, or None if no payment is required.
-        :param has_events: whether the shard's format version records order events.
         """
         order = self.known[name]
         if purchase is None:
@@ -330,10 +321,7 @@ class ShardOrdersModel:
                 order.payment.typed_by = order.entry["by"]
         order.status = "placed" if ends_at is None else "unpaid"
         order.held_until = ends_at
-        if has_events:
-            self.record(name, date, order.status, None, None)
-        else:
-            self.before_events.append(name)
+        self.record(name, date, order.status, None, None)
 
     def apply(
         self,
@@ -435,7 +423,7 @@ class ShardOrdersModel:
             "cancelled": order.status == "cancelled",
             "returned": order.delivery == "returned",
             "holder": any(each != by for each in order.holders),
-            "refunded": self.holds_refunded and not has_units,
+            "refunded": not has_units,
             "withdrawal": self._is_withdrawn(order),
         }
         return [kind for kind, applies in kinds.items() if applies]
@@ -640,7 +628,7 @@ class ShardOrdersModel:
             reference, amount, len(self.events), is_late, provider, typed_by=by
         )
         is_own = provider or order.has_refunds or command.get("another_payment")
-        if is_late and self.matches_payments and not is_own:
+        if is_late and not is_own:
             self._promise_duplicate(order, paid)
         order.payment = paid
 

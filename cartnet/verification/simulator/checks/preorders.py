@@ -68,7 +68,7 @@ def check_list(
     )
     tally.require(
         "P11 the units on hand are the stock and all unpacked units",
-        listed.get("expected_on_hand", on_hand) == on_hand,  # Release 0.10.0 lacks it.
+        listed.get("expected_on_hand") == on_hand,
         *(listed, " != ", on_hand),
     )
 

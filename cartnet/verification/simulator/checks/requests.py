@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 from twisted.python.failure import Failure
@@ -26,9 +26,6 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.replica import Replica
     from cartnet.verification.simulator.checks.committed_log import CommittedLog
     from cartnet.verification.workload.findings import Tally
-
-CACHE_VIEW_NAMES: Final = (CacheView.__name__, "Memory")
-"""The names that ``CacheView`` has in any release. Each release has its own class."""
 
 
 class RequestChecker:
@@ -98,13 +95,13 @@ class RequestChecker:
         return read
 
     def _check_read(self, replica: Replica, tables: Any, min_index: int) -> None:
-        if type(tables).__name__ in CACHE_VIEW_NAMES:
+        # No isinstance() here: an old release has its own class.
+        if type(tables).__name__ == CacheView.__name__:
             assert replica.raft is not None
             applied = replica.raft.applied_index
             self._tally.reached["a read was served from memory"] += 1
         else:
-            # Release 0.1.0 passes the cursor itself to a query.
-            cursor = getattr(tables, "cursor", tables).connection.plain_cursor()
+            cursor = tables.cursor.connection.plain_cursor()
             (applied,) = cursor.execute(
                 "SELECT applied_index FROM hard_state"
             ).fetchone()

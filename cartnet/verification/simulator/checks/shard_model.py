@@ -7,7 +7,6 @@ from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.verification.simulator.checks.inventory_model import DAY_SECONDS
 from cartnet.verification.simulator.checks.log_model import LogModel
@@ -151,11 +150,9 @@ class ShardModel(LogModel):
     def _erase(self, name: str) -> None:
         order = self.orders.known[name]
         order.is_erased = True
-        if versions.ERASED_MESSAGES.is_available(self.version):
-            self.orders.erase_messages(name)
+        self.orders.erase_messages(name)
         cart = self.carts.get(order.user, CartModel())
-        has_texts = any(cart.texts.get(item) for item in cart.lines)
-        if has_texts and versions.ERASED_CART_TEXTS.is_available(self.version):
+        if any(cart.texts.get(item) for item in cart.lines):
             cart.version += 1
             cart.texts = {}
 
@@ -282,7 +279,6 @@ class ShardModel(LogModel):
             purchase,
             self.time + payment_seconds if payment_seconds else None,
             self.date,
-            has_events=self.version >= versions.V4,
         )
 
     def _apply_order_command(self, kind: str, command: dict[str, Any]) -> None:
@@ -292,8 +288,6 @@ class ShardModel(LogModel):
         keyed = kind not in ("cancel_order", "confirm_payment")
         if by is None or (keyed and (by, key) in self.keys):
             return
-        self.orders.matches_payments = self.version >= versions.V12
-        self.orders.holds_refunded = self.version >= versions.V13
         if kind == "ship_order":
             is_refused = isinstance(self.outcome.result, CommandRejected)
             self.orders.ship(command, self.date, is_refused=is_refused)

@@ -15,8 +15,6 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any, Final
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders import exchanges
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
@@ -85,11 +83,7 @@ def outdated_flag_or_event(cluster: SimulatedCluster) -> str | None:
 
     Call this only once every withdrawal has been matched with its order.
     """
-    cursors = [
-        cursor
-        for _, cursor in shard_cursors(cluster)
-        if group.version(Tables(cursor)) >= versions.V13
-    ]
+    cursors = [cursor for _, cursor in shard_cursors(cluster)]
     strongest = "manual" if _has_withdrawal_holds(cluster) else "verified"
     statements = [row for cursor in cursors for row in cursor.execute(_STATEMENTS)]
     wanted = {order: "unverified" for order, _ in statements}

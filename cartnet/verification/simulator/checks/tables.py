@@ -22,7 +22,6 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Any, assert_never
 
-from cartnet.base import versions
 from cartnet.base.arithmetic import normalise_percent
 from cartnet.verification.simulator.checks import (
     catalogue,
@@ -78,16 +77,13 @@ def check_entry(model: GroupModel, cursor: Any, index: int, tally: Tally) -> Non
             tally.reached["a batch of allocations"] += bool(model.batch)
             tally.reached["a batch with different decisions"] += len(model.batch) > 1
         case ShardModel():
-            if versions.ORDER_CHANGES.is_available(model.version):
-                order_changes.check_entry(model, cursor, index, tally)
-            if model.version >= versions.V11:
-                copies.check_entry(model, cursor, index, tally)
-                preorders.check_entry(model, cursor, index, tally)
+            order_changes.check_entry(model, cursor, index, tally)
+            copies.check_entry(model, cursor, index, tally)
+            preorders.check_entry(model, cursor, index, tally)
             _check_accounts(model, cursor, index, tally)
             _check_carts(model, cursor, index, tally)
             _check_holds(model, cursor, index, tally)
-            if model.version >= versions.V10:
-                lookups.check_entry(cursor, index, tally)
+            lookups.check_entry(cursor, index, tally)
         case _:
             assert_never(model)
 
@@ -191,13 +187,13 @@ def _check_sale(
     )
     if model.settings["shipping_tax"] == "goods" and not model.offers.tax_table:
         flat = model.settings["tax"]
-        if model.settings["tax_rates"] or (not flat and model.version >= versions.V8):
+        if model.settings["tax_rates"] or not flat:
             rates = {rate for _, rate, _ in breakdown["lines"]}
         else:
             # The shop's single rate applies, even to goods with rates of their own.
-            rates = {normalise_percent(flat) if flat else None}
+            rates = {normalise_percent(flat)}
         tally.require(
-            "P6 shipping is taxed like the goods, by the rules of the group's version",
+            "P6 shipping is taxed like the goods",
             {rate for _, rate, _ in breakdown.get("shipping", ())} <= rates,
             *details,
         )
@@ -224,13 +220,12 @@ def _check_codes(model: InventoryModel, cursor: Any, index: int, tally: Tally) -
             " != ",
             model.code_uses,
         )
-    if model.version >= versions.V10:
-        uses = {*cursor.execute("SELECT group_id, order_index FROM code_uses")}
-        tally.require(
-            "C9 each use of a once-only code is recorded, at every index",
-            uses == model.single_uses.keys(),
-            *("after ", index, ": ", uses, " != ", model.single_uses),
-        )
+    uses = {*cursor.execute("SELECT group_id, order_index FROM code_uses")}
+    tally.require(
+        "C9 each use of a once-only code is recorded, at every index",
+        uses == model.single_uses.keys(),
+        *("after ", index, ": ", uses, " != ", model.single_uses),
+    )
 
 
 def _sold(model: InventoryModel) -> dict[str, int]:
@@ -416,17 +411,16 @@ def check_feed_offsets(model: InventoryModel, cursor: Any, tally: Tally) -> None
 
 
 def _rows(cursor: Any, sql: str) -> list[dict[str, Any]]:
-    """Return rows as dicts, because older format versions lack some columns."""
+    """Return rows as dicts, by column name."""
     cursor.execute(sql)
     names = [column[0] for column in cursor.description]
     return [dict(zip(names, row, strict=True)) for row in cursor.fetchall()]
 
 
 def _order(row: dict[str, Any], lines: list[tuple[str, int, int | None]]) -> _Order:
-    get = row.get
-    amounts = row["total"], get("number"), get("shipping") or 0, get("tax")
-    status = get("status") or ("pending" if row["placed_at"] is None else "placed")
-    state = status, get("delivery"), get("tracking"), get("changes", 0)
+    amounts = row["total"], row["number"], row["shipping"] or 0, row["tax"]
+    status = row["status"] or ("pending" if row["placed_at"] is None else "placed")
+    state = status, row["delivery"], row["tracking"], row["changes"]
     return row["order_id"], row["username"], row["key"], lines, amounts, state
 
 

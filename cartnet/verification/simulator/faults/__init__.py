@@ -15,6 +15,6 @@ Read in this order::
     clocks.py            wall clock jumps
     members.py           adding and removing replicas
     shards.py            adding, closing and reopening shards
-    rollout.py           a rolling upgrade from an older release
+    rollout.py           a rolling upgrade from the previous release
     upgrade_finisher.py  finishes that upgrade
 """

@@ -1,14 +1,19 @@
-"""A rolling upgrade from an older release, with things going wrong on the way."""
+"""A rolling upgrade from the previous release, with things going wrong on the way."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import pause
+from cartnet.shop.api.calls import REQUIRE_VERSION
 from cartnet.verification.simulator.faults.processes import HANG_SECONDS, ProcessFaults
 from cartnet.verification.simulator.faults.victims import Victims
 
 if TYPE_CHECKING:
+    from cartnet.replication.client.group import GroupClient
     from cartnet.replication.replica.replica import Replica
     from cartnet.verification.simulator.cluster import SimulatedCluster
     from cartnet.verification.workload.findings import Tally
@@ -27,6 +32,7 @@ at once.
 STATEMENTS_MAX: Final = 150
 """Roughly the number of SQL statements that a replica runs when it starts."""
 
+RETRY_SECONDS: Final = 0.3
 STOP_SECONDS_MAX: Final = 10.0
 REFUSAL_SECONDS_MAX: Final = 10.0
 """Time allowed for an old release to reject a file that the new release has opened."""
@@ -79,6 +85,23 @@ class Rollout:
                 self._cluster.old_hosts.add(name)
                 self._schedule(self._random.uniform(0, duration), self._upgrade, name)
 
+    def require_old_release(self) -> None:
+        """Raise each group's minimum version, as the old ``finish-upgrade`` does."""
+        for client in self._cluster.old_clients("old admin").values():
+            self._cluster.run_until_complete(self._raise_minimum(client))
+            client.stop()
+        self._record("the shop requires the old release")
+
+    async def _raise_minimum(self, client: GroupClient) -> None:
+        args = {"version": versions.OLDEST_SERVED}
+        while True:
+            try:
+                await client.call(REQUIRE_VERSION.name, args, resend=True)
+            except ApiError:
+                await pause(self._clock, RETRY_SECONDS)
+            else:
+                return
+
     def run_due_actions(self) -> None:
         now = self._clock.seconds()
         due = [each for each in self._due if each[0] <= now]
@@ -107,6 +130,12 @@ class Rollout:
         method = self._random.choice([*self.methods])
         self._record(f"upgrade: {name}, {method}")
         self._tally.faults[f"upgraded, {method}"] += 1
+        replica = self._cluster.replicas.get(name)
+        if replica is not None and replica.raft is not None:
+            minimum = replica.versions().minimum
+            self._tally.reached[
+                f"a host was upgraded at minimum version {minimum}"
+            ] += 1
         self.methods[method](name)
         if self._random.random() < DOWNGRADE_PROBABILITY:
             self._schedule(self._random.uniform(0.5, 5), self.downgrade, name)

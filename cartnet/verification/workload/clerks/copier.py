@@ -76,8 +76,6 @@ class Copier(Clerk):
         read = (await self.call(NAME, "get_order", {"order": free["id"]})).response
         if not (paid and read and paid["status"] == "cancelled"):
             return
-        if "shipping_holds" not in read:
-            return  # Its shard is not upgraded, and may not know of problems either.
         is_undone = read["status"] == "cancelled" or read["delivery"] == "returned"
         if "refunds" not in read and read["user"] != ERASED_USER:
             self.tally.require(
