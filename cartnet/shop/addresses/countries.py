@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 import i18naddress
 from msgspec.structs import asdict, replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.shop.addresses.border_zips import BORDER_ZIPS
@@ -178,17 +177,15 @@ def find_iso_region(country: str, iso_code: str) -> str | None:
     return _load(country).iso_regions.get(iso_code) if iso_code else None
 
 
-def format_address(address: PostalAddress, version: int = versions.NEWEST) -> str:
+def format_address(address: PostalAddress, is_legacy: bool = False) -> str:
     """Format an address for a parcel, without the recipient's name.
 
-    :param version: The format version. Below version 8, the address is formatted as in
-        release 0.6.0, with the region's code instead of its name. The text is stored
-        (as part of a hash) with a checkout's idempotency key, so a retry must produce
-        the same text.
+    :param is_legacy: Whether to print the region's code instead of its name, as release
+        0.6.0 did. The idempotency keys that it stored contain a hash of that text.
     """
     country = _load(address.country)
     printed, separators = address, " ,-"
-    if versions.REGION_LABELS.is_available(version):
+    if not is_legacy:
         region = _printed_region(address)
         repeats_town = (region or "").casefold() == (address.city or "").casefold()
         if repeats_town and any(map(_TOWN_THEN_REGION.search, country.layout)):

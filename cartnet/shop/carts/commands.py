@@ -49,7 +49,6 @@ class SetCartTexts(KeyedCommand, frozen=True, tag="set_cart_texts"):
     :ivar cart_version: If set, the command fails unless the cart has this version.
     """
 
-    since = versions.V11
     call = "set_cart_texts"
     locks = (Lock.SESSION_ACCOUNT,)
 
@@ -100,7 +99,6 @@ class MergeCart(KeyedCommand, frozen=True, tag="merge_cart"):
     :ivar unknown_items: The ids in ``items`` that the inventory group does not know.
     """
 
-    since = versions.V5
     call = "merge_cart"
     key_fields = ("items",)
     locks = (Lock.SESSION_ACCOUNT,)

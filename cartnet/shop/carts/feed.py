@@ -13,18 +13,13 @@ from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
 from cartnet.shop.carts import rules as carts
+from cartnet.shop.carts.results import CHECKOUT_TAKES
 from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
-
     from twisted.internet.defer import Deferred
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Environment
-    from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.shop.carts.results import Cart
@@ -66,19 +61,6 @@ class CartFeed(StoreFeed[_CartSubscription]):
     changed. The pause after a poll grows with the poll's duration.
     """
 
-    def __init__(
-        self,
-        store: Store,
-        environment: Environment,
-        request_timeout: float,
-        logger: Logger,
-        on_fatal_error: Callable[[Failure], None],
-        checkout_arguments: Callable[[int], tuple[str, ...]],
-    ) -> None:
-        super().__init__(store, environment, request_timeout, logger, on_fatal_error)
-        self._arguments_at = checkout_arguments
-        self._checkout_arguments: tuple[str, ...] = ()
-
     def subscribe(
         self, session: str, sink: Sink, first: CartChanges
     ) -> FeedSubscription:
@@ -92,19 +74,12 @@ class CartFeed(StoreFeed[_CartSubscription]):
         state = first.states.get(session)
         if state is not None and sink.writable and not self._stopped:
             cart = first.changed[state.username]
-            if cart.checkout_takes == self._checkout_arguments:
-                self._send(subscription, state, {state.username: _encode(cart)})
+            self._send(subscription, state, {state.username: _encode(cart)})
         return self._add(subscription)
 
     @override
     async def _poll(self) -> float:
         """Send the changed carts, and end the subscriptions whose session has ended."""
-        accepted = self._arguments_at(self._store.version)
-        if accepted != self._checkout_arguments:
-            # An upgrade has changed `checkout_takes`, so send every cart again.
-            self._checkout_arguments = accepted
-            for subscription in self.subscriptions:
-                subscription.state = None
         subscriptions = [each for each in self.subscriptions if each.sink.writable]
         started_at = self._clock.seconds()
         try:
@@ -129,7 +104,6 @@ class CartFeed(StoreFeed[_CartSubscription]):
         """Read the carts that differ from the states that some sessions last got."""
         sessions = list(dict.fromkeys(session for session, _ in sent))
         now = self._store.now()
-        accepted = self._arguments_at(self._store.version)
 
         def query(tables: Tables) -> CartChanges:
             states = carts.states(tables, sessions, time_at(tables, now))
@@ -140,7 +114,9 @@ class CartFeed(StoreFeed[_CartSubscription]):
             ]
             tables.load(CartRow, usernames)
             changed = {
-                username: replace(carts.read(tables, username), checkout_takes=accepted)
+                username: replace(
+                    carts.read(tables, username), checkout_takes=CHECKOUT_TAKES
+                )
                 for username in usernames
             }
             return CartChanges(states, changed)

@@ -9,13 +9,10 @@ from msgspec.structs import replace
 from twisted.internet.defer import Deferred
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.replication.objects.group import read_versions
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.dispatcher import Listener
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.request_context import Response
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.carts import calls
@@ -23,13 +20,13 @@ from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart, MergeCart, SetQuantity
 from cartnet.shop.carts.feed import CartChanges, CartFeed
 from cartnet.shop.carts.machine import known_result
-from cartnet.shop.carts.results import Cart, CartFrozen
+from cartnet.shop.carts.results import CHECKOUT_TAKES, Cart, CartFrozen
 from cartnet.shop.carts.tables import CartRow
-from cartnet.shop.carts.texts import TextLimits, reject_text
+from cartnet.shop.carts.texts import TextLimits
 from cartnet.shop.machines.commands import KeyedCommand
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
+    from collections.abc import Awaitable
 
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
@@ -43,32 +40,23 @@ class _FoundItem(msgspec.Struct):
 
 
 class CartHandlers(Listener):
-    """Handles the calls that read, watch and change a cart.
-
-    :param checkout_arguments: Takes a format version, and returns the names of the
-        ``checkout`` call's version-dependent arguments that it supports. Cart responses
-        list these names.
-    """
+    """Handles the calls that read, watch and change a cart."""
 
     def __init__(
         self,
         dispatcher: Dispatcher,
         proposer: CartProposer,
-        checkout_arguments: Callable[[int], tuple[str, ...]],
     ) -> None:
         self._dispatcher = dispatcher
         self._store = dispatcher.store
         self._proposer = proposer
-        self._checkout_arguments = checkout_arguments
         self._feed = CartFeed(
             dispatcher.store,
             dispatcher.environment,
             dispatcher.request_timeout,
             dispatcher.logger,
             dispatcher.on_fatal_error,
-            checkout_arguments,
         )
-        self._accepts_texts = False
         self._unchecked_sessions: list[str] = []
         self._session_checks = SharedRead(
             dispatcher.environment.clock, self._check_sessions
@@ -103,7 +91,7 @@ class CartHandlers(Listener):
         return self._store.read(query)
 
     def _to_response(self, cart: CartRow) -> Cart:
-        return carts.to_response(cart, self._checkout_arguments(self._store.version))
+        return carts.to_response(cart, CHECKOUT_TAKES)
 
     async def _watch_cart(self, context: RequestContext) -> object:
         session = self._dispatcher.session_hash(context)
@@ -132,8 +120,7 @@ class CartHandlers(Listener):
             calls.AddToCartArgs | calls.SetQuantityArgs | calls.RemoveFromCartArgs
         ],
     ) -> Awaitable[Cart]:
-        args = context.args
-        if getattr(args, "unchecked", False) or getattr(args, "text", ""):
+        if getattr(context.args, "unchecked", False):
             return self._check_and_change(context)
         command = self._build_command(context)
         proposed = self._store.propose(command)
@@ -161,10 +148,6 @@ class CartHandlers(Listener):
         """Change a line, after the checks that the balancer could not make."""
         args, command = context.args, self._build_command(context)
         assert isinstance(command, AddToCart | SetQuantity)
-        if isinstance(command, AddToCart) and command.text:
-            await self._require_text_support(context, command.item)
-        if not args.unchecked:
-            return await self._propose_change(context, command)
         # Look the idempotency key up first, so that a retry gets its stored outcome
         # even if the item has been removed since. On PostgreSQL, the command does the
         # lookup instead, because only writes wait until the standby server has the
@@ -189,25 +172,7 @@ class CartHandlers(Listener):
 
     async def _set_texts(self, context: RequestContext[calls.SetCartTextsArgs]) -> Cart:
         # The item's field is not checked, so that texts can be mended one at a time.
-        if context.args.texts:
-            await self._require_text_support(context, context.args.item)
         return await self._propose_change(context, self._build_command(context))
-
-    async def _require_text_support(self, context: RequestContext, item: str) -> None:
-        """Refuse a text while an older release, which would lose it, may be running.
-
-        The shop's first text field shuts those releases out.
-        """
-        if self._accepts_texts:
-            return
-        if not versions.PERSONAL_TEXTS.is_available(self._store.version):
-            raise still_upgrading("this shard", "omit the text until it has finished")
-        _, minimum = await self._dispatcher.read_linearizable(context, read_versions)
-        if not versions.PERSONAL_TEXTS.is_available(minimum):
-            found = await self._find_item(context, item)
-            if found is None or found.text_field is None:
-                reject_text("text_not_offered", item).raise_()
-        self._accepts_texts = True
 
     async def _merge(self, context: RequestContext[calls.MergeCartArgs]) -> Cart:
         """Add several items to the cart atomically.
@@ -216,9 +181,6 @@ class CartHandlers(Listener):
         """
         command = self._build_command(context)
         assert isinstance(command, MergeCart)
-        for line in command.items:
-            if line.texts:
-                await self._require_text_support(context, line.item)
         if context.args.unchecked:
             result = (
                 None

@@ -2,9 +2,16 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 import msgspec
 
 from cartnet.shop.carts.texts import Texts
+
+CHECKOUT_TAKES: Final = ("version", "contact")
+"""The value of every cart's ``checkout_takes``. Some clients send these arguments of
+``checkout`` only if the cart lists them.
+"""
 
 
 class CartLine(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
@@ -19,9 +26,7 @@ class Cart(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar version: The number of changes to the items so far.
     :ivar items: The lines, in the order in which they were added.
     :ivar pending: The id of the pending order that has frozen the cart, or null.
-    :ivar checkout_takes: The names of the arguments that later releases added to the
-        ``checkout`` call, and that the shop already accepts; see
-        :class:`cartnet.shop.api.annotations.Advertised`.
+    :ivar checkout_takes: ``CHECKOUT_TAKES`` in a response, and empty when stored.
     """
 
     version: int
@@ -65,9 +70,8 @@ class PricedCart(msgspec.Struct, omit_defaults=True):
     :ivar total: The amount to pay, without any shipping and tax that depend on the
         address. ``quote`` includes those.
     :ivar pending: The order id of a checkout in progress, or null.
-    :ivar checkout_takes: The newer arguments of ``checkout``, such as ``version`` and
-        ``contact``, that are safe to send although the shop may be in the middle of an
-        upgrade.
+    :ivar checkout_takes: Always ``version`` and ``contact``, two arguments that
+        ``checkout`` accepts.
     :ivar shipping: The shipping cost included in ``total``, if the shop configures one.
     """
 

@@ -23,7 +23,6 @@ Read in this order::
     recipient.py      builds and checks the recipient of an order
     handlers.py       handles a checkout in a shard
     allocation_handlers.py  handles the saga's calls in the inventory
-    older_formats.py  the steps that only a group at an older format needs
     routes.py         forwards a checkout from a balancer
     failures.py       notices when a step of a purchase keeps failing
 """

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final, cast
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.errors import read_timed_out
-from cartnet.shop.checkout import allocation, calls, older_formats
+from cartnet.shop.checkout import allocation, calls
 from cartnet.shop.checkout.commands import AllocateBatch, AllocateStock, Restock
 from cartnet.shop.tax_table import lookup as tax_table
 
@@ -52,7 +52,6 @@ class AllocationHandlers:
     async def _allocate_batch(
         self, context: RequestContext[calls.AllocateBatchArgs]
     ) -> BatchDecided:
-        older_formats.require_batches(self._dispatcher.store.version)
         args, deadline = context.args, context.deadline
         takes = await self._build_commands(
             args.takes, args.postcodes, args.emails, deadline
@@ -90,7 +89,7 @@ class AllocationHandlers:
         return commands
 
     def _build_command(self, args: calls.AllocateStockArgs) -> AllocateStock:
-        command = AllocateStock(
+        return AllocateStock(
             group_id=args.group_id,
             index=args.index,
             lines=args.lines,
@@ -103,13 +102,8 @@ class AllocationHandlers:
             itemised=args.itemised,
             choice=args.choice,
         )
-        return older_formats.downgrade_allocation(
-            command, self._dispatcher.store.version
-        )
 
     async def _restock(self, context: RequestContext[calls.RestockArgs]) -> object:
         args = context.args
-        if args.refund is not None:
-            older_formats.require_partial_restocks(self._dispatcher.store.version)
         command = Restock(args.group_id, args.index, args.refund, args.lines)
         return await self._dispatcher.propose(command, context.deadline)

@@ -23,11 +23,6 @@ if TYPE_CHECKING:
 BATCH_WAIT_SECONDS_MAX: Final = 0.1
 """The longest that a stock allocation is queued while the last batch is unanswered."""
 
-UNBATCHED_SECONDS: Final = 10.0
-"""Batching is turned off for this long after the inventory group rejects a whole batch,
-as it does below format version 7.
-"""
-
 _OUTAGE_CODES: Final = OUTCOME_UNKNOWN | {"unavailable", "overloaded"}
 
 
@@ -84,7 +79,6 @@ class AllocationBatcher:
         # may be stuck.
         self._latest: Deferred[None] | None = None
         self._timer: IDelayedCall | None = None
-        self._unbatched_until = 0.0
 
     def allocate(
         self,
@@ -114,13 +108,8 @@ class AllocationBatcher:
             request.cancel()
 
     def _send_queued(self, *, is_overdue: bool = False) -> None:
-        while self._queue:
-            if self._clock.seconds() < self._unbatched_until:
-                self._send([self._queue.popleft()])
-            elif self._latest is None or is_overdue:
-                self._send(self._pop_batch())
-            else:
-                break
+        while self._queue and (self._latest is None or is_overdue):
+            self._send(self._pop_batch())
         self._update_timer()
 
     def _update_timer(self) -> None:
@@ -187,6 +176,6 @@ class AllocationBatcher:
         except ApiError as error:
             if error.code in _OUTAGE_CODES:
                 raise
-            self._unbatched_until = self._clock.seconds() + UNBATCHED_SECONDS
+            # One invalid order must not fail the others, so resend each on its own.
             return [_UNDECIDED] * len(takes)
         return _RESPONSES.decode(response).decisions

@@ -2,25 +2,19 @@
 
 from __future__ import annotations
 
-from functools import cache
 from typing import Annotated, Final
 
 import msgspec
 from msgspec import Meta
 from msgspec.structs import astuple
 
-from cartnet.base import versions
 from cartnet.base.contact import Contact
 from cartnet.base.limits import CART_LINES_MAX, JSON_DELIMITERS_MAX
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField, check_email
 from cartnet.shop.api.annotations import (
-    Advertised,
-    Needs,
-    Omittable,
     Trusted,
-    annotated_fields,
 )
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -128,17 +122,15 @@ class CheckoutArgs(QuoteArgs, frozen=True):
     """
 
     expected_total: Total | None = None
-    version: Annotated[Index, Advertised(versions.V3)] | None = None
-    contact: Annotated[ContactObject, Advertised(versions.V4)] | None = None
+    version: Index | None = None
+    contact: ContactObject | None = None
     payment_method: MethodId | None = None
     billing_address: AddressField | None = None
     vat_id: VatId | None = None
-    trial: Annotated[SingleLine, Needs(versions.V13, "trial")] | None = None
-    client: Annotated[Trusted[Total], Omittable(versions.V9)] | None = None
-    marketing_consent: (
-        Annotated[Note, Needs(versions.V13, "marketing_consent")] | None
-    ) = None
-    arrival: Annotated[ArrivalObject, Omittable(versions.V14)] | None = None
+    trial: SingleLine | None = None
+    client: Trusted[Total] | None = None
+    marketing_consent: Note | None = None
+    arrival: ArrivalObject | None = None
 
     def __post_init__(self) -> None:
         check_email("contact.email", self.contact.email if self.contact else None)
@@ -152,20 +144,6 @@ def _count_set_fields(*objects: msgspec.Struct | None) -> int:
     """Count the fields that are not None. Each stands for a key in the JSON request."""
     fields = [astuple(each) for each in objects if each is not None]
     return sum([len(values) - values.count(None) for values in fields])
-
-
-ADVERTISED: Final = annotated_fields(CheckoutArgs, Advertised)
-
-
-@cache
-def checkout_arguments(version: int) -> tuple[str, ...]:
-    """Return the ``checkout`` arguments that a cart lists in ``checkout_takes``.
-
-    These are the newer arguments that format version ``version`` supports.
-    """
-    return tuple(
-        name for name, annotation in ADVERTISED.items() if annotation.since <= version
-    )
 
 
 class _Lines(msgspec.Struct, array_like=True):
@@ -197,14 +175,14 @@ class AllocateStockArgs(Arguments, frozen=True):
     lines: tuple[RequestedLine, ...]
     finished: Index
     expected_total: Total | None = None
-    numbered: Annotated[Flag, Omittable(versions.V4)] = False
+    numbered: Flag = False
     shipping: Total | None = None
-    shipping_free_from: Annotated[Total, Omittable(versions.V4)] | None = None
-    tax: Annotated[Total, Omittable(versions.V4)] | None = None
-    itemised: Annotated[Flag, Omittable(versions.V7)] = False
+    shipping_free_from: Total | None = None
+    tax: Total | None = None
+    itemised: Flag = False
     choice: Choice | None = None
-    postcode: Annotated[Postcode, Omittable(versions.V9)] | None = None
-    email: Annotated[_StoredEmail, Omittable(versions.V10)] | None = None
+    postcode: Postcode | None = None
+    email: _StoredEmail | None = None
 
     def __post_init__(self) -> None:
         _check_lines(self.lines)
@@ -219,14 +197,11 @@ def _count_line_keys(args: AllocateStockArgs) -> int:
 
 
 class AllocateBatchArgs(Arguments, frozen=True):
-    """Several allocations, and the postcode and email address of each.
-
-    Those are separate arguments, so that they can be left out for an older inventory.
-    """
+    """Several allocations, and the postcode and email address of each."""
 
     takes: tuple[AllocateStockArgs, ...]
-    postcodes: Annotated[tuple[Postcode | None, ...], Omittable(versions.V9)] = ()
-    emails: Annotated[tuple[_StoredEmail | None, ...], Omittable(versions.V10)] = ()
+    postcodes: tuple[Postcode | None, ...] = ()
+    emails: tuple[_StoredEmail | None, ...] = ()
 
     def __post_init__(self) -> None:
         if not 1 <= len(self.takes) <= BATCH_ORDERS_MAX:

@@ -165,7 +165,6 @@ class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
 class FinishRestock(Command, frozen=True, tag="finish_return"):
     """Record that the inventory group has restocked a cancelled order or a refund."""
 
-    since = versions.V4
     # On PostgreSQL, this runs inside another command, which holds the locks.
     locks = None
 
@@ -230,7 +229,6 @@ class AllocateStock(Command, frozen=True, tag="take"):
 class AllocateBatch(Command, frozen=True, tag="take_batch"):
     """Allocate stock to several checkouts in turn, as if each had its own log entry."""
 
-    since = versions.V7
     locks = None  # On PostgreSQL, each checkout has a transaction of its own.
 
     takes: tuple[AllocateStock, ...]
@@ -243,7 +241,6 @@ class Restock(Command, frozen=True, tag="take_back"):
         instead of the whole order; since format version 7.
     """
 
-    since = versions.V4
     # On PostgreSQL, this runs inside another command, which holds the locks.
     locks = None
 

@@ -9,10 +9,9 @@ from typing import TYPE_CHECKING, Any, Final, assert_never
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred, fail
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import Backoff, IterativeSemaphore, pause, with_timeout
-from cartnet.replication.objects.group import group_id, time_at, version
+from cartnet.replication.objects.group import group_id, time_at
 from cartnet.shop.api.errors import LeadershipLostError, timed_out
 from cartnet.shop.checkout.batches import AllocationBatcher
 from cartnet.shop.checkout.commands import (
@@ -225,8 +224,7 @@ class Coordinator:
             return RestockSaga(begun)
         if isinstance(begun, SwapBegun):
             return SwapSaga(begun)
-        supports_terms = versions.FULFILMENT.is_available(self._store.version)
-        return CheckoutSaga(begun, self._terms if supports_terms else None)
+        return CheckoutSaga(begun, self._terms)
 
     def rescan(self) -> None:
         """Make the next scan for unfinished orders search the tables, even if no order
@@ -433,11 +431,10 @@ def _scan(tables: Tables, now: int, last: _Scan | None) -> _Scan:
     ):
         # Nothing has changed, so avoid a search, which would force a flush.
         return last
-    has_swaps = versions.ORDER_CHANGES.is_available(version(tables))
     return _Scan(
         group_id(tables),
         orders.finished_index(tables),
-        (*orders.pending(tables), *(swaps.pending(tables) if has_swaps else ())),
+        (*orders.pending(tables), *swaps.pending(tables)),
         orders.due_for_restock(tables, time),
         last_order,
         orders.next_hold_end(tables),

@@ -254,7 +254,7 @@ def _is_fault(error: Exception) -> bool:
     return (
         error.code in _FAULTS
         # During an upgrade, anyone can send an argument that is not yet accepted.
-        and not error.needs_upgrade
+        and not error.details.get("upgrading")
         # The owner of a lost account is told to create it again.
         and error.details.get("reason") != "account_lost"
         and not isinstance(error, StripeUnavailableError)

@@ -11,20 +11,20 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.api.errors import LeadershipLostError
 from cartnet.shop.carts import rules as carts
-from cartnet.shop.carts.results import Cart
-from cartnet.shop.checkout import clients, older_formats
-from cartnet.shop.checkout.calls import CHECKOUT, CheckoutArgs, checkout_arguments
+from cartnet.shop.carts.results import CHECKOUT_TAKES, Cart
+from cartnet.shop.checkout import clients
+from cartnet.shop.checkout.calls import CHECKOUT, CheckoutArgs
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.checkout.machine import known_result
 from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.checkout.recipient import check_required_fields, with_recipient
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.checkout.saga import Superseded
+from cartnet.shop.machines.idempotency import CONFLICT
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
 from cartnet.shop.orders.views import for_customer
 from cartnet.shop.pricing.choices import choice_from
@@ -36,7 +36,6 @@ from cartnet.shop.visits.sources import encode_source, source_of
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
 
-    from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
@@ -62,7 +61,6 @@ class CheckoutHandlers:
         dispatcher: Dispatcher,
         proposer: CartProposer,
         coordinator: Coordinator,
-        inventory: Client,
         settings: SettingsCache,
         currency: ShopCurrency,
         guesses: GuessLimit,
@@ -73,13 +71,12 @@ class CheckoutHandlers:
         self._coordinator = coordinator
         self._settings = settings
         self._currency = currency
-        self._format_checks = older_formats.FormatChecks(dispatcher, inventory)
         dispatcher.serve(CHECKOUT, guesses.wrap(self._checkout))
 
     async def _checkout(self, context: RequestContext[CheckoutArgs]) -> PlacedOrder:
         command = await self._build_command(context)
         try:
-            order = await self._place_order(context, command)
+            order = await self._place_or_repeat(context, command)
         except ApiError as error:
             await self._complete_cart(context, error)
             raise
@@ -93,11 +90,7 @@ class CheckoutHandlers:
         # half of the time for looking up the outcome of a retry.
         now = self._dispatcher.environment.clock.seconds()
         await self._settings.get((now + context.deadline) / 2)
-        args, settings, version = (
-            context.args,
-            self._settings.current,
-            self._store.version,
-        )
+        args, settings = context.args, self._settings.current
         command = BeginCheckout(
             session=self._dispatcher.session_hash(context),
             key=context.request.key,
@@ -110,15 +103,26 @@ class CheckoutHandlers:
             client=_identify_client(context),
             source=_read_source(args) if settings.statistics == "all" else None,
         )
-        command = with_recipient(command, args, version)
-        if versions.CURRENCIES.is_available(version):
-            currency = await self._currency.get(context.deadline)
-            command = replace(
-                command, currency=currency.code, decimals=currency.decimals
-            )
-        return older_formats.downgrade_checkout(command, version)
+        command = with_recipient(command, args)
+        currency = await self._currency.get(context.deadline)
+        return replace(command, currency=currency.code, decimals=currency.decimals)
 
-    @older_formats.retry_with_old_address_label
+    async def _place_or_repeat(
+        self, context: RequestContext[CheckoutArgs], command: BeginCheckout
+    ) -> Order:
+        """Place an order, or find the one that release 0.6.0 stored under its key.
+
+        That release printed regions differently. The address label is part of the
+        stored idempotency key, so a client's retry would conflict with it.
+        """
+        try:
+            return await self._place_order(context, command)
+        except ApiError as error:
+            if not CONFLICT.caused(error) or context.args.address is None:
+                raise
+        legacy = with_recipient(command, context.args, is_legacy=True)
+        return await self._place_order(context, legacy)
+
     async def _place_order(
         self, context: RequestContext[CheckoutArgs], command: BeginCheckout
     ) -> Order:
@@ -138,7 +142,7 @@ class CheckoutHandlers:
         inventory_is_up = (
             self._store.atomic_checkout or self._coordinator.has_recent_decision
         )
-        error = await self._validate(context, command)
+        error = self._validate(command)
         if error is not None or not inventory_is_up:
             # A retry gets its stored outcome, even if a new checkout would be rejected.
             known = await self._carts.known_result(context, command, known_result)
@@ -150,15 +154,11 @@ class CheckoutHandlers:
             await self._carts.find_item(context, ANY_ITEM, _inventory_down)
         return await self._carts.propose(context, command)
 
-    async def _validate(
-        self, context: RequestContext[CheckoutArgs], command: BeginCheckout
-    ) -> ApiError | None:
+    def _validate(self, command: BeginCheckout) -> ApiError | None:
         """Return the reason to reject a new checkout before it is proposed, if any."""
         if self._settings.is_loading:
             return _inventory_down()
-        settings, version = self._settings.current, self._store.version
-        missing = check_required_fields(command, settings.required_fields, version)
-        return missing or await self._format_checks.check(context, command, settings)
+        return check_required_fields(command, self._settings.current.required_fields)
 
     async def _look_up_outcome(
         self, context: RequestContext, command: BeginCheckout
@@ -184,7 +184,7 @@ class CheckoutHandlers:
             cart = await self._dispatcher.read_linearizable(
                 context, lambda tables: carts.read(tables, user(tables))
             )
-        cart = replace(cart, checkout_takes=checkout_arguments(self._store.version))
+        cart = replace(cart, checkout_takes=CHECKOUT_TAKES)
         error.details["cart"] = msgspec.to_builtins(cart)
 
 

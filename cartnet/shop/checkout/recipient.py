@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from cartnet.base.contact import CONTACT_FIELDS, Contact
+from cartnet.base.contact import Contact
 from cartnet.base.errors import ApiError
 from cartnet.shop.orders import contact_arguments, contacts
 
@@ -16,10 +16,13 @@ if TYPE_CHECKING:
 
 
 def with_recipient(
-    command: BeginCheckout, args: CheckoutArgs, version: int
+    command: BeginCheckout, args: CheckoutArgs, *, is_legacy: bool = False
 ) -> BeginCheckout:
-    """Return a command with the recipient, formatted as a format version does it."""
-    recipient = contact_arguments.merge(contacts.NO_CONTACT, args, version)
+    """Return a command with the recipient.
+
+    :param is_legacy: Whether to format the address as release 0.6.0 did.
+    """
+    recipient = contact_arguments.merge(contacts.NO_CONTACT, args, is_legacy=is_legacy)
     if (args.marketing_consent or "").strip() and args.has_email:
         # The wording is not compared with the setting, because a retry must send the
         # same arguments even if the setting has been edited since.
@@ -34,17 +37,14 @@ def with_recipient(
 
 
 def check_required_fields(
-    command: BeginCheckout, required: tuple[str, ...], version: int
+    command: BeginCheckout, required: tuple[str, ...]
 ) -> ApiError | None:
-    """Return an error if a checkout lacks a contact field that the shop requires.
-
-    A field that the shard's format version cannot store is never required.
-    """
+    """Return an error if a checkout lacks a contact field that the shop requires."""
     if not required:
         return None
     contact = contacts.decode(command.contact) or Contact()
     for name in required:
-        if CONTACT_FIELDS[name].since <= version and getattr(contact, name) is None:
+        if getattr(contact, name) is None:
             return ApiError(
                 "bad_request", f"contact.{name} is missing: this shop requires it"
             )

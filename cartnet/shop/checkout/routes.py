@@ -61,5 +61,4 @@ def _shard_arguments(context: RequestContext[calls.CheckoutArgs]) -> object:
     client = clients.hash_address(address) if context.args.has_email else None
     if client is not None:
         return {**msgspec.json.decode(args), "client": client}
-    # `arrival` can be omitted for an older shard only if the arguments are decoded.
-    return args if context.args.arrival is None else msgspec.json.decode(args)
+    return args

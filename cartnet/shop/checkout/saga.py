@@ -56,10 +56,8 @@ class CheckoutSaga:
     :ivar outcome: The result for the caller, once the shard has applied the decision.
     """
 
-    def __init__(self, begun: CheckoutBegun, terms: Terms | None = None) -> None:
-        """:param terms: The shop's shipping, tax and payment settings; None if the
-        shard's format version predates them.
-        """
+    def __init__(self, begun: CheckoutBegun, terms: Terms) -> None:
+        """:param terms: The shop's shipping, tax and payment settings."""
         self.begun = begun
         self._terms = terms
         self.decision: Decision | None = None

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Any, Final, Protocol
 
 from msgspec.structs import asdict, replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.shop.addresses.countries import (
@@ -43,19 +42,18 @@ class ContactArguments(Protocol):
 
 
 def merge(
-    stored: StoredContact, args: ContactArguments, label_version: int = versions.NEWEST
+    stored: StoredContact, args: ContactArguments, *, is_legacy: bool = False
 ) -> StoredContact:
     """Return a contact in which the given values replace the stored ones.
 
-    :param label_version: The format version whose rules turn the address into the text
-        of a parcel label.
+    :param is_legacy: Whether to format the parcel label as release 0.6.0 did.
     :raises ApiError: ``bad_request`` with the detail ``field``.
     """
     given = {} if args.contact is None else asdict(args.contact)
     new: dict[str, Any] = {name: text for name, text in given.items() if text}
     if args.address is not None:
         address = normalise_address(args.address)
-        label = format_address(address, label_version)
+        label = format_address(address, is_legacy)
         new |= {"postal_address": address, "name": address.name, "address": label}
     if args.billing_address is not None:
         address = normalise_address(args.billing_address, "billing_address.")

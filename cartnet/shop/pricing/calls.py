@@ -6,14 +6,10 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
-from cartnet.base import versions
-from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField
-from cartnet.shop.api.annotations import Omittable
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.field_types import ItemId, Quantity, SingleLine, Total
 from cartnet.shop.discounts.calls import MethodId
 from cartnet.shop.pricing.results import Choice, Quote
@@ -61,11 +57,7 @@ class PriceLinesArgs(Arguments, frozen=True):
     shipping: Total | None = None
     shipping_free_from: Total | None = None
     tax: Total | None = None
-    postcode: Annotated[Postcode, Omittable(versions.V9)] | None = None
-
-
-def no_quotes_yet() -> ApiError:
-    return still_upgrading("the shop", "use the cart's total until the upgrade ends")
+    postcode: Postcode | None = None
 
 
 QUOTE: Final = Call(
@@ -81,8 +73,6 @@ QUOTE: Final = Call(
     errors=("not_found", "conflict", "too_large"),
     group="session",
     direct=True,
-    since=versions.V7,
-    too_early=no_quotes_yet,
 )
 
 
@@ -93,8 +83,6 @@ PRICE_LINES: Final = Call(
     response=Quote,
     is_read=True,
     group="inventory",
-    since=versions.V7,
-    too_early=no_quotes_yet,
 )
 
 CALLS: Final = (QUOTE, PRICE_LINES)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -24,23 +23,12 @@ FETCH_SECONDS_MAX: Final = 2.0
 
 
 class CartPricer:
-    """Adds names, prices and the total to the carts that shards return.
+    """Adds names, prices and the total to the carts that shards return."""
 
-    :param offered: Returns the optional arguments of ``checkout`` that all balancers
-        support. Only these may appear in a cart's ``checkout_takes`` field, which tells
-        clients what they can send.
-    """
-
-    def __init__(
-        self,
-        tracker: ItemTracker,
-        settings: SettingsCache,
-        offered: Callable[[], tuple[str, ...]],
-    ) -> None:
+    def __init__(self, tracker: ItemTracker, settings: SettingsCache) -> None:
         self._tracker = tracker
         self._catalogue = tracker.cache
         self._settings = settings
-        self._offered = offered
 
     def price(
         self, cart: ShardCart, items: Mapping[str, Item | None], *, stale: bool = False
@@ -50,8 +38,6 @@ class CartPricer:
             cart,
             items,
             self._settings.current,
-            self._offered(),
-            inventory_version=self._settings.inventory_version,
             home=pickup_rates.decode(self._settings.pickup_rates),
             stale=stale,
         )

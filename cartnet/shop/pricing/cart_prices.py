@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.shop.carts.results import Cart, PricedCart, PricedLine
 from cartnet.shop.catalogue.fields import line_name
 from cartnet.shop.pricing.quote import Prices, quote
@@ -36,9 +35,7 @@ def price_cart(
     cart: ShardCart,
     catalogue: Mapping[str, Item | None],
     settings: Settings,
-    offered: tuple[str, ...],
     *,
-    inventory_version: int = versions.NEWEST,
     home: PlaceRates | None = None,
     stale: bool = False,
 ) -> PricedCart:
@@ -46,10 +43,6 @@ def price_cart(
 
     :param catalogue: The items by id. A line whose item is missing or hidden gets no
         name and no price.
-    :param offered: The optional arguments of ``checkout`` that every process supports,
-        since any of them may get the user's next call. Other arguments are removed from
-        the cart's ``checkout_takes``.
-    :param inventory_version: The format version of the group that prices the checkout.
     :param home: The tax table's rates for the shop's own address, for a pickup.
     :param stale: Whether ``catalogue`` may be outdated, or lack items that exist.
     """
@@ -68,18 +61,15 @@ def price_cart(
             for_sale.append((item, line.quantity))
     total, shipping = 0, None
     if lines:  # An empty cart has no shipping cost.
-        prices = quote(for_sale, settings, version=inventory_version, home=home)
+        prices = quote(for_sale, settings, home=home)
         assert isinstance(prices, Prices), "only the customer's choices can be declined"
         total, shipping = prices.total, prices.shipping.cost
-    accepted = cart.checkout_takes
-    if accepted != offered:
-        accepted = tuple([name for name in accepted if name in offered])
     return PricedCart(
         cart.version,
         lines,
         total,
         cart.pending,
         cart.stale or stale,
-        accepted,
+        cart.checkout_takes,
         shipping,
     )

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 
@@ -10,7 +9,6 @@ from cartnet.shop.machines.locks import Lock
 class RecordCurrency(Command, frozen=True, tag="record_currency"):
     """Record the currency that the leader is configured with."""
 
-    since = versions.V7
     locks = (Lock.CURRENCY,)
 
     code: str | None

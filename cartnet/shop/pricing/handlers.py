@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.addresses.countries import valid_postcode
 from cartnet.shop.api.sender import send_raw
@@ -39,14 +38,6 @@ if TYPE_CHECKING:
 
 _TERMS: Final = (SettingsRow, 1), (CatalogueRow, 1), (SalesRow, 1), (TaxTableRow, 1)
 """The rows that a quote reads besides its items."""
-
-
-def explain_old_release(error: ApiError) -> ApiError:
-    """Replace an older release's "unknown call" error with "still being upgraded"."""
-    # A valid request only gets this error from a release that does not know the call.
-    if error.is_from_older_release and "field" not in error.details:
-        return calls.no_quotes_yet()
-    return error
 
 
 def bind_price_lines(
@@ -97,12 +88,9 @@ class QuoteHandlers:
         call = bind_price_lines(
             cart.version, lines, choice_from(args), args.address, self._terms
         )
-        try:
-            return await send_raw(
-                self._inventory.call, call, resend=True, deadline=context.deadline
-            )
-        except ApiError as error:
-            raise explain_old_release(error) from None
+        return await send_raw(
+            self._inventory.call, call, resend=True, deadline=context.deadline
+        )
 
 
 class PricingHandlers:

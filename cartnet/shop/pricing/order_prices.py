@@ -305,8 +305,6 @@ def _price(
     if not code and choice.discount_code:  # A successor inherits its original's code.
         exists = discounts.find(tables, choice.discount_code) is not None
         prices = prices._replace(uses_code=exists)
-    # Decline a total that is too large. Shards on older releases cannot decode that
-    # result, but the prices that they allow cannot reach this limit.
     subtotal = sum([item.price * quantity for item, quantity in lines])
     if max(subtotal, prices.total) > INTEGER_MAX:
         return Declined("total_too_large")
@@ -346,7 +344,7 @@ def _choose_payment(
     """Return the method by which an order is paid, or None if it needs none.
 
     If ``wanted`` is None, prefer the method ``outside`` (an external payment provider),
-    which clients of earlier releases expect. If it is not offered for this order,
+    as the call ``checkout`` promises. If it is not offered for this order,
     choose the first usable method.
     """
     offered = {method.id: method for method in _offered(prices, settings)}

@@ -7,11 +7,9 @@ from typing import TYPE_CHECKING
 import msgspec
 from twisted.internet.defer import Deferred, ensureDeferred
 
-from cartnet.base.errors import ApiError
 from cartnet.shop.carts import calls as carts
 from cartnet.shop.carts.texts import TextLimits
 from cartnet.shop.pricing import calls
-from cartnet.shop.pricing.handlers import explain_old_release
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -49,7 +47,7 @@ class PricingRoutes:
         routes.add(carts.SET_QUANTITY, self._add_items)
         routes.add(carts.REMOVE_FROM_CART, self._forward_and_price)
         routes.add(carts.MERGE_CART, self._add_items)
-        routes.add(calls.QUOTE, guesses.wrap(self._quote))
+        routes.add(calls.QUOTE, guesses.wrap(routes.forward_by_session))
 
     def _forward_and_price(
         self, context: RequestContext, args: object = None
@@ -90,12 +88,6 @@ class PricingRoutes:
             # inventory. The shard also recognises a retry of an add that succeeded.
             args = {**msgspec.to_builtins(context.args), "unchecked": True}
         return await self._forward_and_price(context, args)
-
-    async def _quote(self, context: RequestContext) -> msgspec.Raw:
-        try:
-            return await self._routes.forward_by_session(context)
-        except ApiError as error:
-            raise explain_old_release(error) from None
 
 
 def _accepts(item: Item | None, args: object) -> bool:

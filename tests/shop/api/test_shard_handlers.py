@@ -4,7 +4,6 @@ from typing import Any
 
 from twisted.internet.defer import Deferred
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.api.throttle import LOGIN_FAILURES_BEFORE_DELAY
@@ -377,16 +376,6 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual([*now["checkout_takes"]], ["version", "contact"])
         ordered = self.check_out(key="next", version=now["version"])
         self.assertEqual(self.successResultOf(ordered)["cart_version"], now["version"])
-
-    def test_old_format_version_rejects_newer_arguments(self) -> None:
-        self.shop.shard.version = versions.FIRST
-
-        cart = self.ok("get_cart", session=self.session)
-        self.assertNotIn("checkout_takes", cart)
-        named = self.failureResultOf(self.check_out(version=cart["version"]), ApiError)
-        self.assertEqual(named.value.code, "bad_request")
-
-        self.assertNotIn("cart_version", self.successResultOf(self.check_out()))
 
     def test_inventory_outage_does_not_freeze_the_cart(self) -> None:
         self.shop.inventory_down = True

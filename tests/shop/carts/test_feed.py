@@ -12,7 +12,6 @@ from hypothesis import strategies as st
 from twisted.internet.defer import Deferred
 from twisted.internet.task import deferLater
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     FEED_RETRY_SECONDS,
@@ -241,19 +240,6 @@ class CartFeedTests(ShardTestCase):
         self.shop.clock.advance(WATCH_KEEPALIVE_SECONDS)
 
         self.assertEqual(watcher.events[1:], [{}, {}])
-
-    def test_upgrade_resends_unchanged_carts(self) -> None:
-        self.shop.shard.version = versions.FIRST
-        watcher, _ = self.watch()
-        self.settle()
-        self.shop.shard.version = versions.NEWEST
-        self.shop.clock.advance(WATCH_KEEPALIVE_SECONDS)
-        self.settle()
-
-        self.assertEqual(
-            [each.get("checkout_takes") for each in watcher.events if "items" in each],
-            [None, ["version", "contact"]],
-        )
 
     def test_slow_subscriber_gets_only_the_latest_cart(self) -> None:
         watcher, subscription = self.watch()

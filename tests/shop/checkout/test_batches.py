@@ -14,7 +14,6 @@ from cartnet.base.limits import CART_LINES_MAX
 from cartnet.shop.assembly.definitions import decode_arguments
 from cartnet.shop.checkout.batches import (
     BATCH_WAIT_SECONDS_MAX,
-    UNBATCHED_SECONDS,
     AllocationBatcher,
 )
 from cartnet.shop.checkout.calls import BATCH_ORDERS_MAX
@@ -140,18 +139,11 @@ class BatcherTests(SynchronousTestCase):
         self.assertEqual(self.outcomes, {1: 1, 2: "timeout", 3: "timeout"})
         self.assertEqual(self.sent(), [[4, 5]])
 
-    def test_older_inventory_gets_single_requests(self) -> None:
+    def test_rejected_batch_is_resent_as_single_requests(self) -> None:
         self.allocate(1, 2, 3)
         self.answer()
-        self.allocate(4)
         self.reject("bad_request")
-        self.allocate(5)
-        self.assertEqual(sorted(self.sent()), [[2], [3], [4], [5]])
+        self.assertEqual(sorted(self.sent()), [[2], [3]])
         while self.in_flight:
             self.answer()
-        self.assertEqual(self.outcomes, {index: index for index in range(1, 6)})
-
-        self.clock.advance(UNBATCHED_SECONDS)
-        self.allocate(6, 7, 8)
-        self.answer()
-        self.assertEqual(self.sent(), [[7, 8]])
+        self.assertEqual(self.outcomes, {1: 1, 2: 2, 3: 3})

@@ -2,7 +2,6 @@
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.closing.machine import TRIAL_SECONDS
 from tests.shop.market import Market
@@ -109,15 +108,3 @@ def test_link_ends(market):
     market.clock.advance(TRIAL_SECONDS + 1)
     market.change_settings(closed=True)
     assert_closed(check_out, market, fill_cart(market), trial=expiring)
-
-
-def test_trial_waits_for_the_upgrade():
-    """A replica of an older release could not decode a command with a trial."""
-    market = Market(version=versions.V12)
-    guest = fill_cart(market)
-
-    with pytest.raises(ApiError) as raised:
-        check_out(market, guest, trial="any")
-    assert raised.value.needs_upgrade
-    assert check_out(market, guest)["status"] == "placed"
-    market.stop()

@@ -30,7 +30,7 @@ PLACED = Order("shard-7", "placed", (ShownLine("A", "Apple", 2, 100),), 200, 1_0
 
 class CheckoutTests(SynchronousTestCase):
     def setUp(self) -> None:
-        self.saga = CheckoutSaga(BEGUN)
+        self.saga = CheckoutSaga(BEGUN, Terms())
 
     def test_first_step_requests_the_orders_lines(self) -> None:
         self.assertEqual(
@@ -41,6 +41,7 @@ class CheckoutTests(SynchronousTestCase):
                 lines=(RequestedLine("A", 2),),
                 expected_total=200,
                 finished=5,
+                numbered=True,
             ),
         )
 
@@ -71,7 +72,7 @@ class CheckoutTests(SynchronousTestCase):
             PriceChanged(300, (AllocatedLine("A", "Apple", 2, 150),)),
             AlreadyFinished(),
         ):
-            saga = CheckoutSaga(BEGUN)
+            saga = CheckoutSaga(BEGUN, Terms())
             saga.on_decision(decision)
             self.assertEqual(
                 saga.next("shard", 5),
@@ -90,7 +91,7 @@ class CheckoutTests(SynchronousTestCase):
         error = OutOfStock((Shortage("A", 2, 1),))
         outcomes = []
         for decision in (TAKEN, error, PriceChanged(300, ()), AlreadyFinished()):
-            saga = CheckoutSaga(BEGUN)
+            saga = CheckoutSaga(BEGUN, Terms())
             saga.on_decision(decision)
             saga.on_shard_result(NoResult())
             outcomes.append(saga.outcome)

@@ -4,9 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
-from cartnet.shop.checkout.commands import BeginCheckout
-from cartnet.shop.checkout.older_formats import downgrade_checkout
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from cartnet.shop.orders import corrections
 from tests.shop.books.bookshop import ADDRESS, Bookshop
@@ -75,14 +72,6 @@ def test_arrival_is_ignored_without_all(shop, statistics):
 
     assert "source" not in reread(shop, order)
     assert "source" not in shop.ask("list_orders", shop.ada)["orders"][0]
-
-
-def test_shard_drops_it_until_its_upgrade():
-    plain = BeginCheckout("session", "key", None)
-    tagged = BeginCheckout("session", "key", None, source='{"name":"news"}')
-
-    assert downgrade_checkout(tagged, versions.V13) == plain
-    assert downgrade_checkout(tagged, versions.V14) == tagged
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,6 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.checkout.commands import BeginCheckout
@@ -29,7 +28,6 @@ def assert_at_limit(market, session, **args):
     )
 
 
-@pytest.mark.parametrize("version", [versions.V7, versions.V8])
 @pytest.mark.parametrize(
     ("call", "args"),
     [
@@ -38,9 +36,8 @@ def assert_at_limit(market, session, **args):
         ("cancel_order", {}),
     ],
 )
-def test_payment_on_delivery_counts_until(market, version, call, args):
+def test_payment_on_delivery_counts_until(market, call, args):
     ann = open_shop(market, ON_DELIVERY)
-    market.groups["s1"].version = version
     first = market.order(ann, payment_method="on_delivery")["id"]
     market.order(ann, payment_method="on_delivery")
     market.ask("mark_order", market.operator, order=first, delivery="packed")
@@ -51,8 +48,6 @@ def test_payment_on_delivery_counts_until(market, version, call, args):
 
     order = market.ask("checkout", ann, payment_method="on_delivery", key="k")
     assert order["status"] == "placed"
-    is_logged = b"unpaid_max" in b"".join(market.groups["s1"].entries)
-    assert is_logged == (version >= versions.V8)
 
 
 def test_all_payment_methods_share_the_limit(market):

@@ -5,11 +5,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base import versions
 from cartnet.config.shop import ShopConfig, Terms
 from cartnet.shop.carts.results import CartLine, PricedCart
 from cartnet.shop.catalogue.results import Item
-from cartnet.shop.checkout.calls import checkout_arguments
 from cartnet.shop.pricing.cart_prices import ShardCart, price_cart
 from cartnet.shop.settings.model import settings_from_file
 from tests import examples
@@ -29,7 +27,6 @@ def cart_of(
         ShardCart(1, lines, None),
         {"LAMP": LAMP},
         settings_from_file(ShopConfig(terms=terms)),
-        checkout_arguments(versions.NEWEST),
     )
 
 
@@ -75,7 +72,6 @@ class OrderedTests(ShardTestCase):
             stored,
             items,
             settings_from_file(ShopConfig(terms=terms)),
-            checkout_arguments(versions.NEWEST),
         )
 
         expected = {"expected_total": cart.total}

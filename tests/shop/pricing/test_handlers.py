@@ -100,15 +100,3 @@ def test_only_country_and_region_reach_the_inventory_and_deletion_erases_the_res
     assert not tables_with_street("it")
     market.ask("delete_account", market.session, password="correct horse")
     assert tables_with_street("s1") == {"documents"}, "the law requires the invoice"
-
-
-@pytest.mark.parametrize("group", ["s1", "it"])
-def test_choices_wait_for_the_upgrade_without_freezing_the_cart(market, group):
-    market.groups[group].version = 6
-
-    for call in ("quote", "checkout"):
-        with pytest.raises(ApiError) as raised:
-            market.ask(call, market.session, address=ADDRESS)
-        assert raised.value.details == {"upgrading": True}
-
-    assert market.ask("get_cart", market.session)["pending"] is None

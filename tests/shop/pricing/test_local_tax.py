@@ -8,9 +8,7 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.config.shop import Terms
-from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.checkout import allocation, messages
 from cartnet.shop.checkout.batches import AllocationBatcher
 from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
@@ -149,7 +147,6 @@ def test_batches_carry_postcodes_but_the_log_does_not(market):
 
     def call(name, args):
         sent.append(name)
-        assert "postcode" not in str(downgrade_arguments(versions.V8, name, args))
         deadline = market.clock.seconds() + 3
         return market.clients["it"].call(name, args, resend=True, deadline=deadline)
 

@@ -1,12 +1,9 @@
 """A payment method can be limited to some shipping methods."""
 
-import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
-from cartnet.shop.settings.calls import CHANGE_SETTINGS
 from tests.shop.books.bookshop import ADDRESS, GERMANY, Bookshop
 from tests.shop.notifications.samples import latest
 
@@ -95,16 +92,6 @@ def test_limit_names_only_existing_shipping_methods(shop, changes):
     with pytest.raises(ApiError, match=r"(?i)pickup") as error:
         shop.change_settings(**changes)
     assert error.value.details["field"] == "payment_methods.0.shipping_methods"
-
-
-def test_only_the_limit_shuts_out_older_processes():
-    def needed(method):
-        args = msgspec.json.encode({"expected_version": 1, "payment_methods": [method]})
-        return CHANGE_SETTINGS.shuts_out_older(
-            CHANGE_SETTINGS.decode(args, trusted=False)
-        )
-
-    assert (needed(ANYWHERE), needed(CASH)) == (versions.V7, versions.V10)
 
 
 def mail_after(shop, call, order, **args):

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.quote import quote
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.settings.entries import ShippingMethod
 from cartnet.shop.settings.model import Settings
-from cartnet.shop.settings.upgrade import version_for
 from cartnet.shop.settings.validation import apply_changes
 from tests.shop.pricing.samples import LAMP
 
@@ -91,9 +89,3 @@ def test_unknown_region_is_refused(region):
         saved(regions=[region])
 
     assert raised.value.details == {"field": "shipping_methods.0.regions"}
-
-
-def test_regions_need_version_9():
-    assert version_for({"shipping_methods": [GROUND]}) == versions.V7
-    restricted = GROUND | {"excluded_regions": ["US-HI"]}
-    assert version_for({"shipping_methods": [restricted]}) == versions.V9

@@ -61,23 +61,9 @@ def test_shipping_is_taxed_like_the_items_once_the_inventory_is_upgraded(
     market.change_settings(shipping=1190, prices_include_tax=includes_tax)
     upgrade(market, *upgraded)
 
-    order = buy(market)
+    order = market.ask("checkout", market.session)
 
     assert (order["total"], order["tax"]) == (total, tax)
-
-
-def test_total_from_before_the_upgrade_is_refused_and_not_exceeded(market):
-    market.change_settings(shipping=1190, prices_include_tax=False)
-    seen = market.ask("quote", market.session)["total"]
-    changes = []
-    market.settings.listen(lambda: changes.append(None))
-    upgrade(market, "it")
-
-    with pytest.raises(ApiError) as raised:
-        market.ask("checkout", market.session, expected_total=seen)
-
-    assert (raised.value.code, raised.value.details["total"]) == ("price_changed", 2606)
-    assert len(changes) == 1, "open carts are priced again"
 
 
 @pytest.mark.parametrize(
