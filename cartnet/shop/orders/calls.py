@@ -6,17 +6,13 @@ from typing import Annotated, Final, Literal, get_args
 
 import msgspec
 
-from cartnet.base import versions
-from cartnet.base.errors import ApiError
 from cartnet.base.limits import CART_LINES_MAX
-from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField, check_email
-from cartnet.shop.api.annotations import Logged, Needs, Omittable, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.field_types import (
     Delivery,
     Email,
@@ -65,15 +61,11 @@ from cartnet.shop.settings.field_types import VatId, at_most
 ORDERS_PER_PAGE_DEFAULT: Final = 100
 """The default number of orders in one page of results."""
 
-InternalNote = Annotated[Note, Needs(versions.V7, "the internal note")]
-
-_Removable = Literal["email", "phone", "note", "billing_address", "vat_id"]
-_RemovableConsent = Annotated[Literal["marketing_consent"], Since(versions.V13)]
-_RemovableSource = Annotated[Literal["source"], Since(versions.V14)]
+_Removable = Literal[
+    "email", "phone", "note", "billing_address", "vat_id", "marketing_consent", "source"
+]
 _Removals = Annotated[
-    tuple[_Removable | _RemovableConsent | _RemovableSource, ...],
-    # The 2 stands for "marketing_consent" and "source".
-    at_most(len(get_args(_Removable)) + 2, "field names"),
+    tuple[_Removable, ...], at_most(len(get_args(_Removable)), "field names")
 ]
 _States = Annotated[tuple[Literal["shipped", "paid"], ...], at_most(2, "states")]
 _Metadata = Annotated[tuple[tuple[SingleLine, Note], ...], at_most(50, "pairs")]
@@ -145,11 +137,11 @@ class FindOrders(Arguments, frozen=True):
     partial: Flag = False
     numbers: OrderNumbers = ()
     shipping_method: _ShippingOptionId | None = None
-    on_hold: Annotated[Flag, Needs(versions.V10, "on_hold")] | None = None
+    on_hold: Flag | None = None
     exact: Flag = False
     buyer: Email | None = None
-    uninvoiced: Annotated[Flag, Since(versions.V12)] = False
-    exchange_problem: Annotated[Flag, Since(versions.V12)] = False
+    uninvoiced: Flag = False
+    exchange_problem: Flag = False
 
 
 class FoundOrders(OrdersPage, omit_defaults=True, frozen=True):
@@ -194,15 +186,14 @@ class ListEventsArgs(Arguments, frozen=True):
     """Selects a shard's events with the numbers ``after + 1`` to ``through``.
 
     :ivar numbers: If given, only the events with these numbers are returned, in the
-        order listed here. An older release does not need this field, because its feed
-        lists a shard's events in the order of their numbers.
+        order listed here.
     """
 
     group_id: GroupId
     after: Index
     through: Index
-    with_access_keys: Annotated[Flag, Omittable(versions.V7)] = False
-    numbers: Annotated[tuple[Index, ...], Omittable(versions.V7)] | None = None
+    with_access_keys: Flag = False
+    numbers: tuple[Index, ...] | None = None
 
 
 class CancelOrderArgs(Arguments, frozen=True):
@@ -224,8 +215,8 @@ class CancelOrderArgs(Arguments, frozen=True):
     restock: Flag = True
     reason: Note | None = None
     by: Trusted[SingleLine] | None = None
-    to_cart: Annotated[Flag, Needs(versions.V8, "to_cart")] | None = None
-    unless: Annotated[_States, Needs(versions.V9, "unless")] | None = None
+    to_cart: Flag | None = None
+    unless: _States | None = None
 
 
 class ShipOrderArgs(Arguments, frozen=True):
@@ -296,8 +287,8 @@ class MarkOrderArgs(Arguments, frozen=True):
     tracking: Tracking | None = None
     note: Note | None = None
     by: Trusted[SingleLine] | None = None
-    internal_note: InternalNote | None = None
-    another_parcel: Annotated[Flag, Needs(versions.V8, "another_parcel")] | None = None
+    internal_note: Note | None = None
+    another_parcel: Flag | None = None
 
     def __post_init__(self) -> None:
         if self.another_parcel and not (self.delivery == "shipped" and self.tracking):
@@ -336,7 +327,6 @@ class CorrectOrderArgs(Arguments, frozen=True):
     lines: Annotated[
         tuple[CorrectedLineArgs, ...],
         list_of(CART_LINES_MAX, "objects with item and texts", 0),
-        Since(versions.V12),
     ] = ()
 
     def __post_init__(self) -> None:
@@ -366,13 +356,9 @@ class ConfirmPaymentArgs(Arguments, frozen=True):
     amount: Total
     reference: SingleLine
     by: Trusted[SingleLine] | None = None
-    provider: (
-        Annotated[Trusted[SingleLine], Needs(versions.V7, "the provider")] | None
-    ) = None
-    livemode: Annotated[Trusted[Flag], Omittable(versions.V8)] | None = None
-    another_payment: Annotated[Flag, Needs(versions.V11, "another_payment")] | None = (
-        None
-    )
+    provider: Trusted[SingleLine] | None = None
+    livemode: Trusted[Flag] | None = None
+    another_payment: Flag | None = None
 
 
 class ExtendPaymentArgs(Arguments, frozen=True):
@@ -397,30 +383,19 @@ class ConfirmRefundArgs(Arguments, frozen=True):
     order: Logged[OrderId]
     note: Note | None = None
     by: Trusted[SingleLine] | None = None
-    internal_note: InternalNote | None = None
-    refund: Annotated[SingleLine, Needs(versions.V7, "the refund's id")] | None = None
-    not_owed: Annotated[Flag, Needs(versions.V9, "not_owed")] | None = None
+    internal_note: Note | None = None
+    refund: SingleLine | None = None
+    not_owed: Flag | None = None
 
     def __post_init__(self) -> None:
         if self.not_owed and self.refund is None:
             raise ValueError("'not_owed' needs the refund's id in 'refund'")
-
-    def required_version(self) -> int:
-        if self.not_owed:
-            return versions.V9  # Release 0.7.0 would tell the customer it was paid.
-        return 0 if self.refund is None else versions.PARTIAL_REFUNDS.since
 
 
 class IssueInvoiceArgs(Arguments, frozen=True):
     order: Logged[OrderId]
     replace: Flag = False
     by: Trusted[SingleLine] | None = None
-
-
-def _no_search_yet() -> ApiError:
-    return still_upgrading(
-        "this shard", "orders can be searched when the upgrade has finished"
-    )
 
 
 LIST_ORDERS: Final = Call(
@@ -494,8 +469,6 @@ FIND_ORDERS: Final = Call(
     right="orders",
     is_large=True,
     group="shard",
-    since=versions.V4,
-    too_early=_no_search_yet,
 )
 
 MARK_ORDER: Final = Call(
@@ -510,9 +483,6 @@ MARK_ORDER: Final = Call(
     right="orders",
     group="order",
     command=MarkOrder,
-    shuts_out_older=lambda args: (
-        versions.CORRECTIONS.since if args.another_parcel else 0
-    ),
 )
 
 SHIP_ORDER: Final = Call(
@@ -528,7 +498,6 @@ SHIP_ORDER: Final = Call(
     right="orders",
     group="order",
     command=ShipOrder,
-    shuts_out_older=True,
 )
 
 HOLD_ORDER: Final = Call(
@@ -542,7 +511,6 @@ HOLD_ORDER: Final = Call(
     right="orders",
     group="order",
     command=HoldOrder,
-    shuts_out_older=True,
 )
 
 RELEASE_ORDER: Final = Call(
@@ -571,7 +539,6 @@ ANNOTATE_ORDER: Final = Call(
     right="orders",
     group="order",
     command=AnnotateOrder,
-    shuts_out_older=True,
 )
 
 CORRECT_ORDER: Final = Call(
@@ -586,7 +553,6 @@ CORRECT_ORDER: Final = Call(
     right="orders",
     group="order",
     command=CorrectOrder,
-    shuts_out_older=True,
 )
 
 NOTE_ORDER: Final = Call(
@@ -600,7 +566,6 @@ NOTE_ORDER: Final = Call(
     right="orders",
     group="order",
     command=NoteOrder,
-    shuts_out_older=True,
 )
 
 CONFIRM_PAYMENT: Final = Call(
@@ -631,7 +596,6 @@ EXTEND_PAYMENT: Final = Call(
     right="payments",
     group="order",
     command=ExtendPayment,
-    shuts_out_older=True,
 )
 
 CONFIRM_REFUND: Final = Call(
@@ -646,7 +610,6 @@ CONFIRM_REFUND: Final = Call(
     right="payments",
     group="order",
     command=ConfirmRefund,
-    shuts_out_older=ConfirmRefundArgs.required_version,
 )
 
 ISSUE_INVOICE: Final = Call(
@@ -662,7 +625,6 @@ ISSUE_INVOICE: Final = Call(
     right="orders",
     group="order",
     command=IssueInvoice,
-    shuts_out_older=True,
 )
 
 WATCH_ORDERS: Final = Call(
@@ -693,7 +655,7 @@ LIST_ORDER_EVENTS: Final = Call(
 class AssignOffsetsArgs(Arguments, frozen=True):
     group_id: GroupId
     events: Index
-    shard: Annotated[GroupName, Omittable(versions.V7)] | None = None
+    shard: GroupName | None = None
 
 
 PLACE_EVENTS: Final = Call(

@@ -38,7 +38,6 @@ class MarkOrder(CommandWithNotes, frozen=True, tag="mark_order"):
         since format version 8.
     """
 
-    since = versions.V4
     call = "mark_order"
     key_fields = ("order", "delivery", "tracking", "note")
     locks = (Lock.ORDER,)
@@ -60,7 +59,6 @@ class MarkOrder(CommandWithNotes, frozen=True, tag="mark_order"):
 class ShipOrder(KeyedCommand, frozen=True, tag="ship_order"):
     """Add a parcel to an order and, with ``complete``, mark the order as shipped."""
 
-    since = versions.V9
     call = "ship_order"
     key_fields = ("order", "tracking", "complete")
     locks = (Lock.ORDER,)
@@ -74,7 +72,6 @@ class ShipOrder(KeyedCommand, frozen=True, tag="ship_order"):
 class HoldOrder(KeyedCommand, frozen=True, tag="hold_order"):
     """Keep an order from being packed and shipped, in the name of ``by``."""
 
-    since = versions.V10
     call = "hold_order"
     key_fields = ("order",)
     locks = (Lock.ORDER,)
@@ -86,7 +83,6 @@ class HoldOrder(KeyedCommand, frozen=True, tag="hold_order"):
 class ReleaseOrder(KeyedCommand, frozen=True, tag="release_order"):
     """End the hold of ``holder``, or all of an order's holds if that is null."""
 
-    since = versions.V10
     call = "release_order"
     key_fields = ("order", "holder")
     locks = (Lock.ORDER,)
@@ -99,7 +95,6 @@ class ReleaseOrder(KeyedCommand, frozen=True, tag="release_order"):
 class AnnotateOrder(KeyedCommand, frozen=True, tag="annotate_order"):
     """Store another program's note and metadata, unless the order has them already."""
 
-    since = versions.V9
     call = "annotate_order"
     locks = (Lock.ORDER,)
 
@@ -135,7 +130,6 @@ class CorrectOrder(KeyedCommand, frozen=True, tag="correct_order"):
     :ivar removes_source: Whether to delete the order's source.
     """
 
-    since = versions.V8
     call = "correct_order"
     key_fields = ("order", "arguments")
     locks = (Lock.ORDER,)
@@ -154,7 +148,6 @@ class CorrectOrder(KeyedCommand, frozen=True, tag="correct_order"):
 class NoteOrder(KeyedCommand, frozen=True, tag="note_order"):
     """Add a staff-only note to an order."""
 
-    since = versions.V8
     call = "note_order"
     locks = (Lock.ORDER,)
 
@@ -178,7 +171,6 @@ class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
     :ivar unless: The states in which to refuse: ``shipped``, ``paid`` or both.
     """
 
-    since = versions.V4
     call = "cancel_order"
     locks = (Lock.ORDER,)
 
@@ -202,7 +194,6 @@ class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
         order's successor.
     """
 
-    since = versions.V4
     call = "confirm_payment"
     locks = (Lock.ORDER,)
 
@@ -218,7 +209,6 @@ class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
 class ExtendPayment(KeyedCommand, frozen=True, tag="extend_payment"):
     """Move an unpaid order's payment deadline to the later time ``pay_by``."""
 
-    since = versions.V7
     call = "extend_payment"
     key_fields = ("order", "pay_by")
     locks = (Lock.ORDER,)
@@ -236,7 +226,6 @@ class ConfirmRefund(CommandWithNotes, frozen=True, tag="confirm_refund"):
     :ivar not_owed: Whether staff have instead decided that the money is not owed.
     """
 
-    since = versions.V4
     call = "confirm_refund"
     key_fields = ("order", "note")
     locks = (Lock.ORDER,)
@@ -263,7 +252,6 @@ class IssueInvoice(KeyedCommand, frozen=True, tag="issue_invoice"):
         new invoice.
     """
 
-    since = versions.V8
     call = "issue_invoice"
     key_fields = ("order", "replace")
     locks = (Lock.ORDER,)
@@ -283,7 +271,6 @@ class StoreLegacyDocuments(Command, frozen=True, tag="store_legacy_documents"):
     :ivar taxed_by_region: The countries that have regional tax rates.
     """
 
-    since = versions.V8
     locks = (Lock.ORDER,)
 
     order: str
@@ -295,7 +282,6 @@ class StoreLegacyDocuments(Command, frozen=True, tag="store_legacy_documents"):
 class ExpireOrder(Command, frozen=True, tag="expire_order"):
     """Cancel an unpaid order if its payment deadline has passed."""
 
-    since = versions.V4
     locks = (Lock.ORDER,)
 
     order: str
@@ -308,7 +294,6 @@ class AssignOffsets(Command, frozen=True, tag="place_events"):
     :ivar shard: The shard's name; since format version 7.
     """
 
-    since = versions.V4
     # On PostgreSQL, the command that records an event also assigns its offset.
     locks = None
 

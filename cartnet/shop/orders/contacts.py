@@ -26,8 +26,8 @@ _PHONE_DIGITS: Final = 7
 class StoredContact(Contact, frozen=True, omit_defaults=True):
     """A contact with its structured address and its billing details.
 
-    All of these are stored in one column, so that even an older release erases them all
-    when the account is deleted.
+    All of these are stored in one column, so that they are erased together when the
+    account is deleted.
 
     :ivar billing_label: ``billing_address`` as text, without the name.
     :ivar marketing_consent: The wording that the customer ticked at the checkout. It is

@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, TypeVar
 
 from twisted.internet.defer import Deferred
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import EVENT_REPORT_SECONDS, FEED_RETRY_SECONDS
 from cartnet.base.timeouts import with_timeout
@@ -54,7 +53,6 @@ class EventReporter:
         self._clock = environment.clock
         self._request_timeout = request_timeout
         self._reported = 0
-        self._version = 0
         self._poller = CoalescingPoller(
             environment.clock, self._report, logger, on_fatal_error
         )
@@ -66,13 +64,7 @@ class EventReporter:
 
     def on_applied(self) -> None:
         """Schedule a report, because the applied entries may have added events."""
-        if self._version != self._store.version:
-            # Report again after an upgrade, because an inventory that has just been
-            # upgraded does not know this shard's name yet.
-            self._version, self._reported = self._store.version, 0
-        if self._store.is_leader and versions.FULFILMENT.is_available(
-            self._store.version
-        ):
+        if self._store.is_leader:
             self._poller.wake()
 
     def stop(self) -> None:

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.machines import old_rules
@@ -54,10 +53,8 @@ Adding 0 keeps the database from reading the row of every unshipped order instea
 """
 
 
-def candidates_sql(version: int) -> str:
-    """Return a cheap SQL condition that every free order with a problem meets."""
-    has_exchanges = versions.LISTED_COPIES.is_available(version)
-    return f"log_index IN ({_MAY_HAVE_PROBLEM})" if has_exchanges else "FALSE"
+CANDIDATES_SQL: Final = f"log_index IN ({_MAY_HAVE_PROBLEM})"
+"""A cheap SQL condition that every free order with a problem meets."""
 
 
 def find_possibly_held(tables: Tables, scope: Scope = ALL_ORDERS) -> list[int]:

@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING
 
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id
 from cartnet.replication.replica.interfaces import WatchResult
@@ -66,9 +65,8 @@ class OffsetHandlers(Listener):
         self, context: RequestContext[calls.AssignOffsetsArgs]
     ) -> object:
         await self._register_subscribers(context.deadline)
-        args, version = context.args, self._dispatcher.store.version
-        shard = args.shard if versions.SHARD_MAP.is_available(version) else None
-        command = AssignOffsets(args.group_id, args.events, shard)
+        args = context.args
+        command = AssignOffsets(args.group_id, args.events, args.shard)
         return await self._dispatcher.propose(command, context.deadline)
 
     async def _list_offsets(

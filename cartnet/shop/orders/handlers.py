@@ -8,9 +8,7 @@ from hashlib import sha256
 from typing import TYPE_CHECKING, Protocol
 
 import msgspec
-from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.api.errors import LeadershipLostError
@@ -18,7 +16,7 @@ from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.orders import calls, contact_arguments, contacts
 from cartnet.shop.orders import rules as orders
-from cartnet.shop.orders.commands import ConfirmPayment, CorrectedLine, CorrectOrder
+from cartnet.shop.orders.commands import CorrectedLine, CorrectOrder
 from cartnet.shop.orders.copies import with_copies
 from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
 from cartnet.shop.orders.exchanges import with_problem
@@ -130,8 +128,8 @@ class OrderHandlers:
         found = await self._dispatcher.read_linearizable(
             context, lambda tables: orders.find(tables, None, context.args.order)
         )
-        # Refuse the orders of deleted accounts. On PostgreSQL, an older release does
-        # not erase their access keys when it deletes the account.
+        # Refuse the orders of deleted accounts. On PostgreSQL, early releases did
+        # not erase their access keys when they deleted the account.
         if found is None or found.user == GUEST_PREFIX:
             UNKNOWN.raise_()
         if not hmac.compare_digest(found.access_key or "", context.args.access_key):
@@ -167,11 +165,6 @@ class OrderHandlers:
         """Propose a change to an order, and wait for any restock that it starts."""
         session = None if context.args.by else self._dispatcher.session_hash(context)
         command = self._dispatcher.build_command(context, session)
-        is_before_v8 = not versions.TEST_PAYMENTS.is_available(
-            self._dispatcher.store.version
-        )
-        if is_before_v8 and isinstance(command, ConfirmPayment):
-            command = replace(command, livemode=None)
         result = await self._dispatcher.propose(command, context.deadline)
         if not isinstance(result, RestockBegun):
             assert isinstance(result, Order)

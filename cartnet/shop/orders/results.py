@@ -332,8 +332,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar payment: The payment that the shop has received. It is absent until one is
         recorded.
     :ivar currency: The ISO 4217 code of its amounts, if the shop had one.
-    :ivar decimals: The number of decimals of its amounts. It is null while the shop is
-        being upgraded to release 0.6.0; the shop's currency and decimals apply then.
+    :ivar decimals: The number of decimals of its amounts. It is null in orders from
+        before release 0.6.0; the shop's currency and decimals apply then.
     :ivar access_key: The secret in its private link, for ``view_order``. Only the
         customer receives it.
     :ivar address: The delivery address in fields, if the checkout had one.
@@ -395,8 +395,7 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
         Only ``get_order`` and ``find_orders`` have it, and only for staff.
     :ivar shipping_holds: The reasons not to ship it, the most severe first. An
         unshipped order is ready if the list is empty. Only ``get_order``,
-        ``find_orders`` and order events have it, and only for staff. It is also absent
-        until the order's shard has been upgraded to release 0.12.0. In an event, the
+        ``find_orders`` and order events have it, and only for staff. In an event, the
         kinds ``exchange``, ``withdrawal`` and ``restored`` are as they are now.
     :ivar marketing_consent: The wording with which the customer agreed to marketing
         emails at the checkout. Its absence does not withdraw an earlier order's

@@ -11,7 +11,6 @@ from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.base.timeouts import gather
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts.usernames import canonical_username
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.sender import send_raw
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.orders import calls, views
@@ -49,17 +48,6 @@ class _Page(msgspec.Struct):
     orders: list[msgspec.Raw]
     next: str | None
 
-
-_NEWER_FILTERS: Final = {
-    "owed_on_delivery",
-    "numbers",
-    "shipping_method",
-    "on_hold",
-    "uninvoiced",
-    "exchange_problem",
-    "exact",
-    "buyer",
-}
 
 _PAGE: Final = msgspec.json.Decoder(_Page)
 _SORT_FIELDS: Final = msgspec.json.Decoder(_SortFields)
@@ -248,21 +236,9 @@ def _encode(response: dict[str, object]) -> msgspec.Raw:
 
 async def _find_in(shard: Client, filters: dict[str, Any], deadline: float) -> _Page:
     search = calls.FIND_ORDERS(**filters)
-    try:
-        return _PAGE.decode(
-            await send_raw(shard.call, search, resend=True, deadline=deadline)
-        )
-    except ApiError as error:
-        newer = filters.keys() & _NEWER_FILTERS
-        if error.is_from_older_release and newer:
-            raise still_upgrading(
-                shard.group.name, f"omit {min(newer)} until the upgrade has finished"
-            ) from None
-        if not error.is_from_older_release or "any_refund" not in filters:
-            raise
-    # The shard runs an older release, where every refund is of a whole payment.
-    older = {name: value for name, value in filters.items() if name != "any_refund"}
-    return await _find_in(shard, {**older, "refund": True}, deadline)
+    return _PAGE.decode(
+        await send_raw(shard.call, search, resend=True, deadline=deadline)
+    )
 
 
 def _merge_pages(pages: list[_Page], limit: int) -> dict[str, object]:

@@ -7,8 +7,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, Literal
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.shop.orders.holds.kinds import holds_of
 from cartnet.shop.orders.holds.reads import build_held_condition
 from cartnet.shop.orders.tables import (
@@ -27,6 +25,9 @@ Status = Literal[
     "pending", "on-hold", "processing", "completed", "cancelled", "refunded"
 ]
 
+_HAS_HOLDER: Final = f"REPLACE('\n' || held_by, '\n{PREORDER_HOLDER}', '') LIKE '%\n%'"
+"""The SQL condition for an order that has a holder other than a pre-ordered item."""
+
 _STATUS_SQL: Final = f"""CASE
 WHEN status = 'cancelled' OR delivery = 'returned' THEN CASE
   WHEN total > 0 AND (
@@ -36,15 +37,12 @@ WHEN status = 'cancelled' OR delivery = 'returned' THEN CASE
       SELECT 1 FROM payments AS p WHERE p.log_index = orders.log_index AND due = 0))
   THEN 'refunded' ELSE 'cancelled' END
 WHEN status = 'unpaid' THEN CASE
-  WHEN {{has_holder}} OR {PAYMENT_METHOD} = 'bank_transfer' OR EXISTS (
+  WHEN {_HAS_HOLDER} OR {PAYMENT_METHOD} = 'bank_transfer' OR EXISTS (
     SELECT 1 FROM payment_sessions AS s
     WHERE s.log_index = orders.log_index AND is_clearing = 1)
   THEN 'on-hold' ELSE 'pending' END
 WHEN delivery = 'shipped' THEN 'completed'
 WHEN {{is_held}} THEN 'on-hold' ELSE 'processing' END"""  # noqa: S608 (made of constants)
-
-_HAS_HOLDER: Final = f"REPLACE('\n' || held_by, '\n{PREORDER_HOLDER}', '') LIKE '%\n%'"
-"""The SQL condition for an order that has a holder other than a pre-ordered item."""
 
 _UNPAID: Final = "SELECT log_index FROM holds"
 
@@ -61,11 +59,7 @@ Each query reads a table or a partial index that holds no finished orders.
 
 def status_sql(tables: Tables, scope: Scope = ALL_ORDERS) -> str:
     """Return the SQL expression for the status of the orders in a scope."""
-    can_be_held = versions.APP_HOLDS.is_available(group.version(tables))
-    return _STATUS_SQL.format(
-        has_holder=_HAS_HOLDER if can_be_held else "FALSE",
-        is_held=build_held_condition(tables, scope),
-    )
+    return _STATUS_SQL.format(is_held=build_held_condition(tables, scope))
 
 
 def status_of(order: Order) -> Status:

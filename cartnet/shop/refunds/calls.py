@@ -6,10 +6,9 @@ from typing import Annotated, Final, Literal
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.base.limits import CART_LINES_MAX, INTEGER_MAX
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Logged, Needs, Omittable, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -23,7 +22,6 @@ from cartnet.shop.api.field_types import (
     Timestamp,
     Total,
 )
-from cartnet.shop.orders.calls import InternalNote
 from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.refunds.commands import (
     MovePayment,
@@ -71,8 +69,8 @@ class RefundOrderArgs(Arguments, frozen=True):
     restock: Flag = True
     note: Note | None = None
     by: Trusted[SingleLine] | None = None
-    internal_note: InternalNote | None = None
-    fee: Annotated[Total, Needs(versions.V9, "the return fee")] | None = None
+    internal_note: Note | None = None
+    fee: Total | None = None
 
     def __post_init__(self) -> None:
         if not (self.lines or self.shipping or self.amount):
@@ -94,7 +92,6 @@ REFUND_ORDER: Final = Call(
     right="payments",
     group="order",
     command=RefundOrder,
-    shuts_out_older=lambda args: versions.V7 if args.fee is None else versions.V9,
 )
 
 
@@ -118,7 +115,6 @@ MOVE_PAYMENT: Final = Call(
     right="payments",
     group="order",
     command=MovePayment,
-    shuts_out_older=True,
 )
 
 
@@ -129,7 +125,7 @@ class UpdateRefundArgs(Arguments, frozen=True):
     refund: SingleLine | None = None
     reference: SingleLine | None = None
     failure: SingleLine | None = None
-    waiting_reason: Annotated[SingleLine | None, Omittable(versions.V10)] = None
+    waiting_reason: SingleLine | None = None
 
 
 UPDATE_REFUND: Final = Call("update_refund", UpdateRefundArgs, "replica", group="shard")
@@ -157,7 +153,7 @@ class UpdateDisputeArgs(Arguments, frozen=True):
     previous: SingleLine | None = None
     reason: SingleLine | None = None
     due_by: Timestamp | None = None
-    is_inquiry: Annotated[Flag, Needs(versions.V9, "is_inquiry")] | None = None
+    is_inquiry: Flag | None = None
 
 
 UPDATE_DISPUTE: Final = Call(

@@ -25,7 +25,6 @@ class RefundOrder(CommandWithNotes, frozen=True, tag="refund_order"):
     :ivar fee: A return fee to deduct from the lines and the shipping.
     """
 
-    since = versions.V7
     call = "refund_order"
     key_fields = ("order", "lines", "shipping", "amount", "restock", "note")
     locks = (Lock.ORDER,)
@@ -49,7 +48,6 @@ class RefundOrder(CommandWithNotes, frozen=True, tag="refund_order"):
 class MovePayment(KeyedCommand, frozen=True, tag="move_payment"):
     """Record that a cancelled order's payment now pays for order number ``to``."""
 
-    since = versions.V10
     call = "move_payment"
     locks = (Lock.ORDER,)
 
@@ -70,7 +68,6 @@ class UpdateRefund(Command, frozen=True, tag="update_refund"):
     :ivar waiting_reason: Why it stays pending at Stripe until somebody acts.
     """
 
-    since = versions.V7
     locks = (Lock.ORDER,)
 
     order: str
@@ -85,7 +82,6 @@ class UpdateRefund(Command, frozen=True, tag="update_refund"):
 class UpdateShippingHold(Command, frozen=True, tag="update_shipping_hold"):
     """Record whether a full refund from Stripe's dashboard is pending."""
 
-    since = versions.V9
     locks = (Lock.ORDER,)
 
     order: str
@@ -102,7 +98,6 @@ class UpdateDispute(Command, frozen=True, tag="update_dispute"):
         effect.
     """
 
-    since = versions.V8
     locks = (Lock.ORDER,)
 
     order: str

@@ -5,7 +5,6 @@ from __future__ import annotations
 import time
 from collections import Counter
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from tests.postgres.two_processes import concurrently
 from tests.postgres.whole_process import (
@@ -116,40 +115,29 @@ class CopyTests(DatabaseTestCase):
                 ),
             )
 
-    async def test_reported_transfer_moves_once_older_releases_are_shut_out(self):
+    async def test_reported_transfer_moves_once(self):
         await self.open()
         staff = self.shop.staff
         bank = (await staff("create_token", name="bank", rights=["payments"]))["token"]
         paid = {"by": "transfer", "reference": "T1"}
 
-        async def report_twice():
-            order = await self.shop.buy()
-            own, total = {"order": order["id"]}, order["total"]
-            await staff("cancel_order", **own)
-            draft = (await staff("get_order_copy", **own))["arguments"]
-            await staff("create_order", **draft, paid=paid, expected_total=total)
-            responses = await concurrently(
-                each.ask("confirm_payment", bank, **own, amount=total, reference="T1")
-                for each in self.processes
-            )
-            return [each["payment"]["refund"] for each in responses], total
+        order = await self.shop.buy()
+        own, total = {"order": order["id"]}, order["total"]
+        await staff("cancel_order", **own)
+        draft = (await staff("get_order_copy", **own))["arguments"]
+        await staff("create_order", **draft, paid=paid, expected_total=total)
 
-        def admit(version):
-            for shard in ("s1", "s2"):
-                sql = f"UPDATE {shard}.machine SET minimum_version = {version}"
-                self.connect().execute(sql)
+        responses = await concurrently(
+            each.ask("confirm_payment", bank, **own, amount=total, reference="T1")
+            for each in self.processes
+        )
 
-        admit(versions.V11)
-        await self.start_processes()  # The others know that a minimum never falls.
-        self.assertEqual((await report_twice())[0], ["due", "due"])
-        admit(versions.V12)
-        refunds, total = await report_twice()
-
+        refunds = [each["payment"]["refund"] for each in responses]
         self.assertEqual(refunds, ["done", "done"])
         (method,) = (await staff("get_takings"))["methods"]
-        self.assertEqual(method["received"], 3 * total)
+        self.assertEqual(method["received"], total)
         (sales,) = (await staff("get_overview"))["sales"]
-        self.assertEqual(sum(day["amount"] for day in sales["days"]), 2 * total)
+        self.assertEqual(sum(day["amount"] for day in sales["days"]), total)
 
     async def test_exchange_of_a_corrected_order_is_marked_until_it_is_settled(self):
         await self.open()

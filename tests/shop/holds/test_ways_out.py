@@ -95,7 +95,6 @@ def test_earlier_format_version_refuses_only_what_it_did():
         with pytest.raises(ApiError, match="must not be shipped"):
             await shop.ask("ship_order", shop.app, order=whole)
         goods = await cases.refund(shop, lines=cases.MUG)
-        assert "shipping_holds" not in await shop.get(goods)
         shipped = await shop.ask("ship_order", shop.app, order=goods)
         assert shipped["delivery"] == "shipped"
 

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.limits import ORDER_CHANGES_MAX
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.refusals import refusal
@@ -113,35 +111,6 @@ def test_busy_app_leaves_room_and_a_full_order_can_be_released(shop):
     assert "held_by" not in shop.staff("release_order", order=own)
 
 
-@pytest.mark.parametrize("call", ["hold_order", "create_app_key", "change_app"])
-def test_older_processes_are_shut_out_first(shop, call):
-    def minimum():
-        return shop.wait(shop.groups["s1"].members["s1r0"].read(minimum_version))
-
-    shop.staff("create_app_key", name="labels", scope="write")
-    args = {
-        "hold_order": {"order": shop.buy()["id"]},
-        "create_app_key": {"name": "new", "scope": "write", "holds": True},
-        "change_app": {"name": "labels", "holds": True},
-    }
-    assert minimum() == versions.V9
-    shop.staff(call, **args[call])
-    assert minimum() == versions.V10
-
-
 def test_first_key_may_hold_orders(shop):
     shop.staff("create_app_key", name="checker", scope="write", holds=True)
     assert shop.staff("list_apps")["apps"][0]["holds"]
-
-
-def test_refused_during_an_upgrade():
-    shop = Bookshop(version=versions.V9)
-    own, key = shop.pay(shop.buy())["id"], {"name": "erp", "scope": "write"}
-    for call, args in (
-        ("hold_order", {"order": own}),
-        ("find_orders", {"on_hold": True}),
-        ("create_app_key", {**key, "holds": True}),
-    ):
-        assert refusal(shop.staff, call, **args)[0] == "unavailable"
-    assert shop.staff("page_orders", statuses=["processing"])["total"] == 1
-    shop.stop()

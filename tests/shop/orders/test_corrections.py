@@ -7,14 +7,11 @@ import json
 import pytest
 from msgspec.structs import replace
 
-from cartnet.base import versions
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.orders.corrections import STAFF_NOTES_MAX
 from cartnet.shop.orders.handlers import OrderHandlers
 from cartnet.shop.orders.tables import OrderEventRow
 from tests.shop.books.bookshop import ADDRESS, Bookshop
-from tests.shop.market import Market
 from tests.shop.refusals import refusal
 
 pytestmark = pytest.mark.standard
@@ -290,28 +287,3 @@ NEW_CALLS = [
     ("correct_order", {"vat_id": "DE123456789"}),
     ("mark_order", {"delivery": "shipped", "tracking": "A", "another_parcel": True}),
 ]
-
-
-@pytest.mark.parametrize(("call", "args"), NEW_CALLS)
-def test_first_use_shuts_out_older_processes(call, args):
-    market = Market()
-    order = market.order(market.log_in("s1", "ann"))
-
-    market.ask(call, market.operator, order=order["id"], **args)
-
-    assert market.groups["s1"].query(minimum_version) == versions.V8
-    market.stop()
-
-
-def test_nothing_new_reaches_the_log_before_the_upgrade():
-    market = Market(version=versions.V7)
-    ann = market.log_in("s1", "ann")
-    assert refusal(market.order, ann, vat_id="DE123456789") == ("bad_request", "vat_id")
-    order = market.ask("checkout", ann)
-
-    for call, args in NEW_CALLS:
-        refused = refusal(market.ask, call, market.operator, order=order["id"], **args)
-        assert refused[0] == "unavailable"
-    found = market.ask("find_orders", market.operator, text="A")["orders"]
-    assert [each["id"] for each in found] == [order["id"]]
-    market.stop()

@@ -7,7 +7,6 @@ from contextlib import suppress
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
@@ -15,7 +14,6 @@ from cartnet.shop.notifications.mails.owner_mail import owner_mail
 from cartnet.shop.orders.move_to_cart import MOVED_TO_CART_NOTE
 from cartnet.shop.orders.results import Order
 from tests.shop.books.bookshop import Bookshop
-from tests.shop.market import Market
 
 
 @pytest.fixture
@@ -158,18 +156,3 @@ def test_invoice_is_credited_and_a_late_transfer_is_due_and_mailed(shop):
     late = shop.pay(order)
     assert late["payment"]["refund"] == "due"
     assert mails(shop, late) == ["Buchladen: Your payment for order 1 arrived too late"]
-
-
-@pytest.mark.parametrize("to_cart", [True, False])
-def test_older_followers_never_see_the_argument(to_cart):
-    shop = Market(version=versions.V7)
-    shop.change_settings(payment="outside")
-    ada = shop.log_in("s1", "ada")
-    order = shop.order(ada)
-
-    with pytest.raises(ApiError) as raised:
-        shop.ask("cancel_order", ada, order=order["id"], to_cart=to_cart)
-
-    assert raised.value.details["upgrading"]
-    assert shop.ask("get_order", ada, order=order["id"])["status"] == "unpaid"
-    shop.stop()

@@ -7,7 +7,6 @@ import json
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.config.shop import ShopConfig, Terms
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.api.session_watch import OPERATOR_WATCH_SECONDS
@@ -170,12 +169,3 @@ class InternalNoteTests(MarketCase):
         self.market.ask("mark_order", self.operator, **mark, internal_note="a")
         code = self.refused("mark_order", self.operator, **mark, internal_note="b")
         self.assertEqual(code, "conflict")
-
-    def test_refused_during_an_upgrade(self):
-        """A follower of an older release would stop at the unknown field."""
-        order = self.market.order(self.ann)["id"]
-        self.market.groups["s1"].version = versions.V7 - 1
-        mark = {"order": order, "delivery": "packed", "internal_note": "a"}
-        self.assertEqual(
-            self.refused("mark_order", self.operator, **mark), "unavailable"
-        )

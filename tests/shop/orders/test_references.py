@@ -7,9 +7,7 @@ import re
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from twisted.internet.defer import fail
 
-from cartnet.base.errors import ApiError
 from cartnet.base.translations import install_translations
 from cartnet.shop.orders.contacts import normalise
 from cartnet.shop.orders.references import parse_order_number
@@ -92,16 +90,6 @@ def test_money_owed_on_delivery(shop):
     counts = shop.staff("get_order_counts")
     assert (counts["owed_on_delivery"], counts["owed_after_shipping"]) == (2, 1)
     assert shop.staff("get_overview")["owed_after_shipping"] == 1
-
-
-def test_shard_of_an_older_release_cannot_list_money_owed(shop, monkeypatch):
-    def refuse(*args, **options):
-        return fail(ApiError("bad_request", "find_orders has no such argument"))
-
-    monkeypatch.setattr(shop.shards["s2"], "call", refuse)
-
-    with pytest.raises(ApiError, match="s2 is still being upgraded"):
-        found(shop, owed_on_delivery=True)
 
 
 @given(st.text(), st.integers(0, 10**15))

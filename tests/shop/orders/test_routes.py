@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Any
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig, Terms
 from tests.shop.market import Sink
@@ -36,12 +35,6 @@ class StaffTests(MarketCase):
         self.assertEqual(
             sorted(order["number"] for order in found), [*range(1, len(ids) + 1)]
         )
-
-    def test_find_before_an_upgrade_has_ended(self) -> None:
-        """A search is unavailable while a shard's tables are not yet migrated."""
-        self.market.groups["s2"].version = versions.FIRST
-
-        self.assertEqual(self.refused("find_orders", self.operator), "unavailable")
 
     def test_cancellation_restocks_once(self) -> None:
         """The stock is back, exactly once, by the time that a cancellation returns."""

@@ -5,9 +5,7 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from cartnet.shop.notifications.mails.owner_mail import owner_mail
 from cartnet.shop.orders.results import Order
@@ -45,7 +43,6 @@ def test_the_refund_is_closed_once_and_without_a_mail(shop):
     assert "access_key" not in moved
     assert shop.staff("find_orders", any_refund=True)["orders"] == []
     assert shop.journal() == []
-    assert shop.groups["s1"].query(minimum_version) == versions.V10
     event = msgspec.convert(moved, Order)
     assert customer_mail(shop.settings, event) is None
     assert owner_mail(shop.settings, "o@example.org", event) is None

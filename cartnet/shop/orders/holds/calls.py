@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import OrderId, Total
@@ -28,7 +27,6 @@ LIST_FLAGS: Final = Call(
     response=sync.FlagsPage,
     group="shard",
     query=sync.list_flags,
-    since=versions.HOLD_LISTS.since,
 )
 
 SYNC_HOLDS: Final = Call(

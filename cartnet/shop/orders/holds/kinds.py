@@ -53,7 +53,6 @@ class Kind(NamedTuple):
     :ivar find: Returns those log indexes itself, where SQL alone cannot decide.
     :ivar condition: An SQL condition for orders that are ``on-hold`` for apps, but that
         stay under **To pack**.
-    :ivar since: The format version whose tables and columns the SQL needs.
     """
 
     name: str
@@ -64,7 +63,6 @@ class Kind(NamedTuple):
     query: str | None = None
     find: Callable[[Tables, Scope], list[int]] | None = None
     condition: str | None = None
-    since: int = versions.FIRST
 
 
 def _list_holders(order: Order, _: Circumstances) -> Iterator[ShippingHold]:
@@ -113,7 +111,6 @@ KINDS: Final = (
         lambda order, _: order.held_by,
         _list_holders,
         query="SELECT log_index FROM orders WHERE held_by IS NOT NULL",
-        since=versions.APP_HOLDS.since,
     ),
     # A pre-ordered item is stored as a holder, so the query above selects it too.
     Kind(
@@ -129,7 +126,6 @@ KINDS: Final = (
         old_rules.SHIPPING_HOLDS.since,
         lambda order, _: order.refunding,
         query="SELECT log_index FROM payments WHERE is_refunding = 1",
-        since=versions.SHIPPING_HOLDS.since,
     ),
     Kind(
         "returned",
@@ -204,16 +200,8 @@ _CANCELLED: Final = (ShippingHold("cancelled", "blocked"),)
 
 
 def list_enforced_kinds(version: int) -> list[Kind]:
-    """Return the kinds that a state machine at a format version may consider."""
+    """Return the kinds that a shard at a format version enforces and shows."""
     return [kind for kind in KINDS if kind.refuses_from <= version]
-
-
-def list_shown_kinds(version: int) -> list[Kind]:
-    """Return the kinds that reads of a shard at a format version show.
-
-    Shards that are too old to list their holds show more kinds than they enforce.
-    """
-    return list_enforced_kinds(max(version, versions.HOLD_LISTS.since))
 
 
 def find_holds(
@@ -238,8 +226,8 @@ def find_holds(
 def holds_of(order: Order) -> tuple[ShippingHold, ...]:
     """Return the holds of an order that a shard has sent.
 
-    A command's result and an older shard's response lack the list. The holds are then
-    derived from the other fields, which show no withdrawal and no restore.
+    A command's result lacks the list. The holds are then derived from the other
+    fields, which show no withdrawal and no restore.
     """
     if order.shipping_holds is not None:
         return order.shipping_holds

@@ -14,7 +14,6 @@ from cartnet.shop.orders.holds.kinds import (
     Circumstances,
     find_holds,
     list_enforced_kinds,
-    list_shown_kinds,
 )
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.tables import ALL_ORDERS
@@ -23,7 +22,6 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.holds.kinds import Kind
     from cartnet.shop.orders.results import Order, ShippingHold
     from cartnet.shop.orders.tables import OrderRow, Scope
 
@@ -40,22 +38,16 @@ class HoldReader:
 
     def __init__(self, tables: Tables, rows: Sequence[OrderRow], now: int) -> None:
         self._tables = tables
-        self._kinds = list_shown_kinds(group.version(tables))
-        self._has_flags = flags.has_flags(tables)
+        self._kinds = list_enforced_kinds(group.version(tables))
         self._flagged: set[int] = set()
         self._last_reviewed = 0
-        if self._has_flags and rows:
+        if rows:
             self._flagged = flags.find_flagged(tables, [row.log_index for row in rows])
             if (review := tables.get(RestoreReviewRow, 1)) and review.is_open(now):
                 self._last_reviewed = review.last_order
 
     def add_to(self, row: OrderRow, order: Order) -> Order:
-        """Return an order with its holds. It may be as it was at an earlier event.
-
-        A shard without flags leaves the list out, because it would lack withdrawals.
-        """
-        if not self._has_flags:
-            return order
+        """Return an order with its holds. It may be as it was at an earlier event."""
         known = _NO_CIRCUMSTANCES
         is_linked = row.copied_from is not None or row.additions is not None
         is_flagged = row.log_index in self._flagged
@@ -94,7 +86,7 @@ def build_held_query(tables: Tables, scope: Scope = ALL_ORDERS) -> str:
 
     It may also select shipped and cancelled orders, and orders outside the scope.
     """
-    kinds = _list_searchable_kinds(tables)
+    kinds = list_enforced_kinds(group.version(tables))
     queries = [kind.query for kind in kinds if kind.query]
     found = {i for kind in kinds if kind.find for i in kind.find(tables, scope)}
     if found:
@@ -105,14 +97,8 @@ def build_held_query(tables: Tables, scope: Scope = ALL_ORDERS) -> str:
 
 def build_held_condition(tables: Tables, scope: Scope = ALL_ORDERS) -> str:
     """Return the SQL condition that a placed, unshipped order has an obstacle."""
-    kinds = _list_searchable_kinds(tables)
+    kinds = list_enforced_kinds(group.version(tables))
     conditions = [kind.condition for kind in kinds if kind.condition]
     return " OR ".join(
         [f"log_index IN ({build_held_query(tables, scope)})", *conditions]
     )
-
-
-def _list_searchable_kinds(tables: Tables) -> list[Kind]:
-    """Return the kinds that a shard shows, and whose SQL its tables support."""
-    version = group.version(tables)
-    return [kind for kind in list_shown_kinds(version) if kind.since <= version]

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.tables import Tables
@@ -41,7 +40,6 @@ class SyncHolds(Command, frozen=True, tag="sync_holds"):
     order needs a second command.
     """
 
-    since = versions.HOLD_LISTS.since
     locks = (Lock.ORDER,)
 
     order: str

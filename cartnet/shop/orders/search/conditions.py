@@ -5,8 +5,6 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Any, Final
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import among, padded
 from cartnet.shop.orders import contacts, exchanges
 from cartnet.shop.orders.contacts import buyer_email, fold_email, fold_term, normalise
@@ -72,7 +70,6 @@ def sql_conditions(
     They ignore ``before``, ``exact`` and ``buyer``, and find a phone number only as it
     was written. With ``exchange_problem``, they also select some orders without one.
     """
-    version = group.version(tables)
     conditions = ["placed_at IS NOT NULL"]
     values: list[Any] = []
     match criteria.status:
@@ -115,10 +112,9 @@ def sql_conditions(
     if criteria.owed_on_delivery:
         conditions.append(_IS_OWED_ON_DELIVERY)
     if criteria.uninvoiced:
-        has_preorders = versions.PREORDERS.is_available(version)
-        conditions.append(_IS_UNINVOICED if has_preorders else "FALSE")
+        conditions.append(_IS_UNINVOICED)
     if criteria.exchange_problem:
-        conditions.append(exchanges.candidates_sql(version))
+        conditions.append(exchanges.CANDIDATES_SQL)
     if criteria.numbers:
         numbers = padded(criteria.numbers)
         marks = ", ".join("?" * len(numbers))
@@ -129,8 +125,7 @@ def sql_conditions(
         values += [f'"{criteria.shipping_method}"', criteria.shipping_method]
     if criteria.text is not None:
         text = criteria.text.strip()
-        has_lookups = versions.ORDER_LOOKUPS.is_available(version)
-        condition, texts = (_with_indexed_text if has_lookups else with_text)(text)
+        condition, texts = _with_indexed_text(text)
         conditions.append(condition)
         values += texts
     return conditions, values

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import among
 from cartnet.shop.orders import contacts
@@ -92,7 +91,7 @@ def find_rows(
     tables: Tables, criteria: OrderFilter
 ) -> tuple[list[OrderRow], str | None]:
     """Return the matches in one slice, and its end unless it is the last slice."""
-    version, own_id = group.version(tables), group.group_id(tables) or ""
+    own_id = group.group_id(tables) or ""
     before = orders.INDEX_MAX, 0
     if criteria.before is not None:
         before = OrderPosition.parse(criteria.before).bound_in(own_id)
@@ -103,7 +102,7 @@ def find_rows(
         # Pending orders are few, and need no slices.
         scope.append((_PENDING_BEFORE, [*before]))
     elif criteria.text is not None or criteria.buyer is not None:
-        sources, scans = _choose_sources(criteria, filters, version)
+        sources, scans = _choose_sources(criteria, filters)
         indexes, end = slices.read(tables, sources, scans, before)
         scope.append(among("log_index", indexes))
     elif criteria.before is not None:
@@ -114,7 +113,7 @@ def find_rows(
 
 
 def _choose_sources(
-    criteria: OrderFilter, filters: Sql, version: int
+    criteria: OrderFilter, filters: Sql
 ) -> tuple[list[Sql], dict[str, Sql]]:
     """Return the sources and scans of :func:`slices.read` for a buyer or a text."""
     buyer, text = criteria.buyer, (criteria.text or "").strip()
@@ -124,8 +123,6 @@ def _choose_sources(
         conditions.with_text(text) if buyer is None else conditions.with_part(buyer)
     )
     likely = join("OR", [by_text, *by_digits])
-    if not versions.ORDER_LOOKUPS.is_available(version):
-        return [], {"TRUE": join("AND", [filters, likely])}
     scans = {NOT_INDEXED: likely}
     if buyer is None and not criteria.exact:
         # The index has only whole values, so a part needs a scan of all orders.
