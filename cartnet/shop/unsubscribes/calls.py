@@ -6,7 +6,6 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.api.call import Call
@@ -53,7 +52,6 @@ UNSUBSCRIBE: Final = Call(
     http="POST /unsubscribe",
     errors=("not_found",),
     group="router",
-    since=versions.V14,
 )
 
 UNSUBSCRIBE_CUSTOMER: Final = Call(
@@ -68,7 +66,6 @@ UNSUBSCRIBE_CUSTOMER: Final = Call(
     http="POST /customers/unsubscribe",
     right="orders",
     group="router",
-    since=versions.V14,
     audit="staff",
 )
 
@@ -120,7 +117,6 @@ RECORD_UNSUBSCRIBE: Final = Call(
     "replica",
     response=Unsubscribe,
     group="inventory",
-    since=versions.V14,
 )
 
 FIND_UNSUBSCRIBE: Final = Call(
@@ -146,7 +142,6 @@ REMOVE_CONSENTS: Final = Call(
     "replica",
     response=SweepResult,
     group="shard",
-    since=versions.V14,
 )
 
 CALLS: Final = (

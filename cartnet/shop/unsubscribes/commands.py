@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 
@@ -10,7 +9,6 @@ from cartnet.shop.machines.locks import Lock
 class CreateUnsubscribeKey(Command, frozen=True, tag="create_unsubscribe_key"):
     """Store the key of the tokens, unless the shop has one."""
 
-    since = versions.V14
     locks = (Lock.PRODUCT_REVIEWS,)
 
     secret: str
@@ -19,7 +17,6 @@ class CreateUnsubscribeKey(Command, frozen=True, tag="create_unsubscribe_key"):
 class RecordUnsubscribe(Command, frozen=True, tag="record_unsubscribe"):
     """Void the consents that an address has given so far, and ask for a sweep."""
 
-    since = versions.V14
     locks = (Lock.PRODUCT_REVIEWS,)
 
     email: str
@@ -29,7 +26,6 @@ class RecordUnsubscribe(Command, frozen=True, tag="record_unsubscribe"):
 class FinishUnsubscribe(Command, frozen=True, tag="finish_unsubscribe"):
     """Note that all shards have been swept, unless ``last_number`` has changed."""
 
-    since = versions.V14
     locks = (Lock.PRODUCT_REVIEWS,)
 
     email: str
@@ -39,7 +35,6 @@ class FinishUnsubscribe(Command, frozen=True, tag="finish_unsubscribe"):
 class EraseUnsubscribe(Command, frozen=True, tag="erase_unsubscribe"):
     """Erase a record after a sweep. This is rejected if ``last_number`` has changed."""
 
-    since = versions.V14
     locks = (Lock.PRODUCT_REVIEWS,)
 
     email: str
@@ -53,7 +48,6 @@ class RemoveConsent(Command, frozen=True, tag="remove_consent"):
         the contact has changed since, the command has no effect.
     """
 
-    since = versions.V14
     locks = (Lock.ORDER,)
 
     order: str

@@ -79,8 +79,7 @@ class UnsubscribeJob(Job):
                 if (await self.send(shard, call)).is_done:
                     done.add(row.email)
         except ApiError as error:
-            if not error.needs_upgrade:
-                self._report(shard.group.name, error)
+            self._report(shard.group.name, error)
         else:
             self._last_problems.pop(shard.group.name, None)
         return done

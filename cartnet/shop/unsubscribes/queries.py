@@ -1,4 +1,4 @@
-"""Reads the inventory's records. Before format version 14, there are none."""
+"""Reads the inventory's records of unsubscribed addresses."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ UNSUBSCRIBES_PER_PAGE: Final = 500
 
 
 def has_tables(tables: Tables) -> bool:
-    """Return whether the inventory has been upgraded far enough to hold records."""
+    """Return whether a backup's inventory is new enough to hold records."""
     return group.version(tables) >= versions.V14
 
 
@@ -28,7 +28,7 @@ def to_result(row: UnsubscribeRow) -> Unsubscribe:
 
 def find(tables: Tables, email: str) -> Unsubscribe | None:
     """Return the record of an address, in any letter case."""
-    row = tables.get(UnsubscribeRow, fold_email(email)) if has_tables(tables) else None
+    row = tables.get(UnsubscribeRow, fold_email(email))
     return None if row is None else to_result(row)
 
 
@@ -42,17 +42,11 @@ def is_void(tables: Tables, order: Order) -> bool:
 def list_page(tables: Tables, after: str | None) -> Unsubscribes:
     """Return the records that follow an address."""
     condition, size = "email > ? ORDER BY email LIMIT ?", UNSUBSCRIBES_PER_PAGE
-    rows = _select(tables, condition, after or "", size + 1)
+    rows = tables.select(UnsubscribeRow, condition, after or "", size + 1)
     page = tuple(map(to_result, rows[:size]))
     return Unsubscribes(page, page[-1].email if len(rows) > size else None)
 
 
 def list_pending(tables: Tables) -> list[UnsubscribeRow]:
     """Return the records for which some shard may still need a sweep."""
-    return _select(tables, f"{IS_PENDING} ORDER BY email")
-
-
-def _select(tables: Tables, condition: str, *values: object) -> list[UnsubscribeRow]:
-    if not has_tables(tables):
-        return []
-    return tables.select(UnsubscribeRow, condition, *values)
+    return tables.select(UnsubscribeRow, f"{IS_PENDING} ORDER BY email")

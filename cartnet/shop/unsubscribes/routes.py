@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
-from cartnet.base.errors import ApiError
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.sender import send
 from cartnet.shop.unsubscribes import calls
-from cartnet.shop.unsubscribes.results import Unsubscribes
 from cartnet.shop.unsubscribes.sweep import sweep_shards
 
 if TYPE_CHECKING:
@@ -34,7 +31,7 @@ class UnsubscribeRoutes:
         self._clock = clock
         routes.add(calls.UNSUBSCRIBE, self._by_link)
         routes.add(calls.UNSUBSCRIBE_CUSTOMER, self._by_staff)
-        routes.add(calls.LIST_UNSUBSCRIBES, self._list)
+        routes.add(calls.LIST_UNSUBSCRIBES, routes.forward_to_inventory)
 
     async def _by_link(self, context: RequestContext[calls.UnsubscribeArgs]) -> object:
         args = calls.RecordArgs(unsubscribe_token=context.args.unsubscribe_token)
@@ -51,19 +48,6 @@ class UnsubscribeRoutes:
 
     async def _unsubscribe(self, args: calls.RecordArgs, deadline: float) -> None:
         inventory, call = self._forwarder.inventory, calls.RECORD_UNSUBSCRIBE.bind(args)
-        try:
-            record = await send(inventory.call, call, resend=True, deadline=deadline)
-        except ApiError as error:
-            if error.is_from_older_release:
-                raise still_upgrading("the inventory", "try again later") from None
-            raise
+        record = await send(inventory.call, call, resend=True, deadline=deadline)
         deadline = min(deadline, self._clock.seconds() + SWEEP_WAIT_SECONDS)
         await sweep_shards(self._forwarder, record, args.by, deadline)
-
-    async def _list(self, context: RequestContext[calls.ListUnsubscribesArgs]) -> Any:
-        try:
-            return await self._routes.forward_to_inventory(context)
-        except ApiError as error:
-            if error.needs_upgrade:
-                return Unsubscribes()
-            raise

@@ -39,14 +39,9 @@ async def sweep_shards(
 async def read_unsubscribe(
     forwarder: Forwarder, email: str, deadline: float
 ) -> Unsubscribe | None:
-    """Return an address's record. An inventory that is being upgraded has none."""
+    """Return an address's record, if it has one."""
     inventory, call = forwarder.inventory, calls.FIND_UNSUBSCRIBE(email)
-    try:
-        found = await send(inventory.call, call, resend=True, deadline=deadline)
-    except ApiError as error:
-        if error.needs_upgrade:
-            return None
-        raise
+    found = await send(inventory.call, call, resend=True, deadline=deadline)
     return found.unsubscribe
 
 

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Final
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESSIV
 
-from cartnet.base import versions
 from cartnet.shop.orders.contacts import fold_email
 from cartnet.shop.unsubscribes.commands import CreateUnsubscribeKey
 from cartnet.shop.unsubscribes.tables import UnsubscribeKeyRow
@@ -25,10 +24,8 @@ if TYPE_CHECKING:
 _KEY_BYTES: Final = 64
 
 
-async def make_token(store: Store, environment: Environment, email: str) -> str | None:
-    """Return an address's token, or None until the inventory has been upgraded."""
-    if store.version < versions.V14:
-        return None
+async def make_token(store: Store, environment: Environment, email: str) -> str:
+    """Return an address's token."""
     while (key := await store.read(read_key)) is None:
         secret = environment.token_bytes(_KEY_BYTES).hex()
         await store.propose(CreateUnsubscribeKey(secret))

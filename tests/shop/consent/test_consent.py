@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from cartnet.shop.orders import corrections
 from tests.shop.books.bookshop import ADDRESS
 from tests.shop.consent.consent_shop import WORDING, ConsentShop
-from tests.shop.market import Market
 from tests.shop.notifications.samples import latest
 from tests.shop.refusals import refusal
 from tests.shop.staff_orders.entries import CASH_SALE, MUG, draft, enter, token
@@ -118,15 +116,3 @@ def test_staff_can_neither_give_nor_copy_it(shop):
     assert refusal(enter, shop, CASH_SALE, **given)[0] == "bad_request"
     correction = {"order": shipped["id"], **given}
     assert refusal(shop.staff, "correct_order", **correction)[0] == "bad_request"
-
-
-def test_shard_refuses_it_until_its_upgrade():
-    shop = Market(version=versions.V12)
-    ada, contact = shop.log_in("s1", "ada"), {"email": "ada@example.com"}
-
-    with pytest.raises(ApiError) as refused:
-        shop.order(ada, contact=contact, marketing_consent=WORDING)
-
-    assert refused.value.needs_upgrade
-    assert shop.order(ada, contact=contact)["status"] == "placed"
-    shop.stop()

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from twisted.internet.defer import Deferred
 
-from cartnet.base import versions
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.product_reviews.requests import shipments
 from cartnet.tools.backup.reconcile import after_recovery
@@ -201,15 +200,14 @@ def test_second_leader_does_not_repeat_a_mail_that_is_being_sent(shop):
 
 
 @pytest.mark.parametrize(
-    ("contact", "version", "advice"),
+    ("contact", "advice"),
     [
-        ("Write to help@shop.example", versions.NEWEST, "reply to this email"),
-        ("Call 030 1234", versions.NEWEST, "/unsubscribe?token="),
-        ("Call 030 1234", versions.V13, "free of charge:\nCall 030 1234"),
+        ("Write to help@shop.example", "reply to this email"),
+        ("Call 030 1234", "/unsubscribe?token="),
     ],
 )
-def test_requests_wait_until_customers_can_object(open_shop, contact, version, advice):
-    shop = open_shop(sender="noreply@shop.example", version=version)
+def test_requests_wait_until_customers_can_object(open_shop, contact, advice):
+    shop = open_shop(sender="noreply@shop.example")
     shop.sell()
     assert shop.asked_after(3) == []
     assert len(shop.warnings("could not reach you")) == 1

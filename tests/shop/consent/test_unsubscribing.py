@@ -7,7 +7,6 @@ from base64 import urlsafe_b64decode
 import pytest
 from twisted.internet.defer import Deferred
 
-from cartnet.base import versions
 from cartnet.shop.machines.daily_notices import UNSUBSCRIBED
 from cartnet.shop.notifications.daily_job import DailyMailJob
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
@@ -26,8 +25,8 @@ pytestmark = [pytest.mark.standard, pytest.mark.usefixtures("true_wall_clock")]
 
 
 @pytest.fixture
-def shop(request):
-    shop = UnsubscribingShop(version=getattr(request, "param", versions.NEWEST))
+def shop():
+    shop = UnsubscribingShop()
     yield shop
     shop.stop()
 
@@ -205,30 +204,6 @@ def test_owner_gets_each_address_once_in_one_mail_a_day(shop):
     shop.asked_after(1)
 
     assert mails == [[ADA], [BO]]
-
-
-@pytest.mark.parametrize("shop", [versions.V13], indirect=True)
-def test_staff_are_told_to_wait_for_the_upgrade(shop):
-    error = error_of(shop, "unsubscribe_customer", shop.operator, email=ADA)
-
-    assert error.code == "unavailable"
-    assert error.message.startswith("the shop is still being upgraded")
-    assert shop.unsubscribed() == []
-
-
-@pytest.mark.parametrize("shop", [versions.V13], indirect=True)
-def test_shard_that_is_upgraded_last_is_swept_then(shop):
-    order = shop.sell(ADA, shop.bob)
-
-    for name in ("it", "s1"):
-        shop.groups[name].upgrade(versions.NEWEST)
-    shop.click()
-    assert shop.asked_after(3) == []
-    assert shop.pending_after_sweeps() == [ADA]
-
-    shop.groups["s2"].upgrade(versions.NEWEST)
-    assert shop.pending_after_sweeps() == []
-    assert shop.consent_of(order) is None
 
 
 @pytest.mark.parametrize("way", ["unsubscribe", "dead shard", "correction"])
