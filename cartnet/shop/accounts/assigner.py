@@ -5,14 +5,12 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.logs.rate_limit import LogRateLimit
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.shop.accounts import calls, directory
 from cartnet.shop.accounts.commands import AssignShard, ReassignShard
 from cartnet.shop.accounts.results import Location, ShardAssigned
-from cartnet.shop.accounts.usernames import directory_key, is_plain
+from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.api.sender import send
 from cartnet.shop.shards import rules as shard_map
 from cartnet.shop.shards.probe import ShardProbe
@@ -42,7 +40,6 @@ class ShardAssigner:
         self._shards = tuple(shards)
         self._keeper = keeper
         self._probe = ShardProbe(keeper.clients, clock) if keeper else None
-        self._log_limit = LogRateLimit(dispatcher.logger, clock)
         dispatcher.serve(calls.LOCATE, self._locate)
         dispatcher.serve(calls.ASSIGN, self._assign)
         dispatcher.serve(calls.ASSIGN_GUEST, self._assign_guest)
@@ -55,15 +52,7 @@ class ShardAssigner:
         return Location(None) if found is None else Location(found.shard, found.epoch)
 
     async def _assign(self, context: RequestContext[calls.AssignArgs]) -> ShardAssigned:
-        username, version = context.args.username, self._dispatcher.store.version
-        if not versions.ACCOUNT_DETAILS.is_available(version) and not is_plain(
-            username
-        ):
-            raise ApiError(
-                "bad_request",
-                "until the cluster's upgrade has finished, usernames can only "
-                "contain a-z 0-9 . _ -",
-            )
+        username = context.args.username
         names, preferred = self._candidates(context.args.preferred_shard)
         key = directory_key(username)
         found, is_lost = await self._read_assignment(context, key)
@@ -71,14 +60,10 @@ class ShardAssigner:
             return found
         shard = await self._choose(names, context.deadline)
         if is_lost:
-            await self._prepare_reassignment(context, key)
+            await self._remove_staff_rights(context, key)
         # The result may name a different shard: the username may have been assigned one
         # meanwhile, or the proposed shard may not be open.
-        command = (ReassignShard if is_lost else AssignShard)(
-            key,
-            shard,
-            preferred and versions.GUEST_ORDERS_MOVE.is_available(version),
-        )
+        command = (ReassignShard if is_lost else AssignShard)(key, shard, preferred)
         result = await self._dispatcher.propose(command, context.deadline)
         assert isinstance(result, ShardAssigned)
         return result
@@ -131,33 +116,12 @@ class ShardAssigner:
 
         return await self._dispatcher.read_linearizable(context, query)
 
-    async def _prepare_reassignment(
+    async def _remove_staff_rights(
         self, context: RequestContext[calls.AssignArgs], key: str
     ) -> None:
-        """Prepare to move a username away from its lost shard.
-
-        This makes the cluster refuse processes of older releases, and removes the staff
-        rights of the account that had the username.
-        """
+        """Remove the staff rights of the account that had a lost shard's username."""
         keeper, deadline = self._keeper, context.deadline
         assert keeper is not None, "only a shard map can have a lost shard"
-        try:
-            # An older process would go on sending the name's logins to the old shard.
-            await keeper.gate.require(
-                versions.RELEASED_NAMES.since, deadline, wait=False
-            )
-        except ApiError as error:
-            # The reason can name hosts, which a shopper must not see.
-            if self._log_limit.allow():
-                self._dispatcher.logger.warn(
-                    "usernames of a lost shard cannot be registered again yet: {why}",
-                    why=error.message,
-                )
-            raise ApiError(
-                "unavailable",
-                "this username cannot be registered at the moment: choose another, or "
-                "try again later",
-            ) from error
         inventory = partial(
             keeper.clients[INVENTORY].call, resend=True, deadline=deadline
         )

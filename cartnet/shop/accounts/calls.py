@@ -6,7 +6,6 @@ from typing import Annotated, Any, Final
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.base.escapes import quote_value
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Hash, Index
@@ -34,7 +33,7 @@ from cartnet.shop.accounts.totp.codes import is_recovery_code
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.addresses.calls import check_email
 from cartnet.shop.addresses.mail_addresses import is_address
-from cartnet.shop.api.annotations import Logged, Omittable, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, describe_type
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -67,7 +66,7 @@ from cartnet.shop.sessions.users import OPERATOR
 TOKEN_DAYS_DEFAULT: Final = 365
 """The default lifetime of an API token, in days."""
 
-ClientAddress = Annotated[Trusted[Host], Omittable(versions.V3)]
+ClientAddress = Trusted[Host]
 
 LoginCode = Annotated[
     str,
@@ -119,7 +118,7 @@ class CreateAccountArgs(CredentialsArgs, frozen=True):
     """
 
     email: Email | None = None
-    keep_orders: Annotated[Flag, Omittable(versions.V7)] = False
+    keep_orders: Flag = False
     shard_epoch: Trusted[Index] = 0
 
     def __post_init__(self) -> None:
@@ -146,8 +145,8 @@ class LoginArgs(CredentialsArgs, frozen=True):
         logging in.
     """
 
-    retry_after: Annotated[Trusted[Total], Omittable(versions.V8)] | None = None
-    code: Annotated[LoginCode, Omittable(versions.V9)] | None = None
+    retry_after: Trusted[Total] | None = None
+    code: LoginCode | None = None
 
     @property
     def has_recovery_code(self) -> bool:
@@ -167,7 +166,7 @@ class ChangePasswordArgs(Arguments, frozen=True):
     password: Password
     new_password: Password
     address: ClientAddress | None = None
-    refuse_common: Annotated[Flag, Omittable(versions.V11)] = False
+    refuse_common: Flag = False
 
 
 class DeleteAccountArgs(AccountArgs, frozen=True):
@@ -210,7 +209,7 @@ class ResetPasswordArgs(RequestResetArgs, frozen=True, kw_only=True):
 
     reset_token: LinkSecret
     password: Password
-    refuse_common: Annotated[Flag, Omittable(versions.V11)] = False
+    refuse_common: Flag = False
 
 
 class CreateResetArgs(Arguments, frozen=True):
@@ -247,14 +246,14 @@ class LocateArgs(Arguments, frozen=True):
 class AssignArgs(LocateArgs, frozen=True):
     """Assigns ``username`` a shard if it has none, or if its shard is lost."""
 
-    preferred_shard: Annotated[GroupName, Omittable(versions.V7)] | None = None
+    preferred_shard: GroupName | None = None
 
 
 class AssignGuestArgs(Arguments, frozen=True):
     """Assigns a shard to the guest of an order that staff enter, if she has none."""
 
     guest: SingleLine
-    preferred_shard: Annotated[GroupName, Omittable(versions.V11)] | None = None
+    preferred_shard: GroupName | None = None
 
 
 class RevokeResetsArgs(Arguments, frozen=True):
@@ -483,7 +482,6 @@ ASSIGN_GUEST: Final = Call(
     "replica",
     response=ShardAssigned,
     group="directory",
-    since=versions.STAFF_ORDERS.since,
 )
 
 

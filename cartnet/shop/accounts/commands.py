@@ -31,7 +31,6 @@ class AssignShard(Command, frozen=True, tag="assign_shard"):
 class ReassignShard(AssignShard, frozen=True, tag="reassign_shard"):
     """Act like :class:`AssignShard`, but also move a username whose shard is lost."""
 
-    since = versions.V8
     locks = None  # type: ignore[assignment]
 
 
@@ -70,7 +69,6 @@ class CreateGuest(Command, frozen=True, tag="open_guest"):
         this once. A replica then applies the command without reading its database.
     """
 
-    since = versions.V5
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -88,7 +86,6 @@ class SetPassword(Command, frozen=True, tag="set_password"):
     :ivar session: A session to keep open.
     """
 
-    since = versions.V5
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -101,7 +98,6 @@ class SetPassword(Command, frozen=True, tag="set_password"):
 class CreateResetToken(Command, frozen=True, tag="allow_reset"):
     """Store a password reset token for an account. ``token`` is its SHA-256."""
 
-    since = versions.V5
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -111,7 +107,6 @@ class CreateResetToken(Command, frozen=True, tag="allow_reset"):
 class RevokeResets(Command, frozen=True, tag="revoke_resets"):
     """Invalidate all password reset links of an account."""
 
-    since = versions.V7
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -120,7 +115,6 @@ class RevokeResets(Command, frozen=True, tag="revoke_resets"):
 class ChangeAccount(Command, frozen=True, tag="change_account"):
     """Set an account's email address, or remove it if ``email`` is null."""
 
-    since = versions.V5
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -130,7 +124,6 @@ class ChangeAccount(Command, frozen=True, tag="change_account"):
 class EndSessions(Command, frozen=True, tag="end_sessions"):
     """End all sessions of an account."""
 
-    since = versions.V5
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -139,7 +132,6 @@ class EndSessions(Command, frozen=True, tag="end_sessions"):
 class RemoveLoginChanges(Command, frozen=True, tag="remove_login_changes"):
     """Dequeue the changes of logins with these usernames and log indexes."""
 
-    since = versions.LOGIN_CHANGES.since
     locks = ()
 
     changes: tuple[tuple[str, int], ...]
@@ -148,7 +140,6 @@ class RemoveLoginChanges(Command, frozen=True, tag="remove_login_changes"):
 class DeleteAccount(Command, frozen=True, tag="delete_account"):
     """Delete an account and anonymise its orders, one batch of orders per command."""
 
-    since = versions.V5
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -199,7 +190,6 @@ class SetOperatorPassword(Command, frozen=True, tag="set_operator_password"):
 class CreateToken(KeyedCommand, frozen=True, tag="create_token"):
     """Create an API token. ``token`` is its SHA-256, in hex."""
 
-    since = versions.V4
     call = "create_token"
     locks = (Lock.OPERATOR_ACCOUNT,)
 
@@ -212,7 +202,6 @@ class CreateToken(KeyedCommand, frozen=True, tag="create_token"):
 class RemoveToken(KeyedCommand, frozen=True, tag="remove_token"):
     """Revoke an API token."""
 
-    since = versions.V4
     call = "remove_token"
     locks = (Lock.OPERATOR_ACCOUNT,)
 
@@ -226,7 +215,6 @@ class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
         same name from inheriting the rights.
     """
 
-    since = versions.V5
     call = "put_staff"
     key_fields = ("user", "rights")
     locks = (Lock.OPERATOR_ACCOUNT,)
@@ -245,7 +233,6 @@ class RemoveStaff(Command, frozen=True, tag="remove_staff"):
         keeps its rights.
     """
 
-    since = versions.V8
     locks = None
 
     user: str

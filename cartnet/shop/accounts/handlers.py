@@ -7,7 +7,6 @@ from urllib.parse import quote
 
 from msgspec.structs import asdict
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOGIN_FAILURES_REMEMBERED_MAX
 from cartnet.replication.objects.group import time_at
@@ -34,7 +33,7 @@ from cartnet.shop.accounts.results import (
     ResetLink,
 )
 from cartnet.shop.accounts.totp.handlers import TotpHandlers
-from cartnet.shop.accounts.usernames import is_plain, skeleton
+from cartnet.shop.accounts.usernames import skeleton
 from cartnet.shop.addresses.mail_addresses import is_address
 from cartnet.shop.api.identity import GET_ACCOUNT, WHOAMI, AccountArgs, OwnAccount
 from cartnet.shop.api.throttle import RateLimit
@@ -196,7 +195,8 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         self, context: RequestContext[calls.CreateAccountArgs]
     ) -> Account:
         username, key = context.args.username, context.request.key
-        store, email = self._dispatcher.store, self._email(context)
+        store = self._dispatcher.store
+        email = context.args.email or (username if is_address(username) else None)
         account = await self._dispatcher.read_linearizable(
             context, lambda tables: accounts.find(tables, username)
         )
@@ -217,9 +217,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
                 email=email,
                 skeleton=None if name_skeleton == username else name_skeleton,
                 guest_session=self._guest_session(context),
-                epoch=context.args.shard_epoch
-                if versions.RELEASED_NAMES.is_available(store.version)
-                else 0,
+                epoch=context.args.shard_epoch,
             )
             result = await self._dispatcher.propose(command, context.deadline)
             if isinstance(result, AccountExists):
@@ -236,28 +234,9 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         Return None if no orders are to move.
         """
         session = context.request.session
-        if not context.args.keep_orders or not versions.GUEST_ORDERS_MOVE.is_available(
-            self._dispatcher.store.version
-        ):
+        if session is None or not context.args.keep_orders:
             return None
-        return None if session is None else hash_token(session)
-
-    def _email(self, context: RequestContext[calls.CreateAccountArgs]) -> str | None:
-        """Return the email address for a new account, or None if it has none.
-
-        :raises ApiError: ``unavailable`` if the address or the username needs a newer
-            format version.
-        """
-        username, email = context.args.username, context.args.email
-        if versions.ACCOUNT_DETAILS.is_available(self._dispatcher.store.version):
-            return email or (username if is_address(username) else None)
-        if email is None and is_plain(username):
-            return None
-        raise ApiError(
-            "unavailable",
-            "until this shard's upgrade has finished, usernames can only "
-            "contain a-z 0-9 . _ - and accounts cannot have an email address",
-        )
+        return hash_token(session)
 
     async def _require_retry_by_creator(
         self, context: RequestContext[calls.CreateAccountArgs], exists: AccountExists
@@ -285,9 +264,8 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         random_bytes = self._token_bytes(TOKEN_BYTES)
         store = self._dispatcher.store
         token = new_token(store.group.name, random_bytes, "")
-        is_fresh = versions.FRESH_GUESTS.is_available(store.version)
         await self._dispatcher.propose(
-            CreateGuest(username, hash_token(token), is_fresh), context.deadline
+            CreateGuest(username, hash_token(token), is_fresh=True), context.deadline
         )
         return GuestSession(token, username)
 
@@ -389,9 +367,8 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     async def _revoke_resets(
         self, context: RequestContext[calls.RevokeResetsArgs]
     ) -> object:
-        if versions.REVOKED_RESETS.is_available(self._dispatcher.store.version):
-            command = RevokeResets(context.args.username)
-            await self._dispatcher.propose(command, context.deadline)
+        command = RevokeResets(context.args.username)
+        await self._dispatcher.propose(command, context.deadline)
         return {}
 
     def _link(self, username: str, token: str) -> str | None:

@@ -3,8 +3,7 @@
 The owner is told when the login of a staff member changes. Only the inventory knows who
 is staff, so a shard queues the changes of every account, in the command that makes
 them. :mod:`cartnet.shop.notifications.notice_job` mails those of staff, and drops the
-others. They are kept apart from the owner's notices, all of which an older release
-would mail.
+others.
 """
 
 from __future__ import annotations

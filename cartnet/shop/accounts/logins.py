@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.rate_limit import LogRateLimit
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, time_at
@@ -95,9 +94,7 @@ class Logins:
             accounts.WRONG_CREDENTIALS.raise_()
         assert stored_hash is not None
         new_hash = None
-        if is_weak(stored_hash) and versions.ACCOUNT_DETAILS.is_available(
-            self._dispatcher.store.version
-        ):
+        if is_weak(stored_hash):
             # A login is the only time that the password is available to rehash.
             new_hash = await self.hash_password(context, password)
         random_bytes = self._dispatcher.environment.token_bytes(TOKEN_BYTES)
@@ -106,9 +103,7 @@ class Logins:
         )
         seconds = self._dispatcher.session_keep_alive.lifetime_seconds
         code = None
-        if context.args.code and versions.SECOND_FACTORS.is_available(
-            self._dispatcher.store.version
-        ):
+        if context.args.code:
             code = self.make_code_attempt(context, context.args.code)
         command = OpenSession(
             username, stored_hash, hash_token(token), new_hash, seconds, code

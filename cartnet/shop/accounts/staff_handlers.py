@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import calls, staff_rules
@@ -14,7 +13,6 @@ from cartnet.shop.accounts.results import AccountList, NewPassword, Staff, Token
 from cartnet.shop.accounts.tables import StaffMemberRow
 from cartnet.shop.accounts.totp import rules as totp
 from cartnet.shop.accounts.usernames import directory_key
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.identity import FIND_STAFF, IdentityArgs, StaffRights
 from cartnet.shop.sessions.users import AccountIdentity
 
@@ -39,7 +37,6 @@ class StaffHandlers:
         dispatcher.serve(calls.LIST_TOKENS, self._list_tokens)
         dispatcher.serve_unchecked(CREATE_APP_KEY, self._create_app_key)
         dispatcher.serve(LIST_APPS, self._list_apps)
-        dispatcher.serve(calls.PUT_STAFF, self._grant)
         dispatcher.serve(calls.LIST_STAFF, self._list_staff)
         dispatcher.serve(FIND_STAFF, self._find_staff)
         dispatcher.serve(calls.IDENTIFY_STAFF, self._identify_staff)
@@ -49,7 +46,7 @@ class StaffHandlers:
         self, context: RequestContext[calls.CreateTokenArgs]
     ) -> object:
         _require_generated(context.args.token)
-        return await self._grant(context)
+        return await self._dispatcher.propose_command(context)
 
     async def _create_app_key(
         self, context: RequestContext[CreateAppKeyArgs]
@@ -61,19 +58,6 @@ class StaffHandlers:
         return await self._read_as_operator(
             context, lambda tables, _: list_apps(tables)
         )
-
-    async def _grant(
-        self, context: RequestContext[calls.CreateTokenArgs | calls.PutStaffArgs]
-    ) -> Any:
-        is_old = not versions.SAVED_SETTINGS.is_available(
-            self._dispatcher.store.version
-        )
-        if is_old and "settings" in context.args.rights:
-            # Replicas on an older release do not know this right.
-            raise still_upgrading(
-                "the inventory", "grant the staff right 'settings' after the upgrade"
-            )
-        return await self._dispatcher.propose_command(context)
 
     async def _list_tokens(self, context: RequestContext) -> Tokens:
         return await self._read_as_operator(context, staff_rules.list_tokens)

@@ -98,8 +98,6 @@ async def _revoke_resets(shard: Client, username: str, deadline: float) -> None:
     try:
         await send(shard.call, call, resend=True, deadline=deadline)
     except ApiError as error:
-        if error.is_from_older_release:
-            return
         raise ApiError(
             "timeout",
             "the rights were granted, but the account's password reset links "

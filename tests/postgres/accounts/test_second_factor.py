@@ -6,13 +6,8 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-import pytest
-
-from tests.released import BEFORE_V9, source
 from tests.system.clusters import temporary_cluster
-from tests.system.line_clients import ErrorResponse
 from tests.system.second_factor import (
-    EnrolledUser,
     call,
     check_backup_and_removal,
     enrol_operator_and_staff,
@@ -38,15 +33,3 @@ def test_a_code_works_once_among_processes(tmp_path: Path, engine: str) -> None:
         run_tool(first, "export-catalog", "items.csv")
         first.kill("all")
         check_backup_and_removal(second, users)
-
-
-def test_an_older_process_opens_no_more_sessions(tmp_path: Path, engine: str) -> None:
-    process = partial(temporary_cluster, groups={"lb": 1}, console=True, engine=engine)
-    with process(tmp_path / "old") as old, process(tmp_path / "new") as new:
-        old.environment = {"PYTHONPATH": str(source(BEFORE_V9))}
-        old.start_all()
-        password = old.operator_password()
-        new.start_all()
-        operator = EnrolledUser(new, "operator", password)
-        with pytest.raises(ErrorResponse, match="unavailable"):
-            call(old, "login", operator.credentials)

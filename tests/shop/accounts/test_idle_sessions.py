@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
 from cartnet.replication.objects.group import time_at
@@ -59,13 +58,3 @@ class IdleTimeoutTests(SynchronousTestCase):
         )
         for session in (guest, created["token"]) * 2:
             self.assertTrue(self.is_valid(session, 10 * IDLE))
-
-    def test_timeout_waits_for_the_upgrade(self) -> None:
-        """The timeout starts after the upgrade, and applies to older sessions too."""
-        self.market.groups["s1"].version = versions.V5
-        ada = self.market.log_in("s1", "ada")
-        self.assertTrue(self.is_valid(ada, 10 * IDLE))
-        self.market.groups["s1"].version = versions.NEWEST
-
-        self.assertTrue(self.is_valid(ada, 10 * IDLE))
-        self.assertFalse(self.is_valid(ada, IDLE + MARGIN))

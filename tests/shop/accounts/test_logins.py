@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest import mock
 
 from argon2 import PasswordHasher
 
-from cartnet.base import versions
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import CreateAccount
 from cartnet.shop.accounts.passwords import Argon2Hasher, is_weak
@@ -71,10 +71,9 @@ class RehashTests(ShardTestCase):
 
     def test_login_rehashes_a_weak_password(self) -> None:
         """A login rehashes the password once, and ends no other session."""
-        self.shop.shard.version = versions.V4
-        before = self.ok("login", ADA)["session"]
+        with mock.patch("cartnet.shop.accounts.logins.is_weak", return_value=False):
+            before = self.ok("login", ADA)["session"]
         self.assertEqual(self.stored_hash(), self.weak)
-        self.shop.shard.version = versions.NEWEST
 
         after = self.ok("login", ADA)["session"]
 

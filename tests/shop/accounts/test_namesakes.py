@@ -6,9 +6,7 @@ from functools import partial
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.webhooks.job import WebhooksJob
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.market import PASSWORD
@@ -39,8 +37,8 @@ class NamesakeShop(Bookshop):
 
 
 @pytest.fixture
-def shop(request):
-    shop = NamesakeShop(**getattr(request, "param", {}))
+def shop():
+    shop = NamesakeShop()
     shop.add_token()
     yield shop
     shop.stop()
@@ -148,14 +146,3 @@ def test_each_has_a_hold_of_its_own(shop):
     released = shop.staff("release_order", order=order, holder="cyd")
     assert "held_by" not in released
     assert released["changes"][-1]["note"] == "cyd"
-
-
-@pytest.mark.parametrize("shop", [{"version": versions.V9}], indirect=True)
-def test_older_releases_see_only_the_name(shop):
-    shop.ask("put_webhook", shop.token, url=URL)
-    log = b"".join(shop.groups["it"].entries)
-    assert b'"by":"cyd"' in log
-    assert b"by_kind" not in log
-    args = {"by": "token:cyd"}
-    assert downgrade_arguments(versions.V9, "list_webhooks", args) == {"by": "cyd"}
-    assert downgrade_arguments(versions.V10, "list_webhooks", args) == args

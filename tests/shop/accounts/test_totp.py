@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 from typing import Any
+from unittest import mock
 
 import msgspec
 from cryptography.hazmat.primitives.hashes import SHA1
@@ -11,13 +12,11 @@ from cryptography.hazmat.primitives.twofactor.totp import TOTP
 from twisted.internet.defer import fail
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.accounts.totp import codes
 from cartnet.shop.notifications.notice_job import NoticeJob
 from cartnet.shop.notifications.owner import Owner
-from tests.shop.market import PASSWORD, Market
+from tests.shop.market import PASSWORD
 from tests.shop.orders.cases import MarketCase
 
 
@@ -32,14 +31,6 @@ class CodeTests(SynchronousTestCase):
         uri = codes.provisioning_uri("A" * 32, "a+b@c.test", "Tea + Co")
         self.assertIn("issuer=Tea%20%2B%20Co", uri)
         self.assertNotIn("+", uri)
-
-    def test_before_the_upgrade_a_code_is_ignored(self) -> None:
-        market = Market(version=versions.V8)
-        self.addCleanup(market.stop)
-        market.ask("login", username="operator", password=PASSWORD, code="123456")
-        with self.assertRaises(ApiError) as caught:
-            market.ask("begin_totp", market.operator, password=PASSWORD)
-        self.assertEqual(caught.exception.code, "unavailable")
 
 
 class FactorCase(MarketCase):
@@ -75,10 +66,6 @@ class FactorCase(MarketCase):
         for _ in range(times):
             self.refusal(code="000000", **args)
 
-    def minimum_version(self) -> Any:
-        store = self.market.groups["it"].members["it0"]
-        return self.market.wait(store.read(minimum_version))
-
     def call_group(self, group: str, call: str, **args: Any) -> Any:
         client = self.market.clients[group]
         return msgspec.json.decode(
@@ -87,14 +74,12 @@ class FactorCase(MarketCase):
 
 
 class StaffFactorTests(FactorCase):
-    def test_confirming_ends_other_sessions_and_shuts_out_older_releases(self) -> None:
+    def test_confirming_ends_other_sessions(self) -> None:
         other = self.log_in()
         self.assertEqual(self.refused("confirm_totp", other, code="1"), "forbidden")
-        self.assertLess(self.minimum_version(), versions.V9)
         self.confirm()
         self.assertEqual(self.refused("get_account", other), "unauthenticated")
         self.assertTrue(self.ask("get_account", self.session)["totp"])
-        self.assertEqual(self.minimum_version(), versions.V9)
 
     def test_only_a_retry_gets_the_recovery_codes_again(self) -> None:
         self.assertEqual(self.confirm(key="k"), self.confirm(key="k"))
@@ -138,10 +123,9 @@ class StaffFactorTests(FactorCase):
         bits = [5 * len(code.replace("-", "")) for code in set(self.confirm())]
         self.assertEqual(bits, [120] * 10)
 
-    def test_recovery_codes_from_before_the_upgrade_stay_valid(self) -> None:
-        self.market.groups[self.shard].version = versions.V9
-        old = self.confirm()[0]
-        self.market.groups[self.shard].version = versions.NEWEST
+    def test_shorter_recovery_codes_of_release_0_8_stay_valid(self) -> None:
+        with mock.patch("cartnet.shop.accounts.totp.codes.RECOVERY_CODE_BYTES", 10):
+            old = self.confirm()[0]
         self.log_in(code=old)
         self.assertEqual((len(old), self.market.acts[-1].reason), (19, "recovery_code"))
 
@@ -197,7 +181,6 @@ class StaffFactorTests(FactorCase):
             error = self.refused("require_totp", caller, required=True)
             self.assertEqual(error, "forbidden")
         self.ask("require_totp", self.operator, required=True)
-        self.assertEqual(self.minimum_version(), versions.V9)
         rights = self.ask("get_rights", self.session)
         self.assertEqual(rights, {"rights": [], "withheld": ["orders"]})
         self.assertEqual(self.refused("find_orders", self.session), "forbidden")

@@ -6,12 +6,11 @@ from typing import Annotated, Final
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Hash
 from cartnet.shop.accounts.apps import machine
 from cartnet.shop.accounts.apps.machine import AppRefusal, Scope
-from cartnet.shop.api.annotations import Logged, Needs, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, Timestamp, TokenName
@@ -32,7 +31,7 @@ class CreateAppKeyArgs(Arguments, frozen=True):
     name: Logged[TokenName]
     scope: Logged[_Scope]
     payments: Logged[Flag] = False
-    holds: Annotated[Flag, Needs(versions.V10, "holds")] | None = None
+    holds: Flag | None = None
     token: Trusted[Hash] | None = None
     app_key: Trusted[Hash] | None = None
     salt: Trusted[Hash] | None = None
@@ -51,7 +50,7 @@ class RecordAppUseArgs(Arguments, frozen=True, omit_defaults=True):
     token: Hash
     used_at: Timestamp
     refusals: _Refusals
-    ignored: Annotated[_Refusals | None, Needs(versions.V10, "ignored fields")] = None
+    ignored: _Refusals | None = None
 
 
 class NewAppKey(msgspec.Struct, frozen=True):
@@ -70,7 +69,6 @@ CREATE_APP_KEY: Final = Call(
     errors=("conflict",),
     group="session",
     command=machine.CreateAppKey,
-    shuts_out_older=lambda _: 0,  # The inventory demands it after checking the caller.
 )
 
 CHANGE_APP: Final = Call(
@@ -83,7 +81,6 @@ CHANGE_APP: Final = Call(
     errors=("not_found", "conflict"),
     group="session",
     command=machine.ChangeApp,
-    shuts_out_older=lambda _: 0,
 )
 
 LIST_APPS: Final = Call(
@@ -94,7 +91,6 @@ LIST_APPS: Final = Call(
     machine.Apps,
     http="GET /apps",
     group="session",
-    since=versions.V9,
 )
 
 FIND_APP_KEYS: Final = Call(
@@ -104,7 +100,6 @@ FIND_APP_KEYS: Final = Call(
     response=list[machine.StoredKey],
     group="inventory",
     query=lambda tables, args: machine.find_keys(tables, args.app_key),
-    since=versions.V9,
 )
 
 RECORD_APP_USE: Final = Call(

@@ -91,7 +91,6 @@ class StoredKey(msgspec.Struct, frozen=True):
 class CreateAppKey(KeyedCommand, frozen=True, tag="create_app_key"):
     """Create an app key. ``token`` and ``app_key`` are SHA-256 hashes, in hex."""
 
-    since = versions.V9
     call = "create_app_key"
     locks = (Lock.OPERATOR_ACCOUNT,)
 
@@ -107,7 +106,6 @@ class CreateAppKey(KeyedCommand, frozen=True, tag="create_app_key"):
 class ChangeApp(KeyedCommand, frozen=True, tag="change_app"):
     """Allow an app to put orders on hold, or forbid it."""
 
-    since = versions.V10
     call = "change_app"
     locks = (Lock.OPERATOR_ACCOUNT,)
 
@@ -118,7 +116,6 @@ class ChangeApp(KeyedCommand, frozen=True, tag="change_app"):
 class RecordAppUse(Command, frozen=True, tag="record_app_use"):
     """Record the last use of an app or a token. Repeating this changes nothing."""
 
-    since = versions.V9
     locks = (Lock.OPERATOR_ACCOUNT,)
 
     token: str

@@ -6,7 +6,6 @@ from typing import Final
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.accounts.calls import ClientAddress, LocateArgs, LoginCode
 from cartnet.shop.accounts.results import Staff
@@ -76,7 +75,6 @@ GET_TOTP: Final = Call(
     TotpStatus,
     http="GET /account/totp",
     group="session",
-    since=versions.V9,
 )
 
 BEGIN_TOTP: Final = Call(
@@ -89,7 +87,6 @@ BEGIN_TOTP: Final = Call(
     http="POST /account/totp",
     errors=("conflict", "rate_limited"),
     group="session",
-    since=versions.V9,
     audit="staff",
 )
 
@@ -102,8 +99,6 @@ CONFIRM_TOTP: Final = Call(
     http="POST /account/totp/confirm",
     errors=("conflict", "rate_limited"),
     group="session",
-    since=versions.V9,
-    shuts_out_older=lambda _: 0,  # The group demands it once the code is correct.
     audit="staff",
 )
 
@@ -115,7 +110,6 @@ DISABLE_TOTP: Final = Call(
     http="POST /account/totp/disable",
     errors=("rate_limited",),
     group="session",
-    since=versions.V9,
     audit="staff",
 )
 
@@ -128,7 +122,6 @@ REQUIRE_TOTP: Final = Call(
     http="PUT /totp-requirement",
     group="session",
     command=RequireTotp,
-    shuts_out_older=lambda _: 0,  # The inventory demands it after checking the caller.
 )
 
 REMOVE_TOTP: Final = Call(
@@ -141,7 +134,6 @@ CREATE_LOGIN_CODE: Final = Call(
     "replica",
     response=OneTimeCode,
     group="inventory",
-    since=versions.V9,
 )
 
 CALLS: Final = (

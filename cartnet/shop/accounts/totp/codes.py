@@ -65,8 +65,8 @@ def format_one_time_code(random_bytes: bytes) -> str:
     return "-".join(text[at : at + 4] for at in range(0, len(text), 4))
 
 
-def derive_recovery_codes(secret: str, session: str, size: int) -> list[str]:
+def derive_recovery_codes(secret: str, session: str) -> list[str]:
     """Derive recovery codes from a session token, so that a retry gets the same."""
     messages = (f"{secret} {number}".encode() for number in range(RECOVERY_CODES))
     digests = (hmac.digest(session.encode(), each, "sha256") for each in messages)
-    return [format_one_time_code(digest[:size]) for digest in digests]
+    return [format_one_time_code(digest[:RECOVERY_CODE_BYTES]) for digest in digests]

@@ -29,7 +29,6 @@ class CodeAttempt(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 class FactorCommand(Command, frozen=True):
     """Base class of the commands that change one account's second factor."""
 
-    since = versions.V9
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
@@ -73,7 +72,6 @@ class CreateLoginCode(FactorCommand, frozen=True, tag="create_login_code"):
 class RequireTotp(KeyedCommand, frozen=True, tag="require_totp"):
     """Set whether staff need a second factor to use their rights."""
 
-    since = versions.V9
     call = "require_totp"
     locks = (Lock.OPERATOR_ACCOUNT,)
 

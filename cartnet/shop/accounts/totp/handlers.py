@@ -5,7 +5,6 @@ from __future__ import annotations
 import base64
 from typing import TYPE_CHECKING
 
-from cartnet.base import versions
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.totp import calls, codes, rules
 from cartnet.shop.accounts.totp.commands import (
@@ -41,10 +40,6 @@ class TotpHandlers:
         if dispatcher.store.group.kind == "inventory":
             dispatcher.serve(calls.CREATE_LOGIN_CODE, self._create_login_code)
 
-    @property
-    def _has_guards(self) -> bool:
-        return versions.FACTOR_GUARDS.is_available(self._dispatcher.store.version)
-
     async def _get(self, context: RequestContext) -> calls.TotpStatus:
         user = self._dispatcher.user_query(context)
 
@@ -74,9 +69,7 @@ class TotpHandlers:
             lambda tables: rules.find(tables, user(tables)) or NOT_BEGUN.raise_(),
         )
         token = str(context.request.session)
-        # During an upgrade, a retry must get the codes that an older leader has stored.
-        size = codes.RECOVERY_CODE_BYTES if self._has_guards else codes.SHORT_CODE_BYTES
-        recovery_codes = codes.derive_recovery_codes(factor.secret, token, size)
+        recovery_codes = codes.derive_recovery_codes(factor.secret, token)
         command = ConfirmTotp(
             factor.username,
             self._dispatcher.session_hash(context),
@@ -89,7 +82,7 @@ class TotpHandlers:
     async def _disable(self, context: RequestContext[calls.DisableTotpArgs]) -> object:
         username = await self._confirm_password(context)
         code = self._logins.make_code_attempt(context, context.args.code)
-        session = self._dispatcher.session_hash(context) if self._has_guards else None
+        session = self._dispatcher.session_hash(context)
         await self._propose(context, DisableTotp(username, code, session))
         return {}
 
