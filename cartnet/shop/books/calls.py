@@ -7,10 +7,9 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
-from cartnet.shop.api.annotations import Logged, Omittable, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -148,7 +147,6 @@ START_INVOICE_SERIES: Final = Call(
     right="settings",
     group="inventory",
     command=StartInvoiceSeries,
-    shuts_out_older=True,
 )
 
 LIST_INVOICE_SERIES: Final = Call(
@@ -161,7 +159,6 @@ LIST_INVOICE_SERIES: Final = Call(
     right="settings",
     group="inventory",
     query=series.list_for_staff,
-    since=versions.V8,
 )
 
 GET_DOCUMENT: Final = Call(
@@ -188,7 +185,6 @@ LIST_DOCUMENTS: Final = Call(
     is_large=True,
     group="inventory",
     query=reports.list_documents,
-    since=versions.V8,
 )
 
 GET_TAX_REPORT: Final = Call(
@@ -214,8 +210,7 @@ class NumberDocumentsArgs(Arguments, frozen=True):
 
 class SumLedgerArgs(PeriodArgs, frozen=True):
     after: LedgerCursor | None = None
-    # A ledger that an older release serves has no places.
-    by_place: Annotated[Flag, Omittable(versions.V9)] = False
+    by_place: Flag = False
 
 
 class CountLedgerArgs(Arguments, frozen=True):
@@ -246,7 +241,6 @@ SUM_LEDGER: Final = Call(
     is_large=True,
     group="inventory",
     query=reports.sum_page,
-    since=versions.V8,
 )
 
 COUNT_LEDGER: Final = Call(
@@ -301,7 +295,6 @@ LIST_DOCUMENT_TASKS: Final = Call(
     is_large=True,
     group="shard",
     query=lambda tables, _: shard_rules.list_tasks(tables),
-    since=versions.V8,
 )
 
 FINISH_DOCUMENTS: Final = Call(
@@ -318,7 +311,6 @@ STORE_LEGACY_DOCUMENTS: Final = Call(
     "replica",
     response=Progress,
     group="shard",
-    since=versions.V8,
 )
 
 COUNT_DOCUMENTS: Final = Call(

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.books.results import AssignedNumber, LedgerEntry, Letterhead
 from cartnet.shop.machines.commands import KeyedCommand
@@ -14,7 +13,6 @@ from cartnet.shop.machines.locks import Lock
 class StartInvoiceSeries(KeyedCommand, frozen=True, tag="start_invoice_series"):
     """Number all further documents with a new prefix, counting from ``first``."""
 
-    since = versions.V8
     call = "start_invoice_series"
     key_fields = ("prefix", "first")
     locks = (Lock.BOOKS, Lock.SETTINGS)
@@ -33,7 +31,6 @@ class NumberDocuments(Command, frozen=True, tag="number_documents"):
     :ivar mail: Whether to queue a mail for each document that gets a new number.
     """
 
-    since = versions.V8
     locks = (Lock.BOOKS,)
 
     date: str
@@ -51,7 +48,6 @@ class ReconcileLedger(Command, frozen=True, tag="reconcile_ledger"):
         Later rows may belong to documents that the shard wrote after that read.
     """
 
-    since = versions.V8
     locks = (Lock.BOOKS,)
 
     group_id: str
@@ -67,7 +63,6 @@ class ReconcileLedger(Command, frozen=True, tag="reconcile_ledger"):
 class FinishDocuments(Command, frozen=True, tag="finish_documents"):
     """Copy the numbers that the ledger assigned to a shard's unnumbered documents."""
 
-    since = versions.V8
     locks = (Lock.BOOKS,)
 
     group_id: str
@@ -78,7 +73,6 @@ class FinishDocuments(Command, frozen=True, tag="finish_documents"):
 class EraseBuyers(Command, frozen=True, tag="erase_buyers"):
     """Erase deleted customers' details from a batch of documents older than a date."""
 
-    since = versions.V8
     locks = (Lock.BOOKS,)
 
     before: str

@@ -70,5 +70,5 @@ class LedgerHandlers:
                 " the future, so a clock was wrong. New documents get a new series."
                 " Correct the tax reports for those documents by hand",
             )
-        letterhead = letterhead_of(current, table, dispatcher.store.version)
+        letterhead = letterhead_of(current, table)
         return Numbered(assigned.numbers, letterhead)

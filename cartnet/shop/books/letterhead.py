@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import asdict, replace
 
-from cartnet.base import versions
 from cartnet.base.arithmetic import parse_percent
 from cartnet.base.i18n import _, use_language
 from cartnet.shop.books.results import Letterhead
@@ -29,10 +28,8 @@ if TYPE_CHECKING:
 _DUTCH_TOWN: Final = re.compile(r"(?:NL-)?([0-9]{4} ?[A-Z]{2}),? +(.+)")
 
 
-def letterhead_of(
-    settings: Settings, table: TaxTableRow | None, version: int
-) -> Letterhead:
-    """Select the settings that invoices need, at the inventory's format version."""
+def letterhead_of(settings: Settings, table: TaxTableRow | None) -> Letterhead:
+    """Select the settings that invoices need."""
     seller = Issuer(
         **asdict(settings.seller),
         vat_id=settings.vat_id,
@@ -42,7 +39,6 @@ def letterhead_of(
         city=settings.city,
         iban=settings.iban,
     )
-    has_two_notes = versions.EXEMPT_NOTES.is_available(version)
     return Letterhead(
         seller,
         settings.language,
@@ -50,8 +46,8 @@ def letterhead_of(
         settings.invoice_note,
         settings.untaxed_note,
         settings.exempt_note,
-        _taxed_countries(settings, table) if has_two_notes else (),
-        _default_exempt_note(settings) if has_two_notes else None,
+        _taxed_countries(settings, table),
+        _default_exempt_note(settings),
     )
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.shop.documents.pdf.content import content_of
@@ -13,7 +12,6 @@ from cartnet.shop.documents.pdf.e_invoice import e_invoice
 from cartnet.shop.documents.results import Document
 from cartnet.shop.notifications.mails.mail_tables import refund_rows
 from cartnet.shop.orders.results import Order
-from tests.shop.books.bookshop import Bookshop
 from tests.shop.documents.validators import values
 
 MUG = [{"item": "mug", "quantity": 1}]
@@ -84,12 +82,3 @@ def test_a_key_belongs_to_one_fee(shop):
     with pytest.raises(ApiError) as raised:
         shop.staff("refund_order", fee=200, **args)
     assert raised.value.code == "conflict"
-
-
-def test_only_a_refund_with_a_fee_waits_for_the_upgrade():
-    shop = Bookshop(version=versions.V8)
-    order = shop.pay(shop.buy())
-    with pytest.raises(ApiError, match=r"0\.8\.0"):
-        shop.refund(order, lines=MUG, fee=100)
-    assert "fee" not in shop.refund(order, lines=MUG)["refunds"][0]
-    shop.stop()
