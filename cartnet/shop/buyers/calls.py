@@ -6,9 +6,7 @@ from typing import Annotated, Final
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Omittable
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import PageCursor
 from cartnet.shop.buyers import queries
@@ -51,7 +49,7 @@ class BuyerOrdersArgs(Arguments, frozen=True):
 
     emails: tuple[str, ...]
     after: tuple[int, int] = (0, 0)
-    text: Annotated[_Text, Omittable(versions.V11)] | None = None
+    text: _Text | None = None
 
 
 class MatchAccountsArgs(Arguments, frozen=True):
@@ -125,7 +123,6 @@ LIST_BUYERS: Final = Call(
     is_large=True,
     group="shard",
     query=queries.list_last_orders,
-    since=versions.V10,
 )
 
 LIST_BUYER_ORDERS: Final = Call(
@@ -136,7 +133,6 @@ LIST_BUYER_ORDERS: Final = Call(
     is_large=True,
     group="shard",
     query=queries.list_orders,
-    since=versions.V10,
 )
 
 MATCH_ACCOUNTS: Final = Call(

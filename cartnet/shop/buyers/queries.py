@@ -91,7 +91,7 @@ class BuyerOrder(NamedTuple):
 
 
 class BuyerOrders(msgspec.Struct, frozen=True):
-    """Some buyers' orders. Release 0.9.0 sends only the first two fields.
+    """Some buyers' orders.
 
     :ivar sources: By email address, the orders that may decide a buyer's details.
     :ivar last_matches: By email address, the last order that matches the search.
@@ -99,8 +99,8 @@ class BuyerOrders(msgspec.Struct, frozen=True):
 
     orders: list[BuyerOrder]
     has_more: bool
-    sources: dict[str, list[Source]] = {}
-    last_matches: dict[str, OrderPosition] = {}
+    sources: dict[str, list[Source]]
+    last_matches: dict[str, OrderPosition]
 
 
 class FoundAccount(msgspec.Struct, frozen=True):

@@ -14,7 +14,6 @@ from msgspec.structs import asdict, replace
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.sender import send
 from cartnet.shop.buyers import calls
 from cartnet.shop.buyers.details import BuyerDetails, Source, combine
@@ -83,13 +82,7 @@ class _Shard:
         self._deadline = deadline
 
     async def send(self, call: BoundCall[T]) -> T:
-        client = self._client
-        try:
-            return await send(client.call, call, resend=True, deadline=self._deadline)
-        except ApiError as error:
-            if error.is_from_older_release:
-                raise still_upgrading(client.group.name, "try again later") from None
-            raise
+        return await send(self._client.call, call, resend=True, deadline=self._deadline)
 
     async def catch_up(self) -> bool:
         """Index the newest orders, and return whether all orders are now indexed."""
@@ -116,13 +109,9 @@ class _Shard:
     async def find_accounts(self, text: str) -> list[FoundAccount]:
         found: list[FoundAccount] = []
         after: str | None = ""
-        try:
-            while after is not None and len(found) < OTHER_MATCHES_MAX:
-                part = await self.send(calls.MATCH_ACCOUNTS(text, after))
-                found, after = found + part.accounts, part.next
-        except ApiError as error:
-            if "upgrading" not in error.details:
-                raise
+        while after is not None and len(found) < OTHER_MATCHES_MAX:
+            part = await self.send(calls.MATCH_ACCOUNTS(text, after))
+            found, after = found + part.accounts, part.next
         return found
 
 
@@ -137,15 +126,10 @@ class _Buyer:
     def add(self, orders: list[BuyerOrder], part: BuyerOrders) -> None:
         """Add her orders in one response of a shard."""
         self._orders += orders
-        position, email, name, _, _ = orders[-1]
+        email = orders[-1].email
         if email in part.last_matches:
             self.matches.append(part.last_matches[email])
-        if part.sources:
-            self._sources += part.sources[email]
-        else:  # Release 0.9.0 sends only names, and searches only her last order.
-            trust = 2 if any(order.spent is not None for order in orders) else 1
-            self._sources.append(Source(trust, position, BuyerDetails(name=name)))
-            self.matches.append(position)
+        self._sources += part.sources[email]
 
     def add_up(self) -> calls.BuyerSummary:
         orders = sorted(self._orders, reverse=True)

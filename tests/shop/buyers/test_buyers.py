@@ -7,7 +7,6 @@ from random import Random
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.buyers import queries
 from cartnet.shop.order_index import indexer
@@ -16,7 +15,6 @@ from cartnet.shop.orders.commands import ConfirmPayment
 from cartnet.shop.orders.search import slices
 from cartnet.web.files import order_totals
 from tests.shop.books.bookshop import ADDRESS
-from tests.shop.market import Market
 from tests.shop.order_lists.histories import random_changes
 from tests.shop.refusals import refusal
 
@@ -194,11 +192,3 @@ def test_silent_shard_fails_the_list(shop):
     shop.groups["s2"].elect(None)
     with pytest.raises(ApiError):
         shop.staff("find_buyers")
-
-
-def test_list_waits_for_the_upgrade():
-    market = Market(version=versions.V9)
-    with pytest.raises(ApiError) as raised:
-        market.ask("find_buyers", market.operator)
-    assert raised.value.details["upgrading"]
-    market.stop()
