@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
@@ -37,7 +36,6 @@ class TrialLinkRow(msgspec.Struct, frozen=True, gc=False):
 class CreateTrialLink(KeyedCommand, frozen=True, tag="create_trial_link"):
     """Store a trial link in place of any earlier one."""
 
-    since = versions.V13
     call = "create_trial_link"
     key_fields = ("digest",)
     locks = (Lock.SETTINGS,)
