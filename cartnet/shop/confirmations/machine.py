@@ -5,7 +5,6 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from cartnet.base import versions
 from cartnet.base.limits import ORDER_CHANGES_MAX, RESENDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.machine import CommandResult
@@ -45,7 +44,6 @@ RESENT_TOO_OFTEN: Final = stored_rejection(
 class ResendConfirmation(KeyedCommand, frozen=True, tag="resend_confirmation"):
     """Record the order event that causes another confirmation mail."""
 
-    since = versions.ORDER_CHANGES.since
     call = "resend_confirmation"
     key_fields = ("order",)
     locks = (Lock.ORDER,)
