@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.accounts.results import AccountList, UsernameList
@@ -73,8 +72,6 @@ ERASE_GUEST: Final = Call(
     errors=("conflict",),
     right="customers",
     group="router",
-    since=versions.V8,
-    shuts_out_older=True,
     audit="staff",
 )
 
@@ -105,7 +102,6 @@ ERASE_ORDER: Final = Call(
     errors=("not_found", "conflict"),
     right="customers",
     group="order",
-    shuts_out_older=lambda _: versions.V8,
     audit="staff",
 )
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 
@@ -15,7 +14,6 @@ class EraseGuestOrder(Command, frozen=True, tag="erase_guest_order"):
         command has no effect.
     """
 
-    since = versions.V8
     locks = (Lock.ORDER,)
 
     order: str
@@ -28,7 +26,6 @@ class RaiseEpoch(Command, frozen=True, tag="raise_epoch"):
     The shard then refuses sign-ups that were assigned to it in an earlier epoch.
     """
 
-    since = versions.V8
     locks = None
 
     epoch: int
@@ -41,7 +38,6 @@ class ReleaseName(Command, frozen=True, tag="release_name"):
         not erased.
     """
 
-    since = versions.V8
     locks = None
 
     username: str

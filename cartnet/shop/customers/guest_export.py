@@ -18,7 +18,6 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.base.timeouts import gather
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.field_types import CONTACT_CHARACTERS_MAX
 from cartnet.shop.api.sender import send
 from cartnet.shop.books.calls import GET_DOCUMENT, GetDocumentArgs
 from cartnet.shop.customers.calls import ExportGuestArgs, ExportOrderArgs
@@ -104,15 +103,8 @@ class GuestExport:
 
     async def _read_orders(self, email: str, before: str | None) -> GuestData:
         """Return a page of the guests' orders with the address."""
-        try:
-            search = FindOrders(buyer=email, before=before)
-            found = await self._fetch(FIND_ORDERS, search)
-        except ApiError as error:
-            if "upgrading" not in (error.details or {}):
-                raise
-            # A shard may run an older release, which can search only for text.
-            text = email[:CONTACT_CHARACTERS_MAX]
-            found = await self._fetch(FIND_ORDERS, FindOrders(text=text, before=before))
+        search = FindOrders(buyer=email, before=before)
+        found = await self._fetch(FIND_ORDERS, search)
         orders: list[Order] = []
         documents: list[Document] = []
         reviews: list[OwnProductReview] = []
@@ -154,17 +146,12 @@ class GuestExport:
     ) -> OrderReviews:
         if order.first_shipped_at() is None:
             return OrderReviews(())
-        try:
-            return await send(
-                self._routes.forwarder.inventory.call,
-                LIST_ORDER_REVIEWS(order.id, after),
-                resend=True,
-                deadline=self._context.deadline,
-            )
-        except ApiError as error:
-            if not error.needs_upgrade:
-                raise
-            return OrderReviews(())
+        return await send(
+            self._routes.forwarder.inventory.call,
+            LIST_ORDER_REVIEWS(order.id, after),
+            resend=True,
+            deadline=self._context.deadline,
+        )
 
     async def _read_documents(self, order: Order) -> list[Document]:
         return await gather(

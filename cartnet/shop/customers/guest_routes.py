@@ -6,9 +6,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 import msgspec
 
-from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.sender import send
 from cartnet.shop.customers import calls
 from cartnet.shop.customers.deletion import OPEN_ORDERS_LISTED_MAX, has_open_orders
@@ -71,12 +69,7 @@ class GuestRoutes:
         await self._routes.require_right(context)
         call, deadline = calls.ERASE_ORDER.bind(context.args), context.deadline
         shard = await self._ids.of_order(context.args.order, deadline)
-        try:
-            return await send(shard.call, call, resend=True, deadline=deadline)
-        except ApiError as error:
-            if error.is_from_older_release:
-                raise still_upgrading(shard.group.name, "try again later") from None
-            raise
+        return await send(shard.call, call, resend=True, deadline=deadline)
 
     async def _ask_all(self, call: BoundCall[T], deadline: float) -> list[T]:
         shards = await self._routes.forwarder.shards.all(deadline)

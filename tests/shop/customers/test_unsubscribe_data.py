@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.unsubscribes import handlers
 from cartnet.shop.unsubscribes.commands import RecordUnsubscribe
 from tests.shop.consent.consent_shop import WORDING, ConsentShop
-from tests.shop.market import Market
 from tests.shop.refusals import refusal
 
 pytestmark = pytest.mark.standard
@@ -102,11 +100,3 @@ def test_refused_erasure_keeps_the_record(shop):
     assert refusal(shop.staff, "erase_guest", email=ADA)[0] == "conflict"
 
     assert list_unsubscribed(shop) == [ADA]
-
-
-def test_download_and_erasure_work_before_the_upgrade():
-    shop = Market(version=versions.V13)
-
-    assert not shop.ask("export_guest", shop.operator, email=ADA).get("unsubscribe")
-    assert shop.ask("erase_guest", shop.operator, email=ADA) == {"erased": 0}
-    shop.stop()
