@@ -8,11 +8,10 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.base.arithmetic import parse_percent
 from cartnet.base.escapes import quote_value
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Logged, Needs, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, Positive, SingleLine, Timestamp, Total
@@ -120,7 +119,7 @@ class PutDiscountArgs(SelectionArgs, frozen=True):
     uses: Positive | None = None
     shipping_methods: _MethodIds | None = None
     once_per_customer: Flag | None = None
-    if_absent: Annotated[Flag, Needs(versions.V11, "if_absent")] | None = None
+    if_absent: Flag | None = None
     by: Trusted[SingleLine] | None = None
 
     def __post_init__(self) -> None:
@@ -136,14 +135,6 @@ class PutDiscountArgs(SelectionArgs, frozen=True):
             raise ValueError("ends_at must be later than starts_at")
         if self.shipping_methods and not self.free_shipping:
             raise ValueError("shipping_methods applies only to free_shipping")
-
-    def required_version(self) -> int:
-        """Return the format version that all processes need for this code."""
-        if self.once_per_customer is not None:
-            return versions.V10
-        names = set(PutDiscount.optional_key_fields) - {"if_absent"}
-        given = [getattr(self, name) for name in names]
-        return versions.V7 if all(each is None for each in given) else versions.V9
 
 
 class RemoveDiscountArgs(Arguments, frozen=True):
@@ -166,7 +157,6 @@ PUT_DISCOUNT: Final = Call(
     right="settings",
     group="inventory",
     command=PutDiscount,
-    shuts_out_older=PutDiscountArgs.required_version,
 )
 
 LIST_DISCOUNTS: Final = Call(

@@ -22,7 +22,6 @@ class PutDiscount(StaffCommand, frozen=True, tag="put_discount"):
     :ivar if_absent: Whether to reject the command if the code exists.
     """
 
-    since = versions.V7
     call = "put_discount"
     key_fields = (
         "code",
@@ -67,7 +66,6 @@ class PutDiscount(StaffCommand, frozen=True, tag="put_discount"):
 class RemoveDiscount(KeyedCommand, frozen=True, tag="remove_discount"):
     """Remove a discount code. Orders that used it keep their discount."""
 
-    since = versions.V7
     call = "remove_discount"
     key_fields = ("code",)
     locks = (Lock.DISCOUNT,)
@@ -79,7 +77,6 @@ class RemoveDiscount(KeyedCommand, frozen=True, tag="remove_discount"):
 class ForgetCodeUses(Command, frozen=True, tag="forget_code_uses"):
     """Delete a batch of a removed code's digests, unless it has a salt again."""
 
-    since = versions.V10
     locks = (Lock.DISCOUNT,)
 
     code: str

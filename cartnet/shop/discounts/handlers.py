@@ -8,7 +8,6 @@ from msgspec.structs import replace
 
 from cartnet.base.arithmetic import normalise_percent
 from cartnet.base.errors import ApiError
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.discounts import calls, once
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.calls import normalise_code
@@ -39,8 +38,6 @@ class DiscountHandlers:
 
     async def _put(self, context: RequestContext[calls.PutDiscountArgs]) -> Discount:
         args = context.args
-        if args.required_version() > self._dispatcher.store.version:
-            raise still_upgrading("the inventory", "it cannot restrict a code yet")
         if args.shipping_methods:
             known = await self._dispatcher.read_linearizable(context, self._method_ids)
             if unknown := set(args.shipping_methods) - known:

@@ -8,11 +8,9 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import Terms
 from cartnet.replication.rpc.requests import Request
-from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.checkout import allocation, messages
 from cartnet.shop.discounts import once
 from cartnet.shop.discounts.commands import ForgetCodeUses, PutDiscount, RemoveDiscount
@@ -183,18 +181,3 @@ def test_digest_with_another_salt_decides_nothing():
 
     log.do(ForgetCodeUses("HI"))  # It is late, and the code has a salt again.
     assert log.do(replace(second, index=99)).reason == "code_already_used"
-
-
-def test_only_the_limit_waits_for_the_upgrade():
-    shop = Shop(version=versions.V9)
-    shop.put()
-
-    with pytest.raises(ApiError) as caught:
-        shop.put(once_per_customer=True)
-
-    assert caught.value.code == "unavailable"
-    assert shop.buy()["discount"] == shop.buy()["discount"] == 10
-    assert shop.ask("remove_discount", shop.operator, code="hi") == {}
-    for call, args in (("take", {"email": ADA}), ("take_batch", {"emails": [ADA]})):
-        assert downgrade_arguments(versions.V9, call, args) == {}
-    shop.stop()

@@ -8,7 +8,6 @@ import pytest
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import INTEGER_MAX
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.discounts import rules
 from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.discounts.results import Discount
@@ -228,17 +227,6 @@ def test_list_of_codes_always_fits_in_a_response():
     )
     size = rules.DISCOUNTS_MAX * (len(msgspec.json.encode(largest)) + 1)
     assert size + rules.DISCOUNT_RULES_BYTES_MAX < 2**20
-
-
-def test_only_rules_shut_out_release_0_7():
-    market = Market()
-    put(market, amount=1)
-    assert market.groups["s1"].query(minimum_version) < versions.V9
-
-    put(market, amount=1, exclude_reduced=True)
-
-    assert market.groups["s1"].query(minimum_version) == versions.V9
-    market.stop()
 
 
 def test_quote_names_the_items_that_a_code_skips_for_their_reduction(market):
