@@ -13,8 +13,6 @@ from cartnet.shop.notifications.tables import AlarmRow, AlertRow, ReachedUrlRow
 
 
 def all_alerts(tables: Tables) -> list[AlertRow]:
-    if group.version(tables) < ReplaceAlerts.since:
-        return []
     return tables.select(AlertRow, "TRUE ORDER BY kind, subject")
 
 
@@ -30,8 +28,6 @@ def replace_alerts(
 
 
 def was_reached(tables: Tables, url: str) -> bool:
-    if group.version(tables) < RecordReachedUrl.since:
-        return False
     return tables.get(ReachedUrlRow, url) is not None
 
 
@@ -44,11 +40,7 @@ def record_reached_url(
 
 def alarm_state(tables: Tables, name: str) -> tuple[str | None, str]:
     """Return the shop's id, and the JSON object that this shop stored for an alarm."""
-    shop, is_supported = (
-        group.group_id(tables),
-        group.version(tables) >= SaveAlarm.since,
-    )
-    row = tables.get(AlarmRow, name) if is_supported else None
+    shop, row = group.group_id(tables), tables.get(AlarmRow, name)
     return shop, row.state if row and row.shop == shop else "{}"
 
 

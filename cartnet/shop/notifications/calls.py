@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.accounts import login_changes
 from cartnet.shop.accounts.commands import RemoveLoginChanges
@@ -135,7 +134,6 @@ DISCARD_MAIL: Final = Call(
     http="POST /mail/discard",
     right="orders",
     group="inventory",
-    since=versions.V9,
     audit="staff",
 )
 
@@ -150,7 +148,6 @@ SEND_TEST_MAIL: Final = Call(
     errors=("conflict", "rate_limited"),
     right="settings",
     group="inventory",
-    since=versions.V8,
     audit="staff",
 )
 
@@ -173,7 +170,6 @@ READ_RECIPIENT: Final = Call(
     response=Recipient,
     group="shard",
     query=lambda tables, args: document_rules.recipient(tables, args.order),
-    since=versions.V8,
 )
 
 LIST_SHARD_NOTICES: Final = Call(
@@ -183,7 +179,6 @@ LIST_SHARD_NOTICES: Final = Call(
     response=list[owner_notices.OwnerNoticeRow],
     group="shard",
     query=lambda tables, args: owner_notices.oldest(tables, args.limit),
-    since=versions.V10,
 )
 
 REMOVE_SHARD_NOTICES: Final = Call(
@@ -201,7 +196,6 @@ LIST_LOGIN_CHANGES: Final = Call(
     response=list[login_changes.LoginChangeRow],
     group="shard",
     query=lambda tables, args: login_changes.oldest(tables, args.limit),
-    since=versions.LOGIN_CHANGES.since,
 )
 
 REMOVE_LOGIN_CHANGES: Final = Call(

@@ -17,7 +17,6 @@ class UpdateSubscriber(Command, frozen=True, tag="note_receiver"):
     The fields are those of :class:`SubscriberRow`.
     """
 
-    since = versions.V4
     locks = (Lock.SUBSCRIBER,)
 
     name: str
@@ -31,7 +30,6 @@ class UpdateSubscriber(Command, frozen=True, tag="note_receiver"):
 class PruneSubscribers(Command, frozen=True, tag="keep_receivers"):
     """Delete every order feed subscriber that is not in ``names``, and its progress."""
 
-    since = versions.V4
     locks = (Lock.ALL_SUBSCRIBERS,)
 
     names: tuple[str, ...]
@@ -43,7 +41,6 @@ class RecordMailFailure(Command, frozen=True, tag="note_mail"):
     The fields are those of :class:`UndeliveredMailRow`.
     """
 
-    since = versions.V7
     locks = (Lock.SUBSCRIBER,)
 
     name: str
@@ -60,7 +57,6 @@ class RecordMailFailure(Command, frozen=True, tag="note_mail"):
 class RemoveMailFailure(Command, frozen=True, tag="forget_mail"):
     """Remove the record of a mail that was delivered after all, or failed long ago."""
 
-    since = versions.V7
     locks = (Lock.SUBSCRIBER,)
 
     name: str
@@ -70,7 +66,6 @@ class RemoveMailFailure(Command, frozen=True, tag="forget_mail"):
 class RetryMail(Command, frozen=True, tag="retry_mail"):
     """Try the undelivered mails of one order again, or those of all orders."""
 
-    since = versions.V7
     locks = (Lock.ALL_SUBSCRIBERS,)
 
     order: str | None = None
@@ -79,7 +74,6 @@ class RetryMail(Command, frozen=True, tag="retry_mail"):
 class DiscardMail(Command, frozen=True, tag="discard_mail"):
     """Delete one batch of the held-back mails of one order, or of all orders."""
 
-    since = versions.V9
     locks = (Lock.ALL_SUBSCRIBERS,)
 
     order: str | None = None
@@ -93,7 +87,6 @@ class CountMail(Command, frozen=True, tag="count_mail"):
         fields are those of :class:`RecentMailRow`.
     """
 
-    since = versions.V8
     locks = (Lock.SUBSCRIBER,)
 
     name: str
@@ -109,7 +102,6 @@ class DeferDocumentMail(Command, frozen=True, tag="defer_document_mail"):
     The fields are those of :class:`DocumentMailRow`.
     """
 
-    since = versions.V8
     locks = (Lock.ALL_SUBSCRIBERS,)  # This is the same lock that RetryMail takes.
 
     order: str
@@ -122,7 +114,6 @@ class DeferDocumentMail(Command, frozen=True, tag="defer_document_mail"):
 class RemoveDocumentMail(Command, frozen=True, tag="remove_document_mail"):
     """Dequeue a document's mail that was sent, is unwanted, or failed long ago."""
 
-    since = versions.V8
     locks = (Lock.ALL_SUBSCRIBERS,)
 
     order: str
@@ -132,7 +123,6 @@ class RemoveDocumentMail(Command, frozen=True, tag="remove_document_mail"):
 class RecordReachedUrl(Command, frozen=True, tag="record_reached_url"):
     """Record that the shop's URL has answered, so that a later failure is a problem."""
 
-    since = versions.V9
     locks = (Lock.ALL_SUBSCRIBERS,)
 
     url: str
@@ -141,7 +131,6 @@ class RecordReachedUrl(Command, frozen=True, tag="record_reached_url"):
 class SaveAlarm(Command, frozen=True, tag="save_alarm"):
     """Store an ``AlarmRow``."""
 
-    since = versions.V10
     locks = (Lock.ALL_SUBSCRIBERS,)
 
     name: str
@@ -152,7 +141,6 @@ class SaveAlarm(Command, frozen=True, tag="save_alarm"):
 class ReplaceAlerts(Command, frozen=True, tag="replace_alerts"):
     """Store the current alerts, and delete all others."""
 
-    since = versions.V8
     locks = (Lock.ALL_SUBSCRIBERS,)
 
     alerts: tuple[AlertRow, ...]

@@ -88,8 +88,7 @@ class DailyMailJob(QueueJob):
         while True:
             await pause(self._clock, POLL_SECONDS if self._owner else _IDLE_SECONDS)
             try:
-                if self._store.version >= ClaimDailyMail.since:
-                    await self._serve()
+                await self._serve()
             except ApiError:
                 continue
             except CancelledError:

@@ -10,7 +10,6 @@ from msgspec.structs import astuple, replace
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.defer import TimeoutError as NoAnswer
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     DELIVERY_RETRY_SECONDS_MAX,
@@ -134,8 +133,6 @@ class SubscriberDelivery:
 
     async def _deliver(self) -> None:
         """Deliver events one at a time, until the subscriber is suspended."""
-        if not versions.FULFILMENT.is_available(self._store.version):
-            return
         progress, feed_id = await self._read_progress()
         if progress is None:
             # Register a new subscriber. The state machine starts it at the feed's end.
@@ -154,13 +151,8 @@ class SubscriberDelivery:
 
         The subscriber's progress is recorded once, at the end of the batch.
         """
-        size = (
-            self._batch_events_max
-            if versions.TRACKED_DELIVERIES.is_available(self._store.version)
-            else 1
-        )
         ends_at = self._clock.seconds() + DELIVERY_BATCH_SECONDS
-        for _ in range(min(size, len(events))):
+        for _ in range(min(self._batch_events_max, len(events))):
             event = events.popleft()
             progress = await self._deliver_event(event, progress)
             if progress.stopped:
@@ -170,7 +162,7 @@ class SubscriberDelivery:
             progress = SubscriberRow(progress.name, offset)
             if has_recovered or self._clock.seconds() >= ends_at:
                 break
-        if self._mails and versions.MAIL_WARNINGS.is_available(self._store.version):
+        if self._mails:
             # If the next event has not been read yet, the last one stands in for it.
             since = event_time(events[0] if events else event)
             progress = replace(progress, waiting_since=since)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.base import versions
 from cartnet.config.notifications import CUSTOMERS
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED
 from cartnet.shop.notifications.commands import (
@@ -49,8 +48,7 @@ class SubscriberList:
         )
         if any(each.name not in self._configured for each in subscribers):
             await self._dispatcher.propose(PruneSubscribers(self._configured), deadline)
-        if versions.TRACKED_DELIVERIES.is_available(store.version):
-            await self.register_new(deadline)
+        await self.register_new(deadline)
 
     async def register_new(self, deadline: float) -> None:
         """Record each new subscriber's starting offset in the order feed.

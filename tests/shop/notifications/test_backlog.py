@@ -6,7 +6,6 @@ import pytest
 from twisted.internet.defer import Deferred
 from twisted.internet.task import deferLater
 
-from cartnet.base import versions
 from cartnet.config.notifications import CUSTOMERS
 from cartnet.shop.notifications.backlog import waiting_since
 from cartnet.shop.notifications.errors import Undelivered
@@ -86,9 +85,3 @@ class BacklogTests(MailQueueCase):
             return waiting_since(tables, SubscriberRow(CUSTOMERS, 0))
 
         self.assertEqual(self.market.groups["it"].query(query), 7)
-
-    def test_older_replicas_get_no_new_field(self) -> None:
-        group = self.market.groups["it"]
-        group.version = versions.V9
-        self.begin_rush()
-        self.assertNotIn(b"waiting_since", b"".join(group.entries))

@@ -5,10 +5,8 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.requests import Request
-from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.machines import owner_notices
 from cartnet.shop.notifications import rules
 from cartnet.shop.notifications.mails.notice_mail import notice_mail
@@ -187,12 +185,3 @@ class ClientLimitTests(MailQueueCase):
         [left] = self.call("discard_mail")["mails"]
 
         self.assertEqual((left["order"], "held_back" in left), (bounced, False))
-
-    def test_groups_at_version_8_get_no_new_field(self) -> None:
-        for name in ("it", "s1"):
-            group = self.market.groups[name]
-            group.version, start = versions.V8, len(group.entries)
-            self.flood(CLIENT)
-            self.assertNotIn(b"client", b"".join(group.entries[start:]))
-        self.assertEqual(self.counts(), (2, 0))
-        self.assertEqual(downgrade_arguments(8, "checkout", {"client": 1}), {})

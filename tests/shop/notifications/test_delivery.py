@@ -146,10 +146,6 @@ class DeliveryTests(SynchronousTestCase):
         self.assertEqual(self.deliver_backlog(6), [2, 3, 6])
         self.assertEqual(self.subscriber.accepted, self.expected())
 
-    def test_no_batches_during_an_upgrade(self) -> None:
-        self.market.groups["it"].version = versions.V7 - 1
-        self.assertEqual(self.deliver_backlog(3), [1, 2, 3])
-
     def test_new_subscriber_gets_no_earlier_events(self) -> None:
         self.order(3)
         self.market.run(1)

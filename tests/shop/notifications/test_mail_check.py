@@ -10,7 +10,6 @@ import pytest
 from aiosmtpd.smtp import AuthResult
 from twisted.internet.defer import Deferred
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.notifications.sending.mail_check import (
@@ -144,5 +143,3 @@ class CallTests(SmtpTestCase):
         self.open()
         self.assertEqual(self.refusal("k"), "conflict")
         self.assertEqual(self.refusal("k", to="a@b@c..d"), "bad_request")
-        self.open(mail=self.settings, version=versions.V7)
-        self.assertEqual(self.refusal("k"), "unavailable")

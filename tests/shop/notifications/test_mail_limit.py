@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from twisted.internet.defer import Deferred
 
-from cartnet.base import versions
 from cartnet.shop.notifications.mail_limit import BUSY_MAILBOX
 from cartnet.shop.notifications.mail_limit import UNPAID_MAILS_PER_HOUR_MAX as LIMIT
 from cartnet.shop.notifications.sending.mail_retries import RETRY_SECONDS_MAX
@@ -164,12 +163,3 @@ class MailLimitTests(MailQueueCase):
         self.market.run(5)
 
         self.assertEqual((len(self.sent()), len(self.undelivered())), (LIMIT + 1, 1))
-
-    def test_nothing_is_counted_at_version_7(self) -> None:
-        inventory = self.market.groups["it"]
-        inventory.version = versions.V7
-
-        self.order(ANN)
-
-        self.assertEqual(self.sent(), [ANN])
-        self.assertNotIn(b"count_mail", b"".join(inventory.entries))

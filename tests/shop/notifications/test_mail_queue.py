@@ -6,7 +6,6 @@ from typing import Any
 
 from twisted.internet.defer import Deferred, fail
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.notifications.commands import PruneSubscribers, UpdateSubscriber
 from cartnet.shop.notifications.delivery import (
@@ -16,7 +15,6 @@ from cartnet.shop.notifications.errors import Undelivered
 from cartnet.shop.notifications.sending.mail_queue import (
     CONNECTIONS_MAX,
     PATIENCE_SECONDS,
-    UNRECORDED_SECONDS_MAX,
 )
 from cartnet.shop.notifications.sending.mail_retries import (
     FAILED_KEPT_SECONDS,
@@ -252,30 +250,6 @@ class MailQueueTests(MailQueueCase):
         self.order(ANN)
         self.market.groups["it"].members["it0"].propose(PruneSubscribers(()))
         self.assertEqual(self.undelivered(), [])
-
-    def test_during_an_upgrade(self) -> None:
-        """Before version 7 no new command is logged, and a deferred mail is kept."""
-        inventory = self.market.groups["it"]
-        inventory.version = versions.V7 - 1
-        self.mailer.outcomes = {ANN: UNKNOWN, BOB: GREYLISTED}
-        self.order(ANN)
-        self.order(BOB)
-        self.assertEqual(self.state("waiting", "why"), (1, "greylisted"))
-        self.assertNotIn(b"_mail", b"".join(inventory.entries))
-
-        inventory.version = versions.V7
-        self.market.run(5)
-
-        self.assertEqual(self.state("waiting", "deferred"), (0, 1))
-
-    def test_an_upgrade_that_takes_long(self) -> None:
-        """During a long upgrade, one full mailbox does not block all other mail."""
-        self.market.groups["it"].version = versions.V7 - 1
-        self.mailer.outcomes[ANN] = GREYLISTED
-        self.order(ANN)
-        self.order(BOB)
-        self.jump(UNRECORDED_SECONDS_MAX)
-        self.assertEqual(self.sent(), [BOB])
 
     def test_retry_of_all_leaves_failed_mails(self) -> None:
         self.mailer.outcomes[ANN] = UNKNOWN

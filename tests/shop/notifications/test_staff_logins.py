@@ -143,7 +143,7 @@ def test_deleting_an_account_erases_its_waiting_changes(shop):
     assert queued(shop) == []
 
 
-def test_an_older_release_is_not_given_customers_changes_to_mail(shop):
+def test_customers_changes_are_not_among_the_notices_to_mail(shop):
     shop.job.on_step_down()
     change_password(shop, shop.eve)
 

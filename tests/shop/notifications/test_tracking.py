@@ -3,11 +3,9 @@
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from cartnet.shop.settings.calls import CHANGE_SETTINGS
-from cartnet.shop.settings.upgrade import version_for
 from tests.shop.books.bookshop import GERMANY, Bookshop
 from tests.shop.notifications.samples import latest
 
@@ -50,7 +48,6 @@ def test_address_is_kept_if_omitted_and_removed_by_null(shop):
     for sent, saved in ((PARCEL, TRACKED), (PARCEL | {"tracking_url": None}, PARCEL)):
         shop.change_settings(shipping_methods=[sent])
         assert shop.staff("get_settings")["shipping_methods"] == [saved]
-    assert version_for({"shipping_methods": [TRACKED]}) == versions.V9
 
 
 @pytest.mark.parametrize(

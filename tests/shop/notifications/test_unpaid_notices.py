@@ -6,7 +6,6 @@ import pytest
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred
 
-from cartnet.base import versions
 from cartnet.base.contact import Contact
 from cartnet.config.notifications import OWNER
 from cartnet.shop.notifications.delivery import SubscriberDelivery
@@ -223,10 +222,3 @@ class UnpaidNoticeTests(MailQueueCase):
         self.jump(60)
 
         self.assertEqual((len(self.kinds()), self.undelivered()), (LIMIT, []))
-
-    def test_no_notice_while_it_cannot_be_counted(self):
-        self.market.groups["it"].version = versions.V7
-
-        self.flood(1)
-
-        self.assertEqual((len(self.sent()), self.kinds()), (1, []))

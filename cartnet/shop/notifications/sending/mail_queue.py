@@ -6,11 +6,10 @@ group's current leader retries the recorded mails.
 
 An *announcement* is a mail about a delay, which may go to thousands of customers at
 once. It is recorded without an attempt, and sent when no other recorded mail is due, so
-mails about new orders do not wait for it. Older releases take it for a deferred mail,
-and send it too.
+mails about new orders do not wait for it.
 
 The owner's notice of an unpaid order is recorded without an attempt as well, so that
-her mails about paid orders do not wait for it. Older releases drop it.
+her mails about paid orders do not wait for it.
 
 A change of leader can repeat up to 26 mails to customers, and as many to the owner: a
 batch of 10, and 16 slow or delayed ones. A repeated mail keeps its ``Message-ID``.
@@ -27,7 +26,6 @@ import msgspec
 from msgspec.structs import asdict, replace
 from twisted.internet.defer import CancelledError, Deferred
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS
 from cartnet.base.timeouts import IterativeSemaphore, pause, with_timeout
@@ -86,10 +84,6 @@ POLL_SECONDS: Final = 2.0
 ANNOUNCEMENTS_AT_ONCE: Final = 10
 """After this many announcements, other mails that have become due are retried."""
 
-UNRECORDED_SECONDS_MAX: Final = 15 * 60
-"""The longest that a temporarily rejected mail may hold up later mails. This applies
-only during an upgrade, until the format version can record undelivered mails.
-"""
 
 _ORDER: Final = msgspec.json.Decoder(Order | None)
 
@@ -121,8 +115,6 @@ class MailQueue:
         self._tasks: list[Deferred[Any]] = []
         # The feed offsets of the mails being sent, until their outcome is recorded.
         self._busy: set[int] = set()
-        # During an upgrade: the current mail's cursor, and when it was first tried.
-        self._unrecorded = "", 0.0
         # During an outage, thousands of announcements must not each be tried in vain.
         self._announcements_resume_at = 0.0
         self._start(self._retry_forever()).addErrback(on_failure)
@@ -148,9 +140,6 @@ class MailQueue:
             return
         is_notice = self._is_unpaid_notice(order)
         if is_notice and not await self._may_send_notice():
-            return
-        if not versions.TRACKED_DELIVERIES.is_available(self._store.version):
-            await self._send_unrecorded(event.cursor, order)
             return
         now = self._store.now()
         mail = UndeliveredMailRow(
@@ -185,17 +174,6 @@ class MailQueue:
             raise error
         if error is not None:
             await self._record_error(mail, error)
-
-    async def _send_unrecorded(self, cursor: str, order: Order) -> None:
-        """Send a mail during an upgrade, while failed mails cannot be recorded yet."""
-        error = await self._attempt(cursor, order)
-        if self._unrecorded[0] != cursor:
-            self._unrecorded = cursor, self._clock.seconds()
-        is_late = self._clock.seconds() - self._unrecorded[1] >= UNRECORDED_SECONDS_MAX
-        if isinstance(error, MailRejected) and (error.permanent or is_late):
-            self._warn(order.number or order.id, "has failed", str(error))
-        elif error is not None:
-            raise Undelivered(str(error))
 
     def _has_mail(self, order: Order) -> bool:
         try:
@@ -251,16 +229,12 @@ class MailQueue:
 
         :raises MailRejected: a limit has been reached, or the order cannot be read.
         """
-        subscriber, version = self._subscriber, self._store.version
-        if (
-            not subscriber.is_limited
-            or not mail_limit.applies_to(order)
-            or version < CountMail.since
-        ):
+        subscriber = self._subscriber
+        if not subscriber.is_limited or not mail_limit.applies_to(order):
             return
         mailbox = sha256(mailbox_key(address).encode()).hexdigest()[:8]
         command = CountMail(subscriber.name, _offset(cursor), mailbox)
-        if subscriber.client_max and versions.CLIENT_MAIL_LIMIT.is_available(version):
+        if subscriber.client_max:
             to = await self._ask_shard(order, READ_RECIPIENT(order=order.id))
             if to is not None and to.client is not None:
                 command = replace(
@@ -279,8 +253,6 @@ class MailQueue:
 
     async def _may_send_notice(self) -> bool:
         """Return whether a further unpaid notice can be counted now."""
-        if self._store.version < CountMail.since:
-            return False
         are_used_up = partial(mail_limit.are_notices_used_up, now=self._store.now())
         return not await self._read(are_used_up)
 
@@ -299,16 +271,14 @@ class MailQueue:
         return add_limit_warning(self._settings, notice)
 
     async def _ask_shard(self, order: Order, call: BoundCall[T]) -> T | None:
-        """Ask about an order. Return None if its shard is lost, or lacks the call.
+        """Ask about an order. Return None if its shard is lost.
 
         :raises MailRejected: the shard did not respond.
         """
         deadline = self._clock.seconds() + self._request_timeout
         try:
             return await self._orders.ask_shard(call, order.id, deadline)
-        except ApiError as error:
-            if error.needs_upgrade:
-                return None
+        except ApiError:
             raise MailRejected("the order cannot be read", permanent=False) from None
 
     # --- Retries ---------------------------------------------------------------------
