@@ -12,8 +12,6 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import padded
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
@@ -75,9 +73,7 @@ def serve(dispatcher: Dispatcher) -> None:
 
 
 async def index_batch(dispatcher: Dispatcher, deadline: float) -> bool:
-    """Index one batch if the shard's version allows it. Return whether more wait."""
-    if not versions.ORDER_LOOKUPS.is_available(dispatcher.store.version):
-        return False
+    """Index one batch, and return whether more wait."""
     reading = dispatcher.store.read(read_batch)
     command, has_more = await dispatcher.wait_until(deadline, reading, read_timed_out)
     if command.order_indexes:
@@ -103,8 +99,6 @@ def read_batch(tables: Tables) -> tuple[IndexOrders, bool]:
 
 
 def _find_settled(tables: Tables) -> tuple[int, ...]:
-    if not versions.SETTLED_ORDERS.is_available(group.version(tables)):
-        return ()
     tables.cursor.execute(_SETTLED, (BATCH_ORDERS_MAX,))
     return tuple([index for (index,) in tables.cursor.fetchall()])
 

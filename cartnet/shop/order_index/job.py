@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Final
 
 from typing_extensions import override
 
-from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.shop.jobs.base import ShardJob
 from cartnet.shop.order_index.indexer import INDEX_ORDERS
@@ -25,11 +24,6 @@ class OrderIndexJob(ShardJob):
 
     @override
     async def serve(self, shard: Client) -> bool:
-        try:
-            has_more = (await self.send(shard, INDEX_ORDERS())).has_more
-        except ApiError as error:
-            if not error.is_from_older_release:
-                raise
-            has_more = False  # An older release leads the shard.
+        has_more = (await self.send(shard, INDEX_ORDERS())).has_more
         await pause(self._clock, _BATCH_PAUSE_SECONDS if has_more else INDEX_SECONDS)
         return True

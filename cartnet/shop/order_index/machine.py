@@ -51,7 +51,6 @@ class IndexOrders(Command, frozen=True, tag="index_orders"):
         recorded their payment. Counting the unpaid ones would have to skip them.
     """
 
-    since = versions.V10
     locks = (Lock.LISTED_ORDERS,)
 
     entries: tuple[IndexEntry, ...]

@@ -9,7 +9,6 @@ from cartnet.shop.machines import old_rules
 from cartnet.shop.order_index import indexer, machine
 from cartnet.shop.order_index.job import INDEX_SECONDS, OrderIndexJob
 from cartnet.shop.orders.tables import MAY_OWE_ON_DELIVERY
-from tests.shop.market import Market
 from tests.shop.order_index.indexed_shop import IndexedShop
 
 
@@ -141,17 +140,6 @@ def test_job_follows_a_full_batch_with_the_next_and_then_rests(
     shop.skip(INDEX_SECONDS)
     assert shop.waiting() == 0
     job.on_step_down()
-
-
-def test_job_is_quiet_before_the_upgrade():
-    market, logged = Market(version=versions.V9), []
-    market.order(market.log_in("s1", "ada"))
-    job = OrderIndexJob(market.job_context(logged))
-    job.on_elected()
-    market.run(1)
-    job.on_step_down()
-    market.stop()
-    assert logged == []
 
 
 def test_payments_that_an_older_release_recorded_leave_the_owed_orders(

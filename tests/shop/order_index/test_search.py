@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.shop.order_index import indexer
 from cartnet.shop.orders.search import conditions, finder, slices
 from cartnet.shop.orders.search.criteria import OrderFilter
 from tests.shop.log_fixture import shard
-from tests.shop.market import Market
 from tests.shop.order_index.history import LOOKUPS, SLICES, add_orders
 from tests.shop.order_index.indexed_shop import IndexedShop
 
@@ -120,18 +118,6 @@ def test_guest_is_exported_and_erased_across_slices(shop, monkeypatch):
     assert len(shop.staff("export_guest", email="own@x.org")["orders"]) == 4
     assert shop.staff("erase_guest", email="own@x.org") == {"erased": 4}
     assert set(shop.emails()) == {None, "other@x.org"}
-
-
-def test_shard_without_an_index_is_scanned(monkeypatch):
-    set_slices(monkeypatch, 1)
-    market = Market(version=versions.V9)
-    ada = market.log_in("s1", "ada")
-    for email in ("A@x.org", "ba@x.org", "a@x.org"):
-        market.order(ada, contact={"email": email})
-    assert pages(market, buyer="a@x.org") == [[3, 1]]
-    assert pages(market, text="a@x.org", exact=True) == [[3, 1]]
-    assert pages(market, text="a@x.org") == [[3, 2, 1]]
-    market.stop()
 
 
 def test_steps_of_a_read_do_not_grow_with_the_shop(monkeypatch):
