@@ -6,7 +6,6 @@ from typing import Annotated, Final, Literal
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, OrdersLimit, SingleLine, Timestamp, Total
@@ -79,7 +78,6 @@ LIST_ORDER_KEYS: Final = Call(
     response=queries.OrderKeys,
     is_large=True,
     group="shard",
-    since=versions.V9,
 )
 
 CALLS: Final = (PAGE_ORDERS, LIST_ORDER_KEYS)

@@ -13,8 +13,6 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import padded
 from cartnet.shop.orders.rules import INDEX_MAX
 from cartnet.shop.orders.search.conditions import sql_conditions
@@ -114,8 +112,7 @@ def _find_open_orders(tables: Tables, args: OrderKeysArgs) -> list[int] | None:
     sort, or if another filter leaves fewer orders to examine.
     """
     only_open = args.statuses and all(each in OPEN_ORDERS for each in args.statuses)
-    # Earlier format versions have no index of packed orders.
-    if not only_open or args.numbers or group.version(tables) < versions.V11:
+    if not only_open or args.numbers:
         return None
     sources = sorted({sql for each in args.statuses for sql in OPEN_ORDERS[each]})
     tables.cursor.execute(f"{' UNION ALL '.join(sources)} LIMIT ?", (_SORTED_MAX + 1,))

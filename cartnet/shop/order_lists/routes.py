@@ -13,7 +13,6 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.sender import send
 from cartnet.shop.order_lists import calls
 from cartnet.shop.order_lists.queries import OrderKeys
@@ -65,15 +64,10 @@ async def _merge(
     shards: Sequence[Client], context: RequestContext[calls.PageOrdersArgs], **part: Any
 ) -> OrderKeys:
     call = calls.LIST_ORDER_KEYS(**msgspec.to_builtins(context.args), **part)
-    try:
-        found = await gather(
-            send(shard.call, call, resend=True, deadline=context.deadline)
-            for shard in shards
-        )
-    except ApiError as error:
-        if error.is_from_older_release:
-            raise still_upgrading("a shard", "try again later") from None
-        raise
+    found = await gather(
+        send(shard.call, call, resend=True, deadline=context.deadline)
+        for shard in shards
+    )
     keys = [key for each in found for key in each.keys]
     return OrderKeys(
         sum(each.total for each in found),

@@ -8,13 +8,11 @@ from typing import get_args
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.order_lists import queries, routes
 from cartnet.shop.order_lists.calls import Sort
 from cartnet.shop.orders.statuses import Status
 from tests.shop.books.bookshop import Bookshop
-from tests.shop.market import Market
 from tests.shop.order_lists.histories import checked_status, random_changes
 
 
@@ -94,11 +92,3 @@ def test_silent_shard_fails_the_list(shop):
     shop.groups["s2"].elect(None)
     with pytest.raises(ApiError):
         shop.staff("page_orders")
-
-
-def test_lists_wait_for_the_upgrade():
-    market = Market(version=versions.V8)
-    with pytest.raises(ApiError) as raised:
-        market.ask("page_orders", market.operator)
-    assert raised.value.details["upgrading"]
-    market.stop()

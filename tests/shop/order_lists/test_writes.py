@@ -5,12 +5,9 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from cartnet.base import versions
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.orders.commands import ConfirmPayment
 from cartnet.shop.refunds.commands import UpdateDispute, UpdateShippingHold
 from tests.shop.books.bookshop import Bookshop
-from tests.shop.market import Market
 from tests.shop.refusals import refusal
 
 pytestmark = pytest.mark.standard
@@ -110,18 +107,3 @@ def test_orders_are_found_by_number_and_shipping_method(shop):
     assert found(numbers=[1, 2, 10115]) == {1, 2}
     assert found(shipping_method="pickup") == {2}
     assert found(shipping_method="Pickup") == found(shipping_method="pick") == set()
-
-
-@pytest.mark.parametrize(
-    ("call", "args"),
-    [("ship_order", {}), ("annotate_order", {}), ("cancel_order", {"unless": []})],
-)
-def test_nothing_new_reaches_the_log_before_the_upgrade(call, args):
-    market = Market(version=versions.V8)
-    own = market.order(market.log_in("s1", "ann"))["id"]
-    assert (
-        refusal(market.ask, call, market.operator, order=own, **args)[0]
-        == "unavailable"
-    )
-    assert market.groups["s1"].query(minimum_version) < versions.V9
-    market.stop()
