@@ -34,7 +34,6 @@ SET_NEXT_ORDER_NUMBER: Final = Call(
     right="settings",
     group="inventory",
     command=SetNextOrderNumber,
-    shuts_out_older=True,
 )
 
 CALLS: Final = (SET_NEXT_ORDER_NUMBER,)

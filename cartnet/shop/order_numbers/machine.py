@@ -6,7 +6,6 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import idempotency
@@ -20,7 +19,6 @@ from cartnet.shop.orders.tables import InventoryCountersRow
 class SetNextOrderNumber(KeyedCommand, frozen=True, tag="set_next_order_number"):
     """Skip the order numbers below ``number``."""
 
-    since = versions.V10
     call = "set_next_order_number"
     key_fields = ("number",)
     locks = (Lock.SETTINGS,)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.order_numbers.calls import NEXT_ORDER_NUMBER_MAX
 from tests.shop.market import Market
@@ -63,10 +62,3 @@ def test_retry_succeeds_and_repeats_no_number(market):
 @pytest.mark.parametrize("number", [0, -1, NEXT_ORDER_NUMBER_MAX + 1, "7", 7.5])
 def test_number_must_be_in_range(market, number):
     assert refusal(market, number).code == "bad_request"
-
-
-def test_call_waits_for_the_upgrade():
-    market = Market(version=versions.V9)
-
-    assert refusal(market, 500).code == "unavailable"
-    market.stop()
