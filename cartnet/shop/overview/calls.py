@@ -7,14 +7,10 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
-from cartnet.base import versions
-from cartnet.base.errors import ApiError
-from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.field_types import Timestamp
 from cartnet.shop.overview import queries, sources, takings
 from cartnet.shop.overview.results import (
@@ -51,7 +47,7 @@ class GetOverviewArgs(PeriodArgs, frozen=True):
     :ivar source_days: The number of days for which to list sources, up to ``days``.
     """
 
-    source_days: Annotated[Days, Since(versions.V14)] | None = None
+    source_days: Days | None = None
 
     def __post_init__(self) -> None:
         if self.source_days is not None and self.source_days > self.days:
@@ -94,18 +90,6 @@ class SumTakingsArgs(Arguments, frozen=True):
 
     today: Timestamp
     after: tuple[Timestamp, Index, Index]
-
-
-def shard_upgrading() -> ApiError:
-    return still_upgrading(
-        "a shard", "the overview will be available when the upgrade has finished"
-    )
-
-
-def inventory_upgrading() -> ApiError:
-    return still_upgrading(
-        "the inventory", "visits will be available when the upgrade has finished"
-    )
 
 
 GET_OVERVIEW: Final = Call(
@@ -166,8 +150,6 @@ COUNT_ORDERS: Final = Call(
     is_read=True,
     group="shard",
     query=lambda tables, _: queries.count_orders(tables),
-    since=versions.V7,
-    too_early=shard_upgrading,
 )
 
 COUNT_USERS: Final = Call(
@@ -188,8 +170,6 @@ SUM_SALES: Final = Call(
     is_read=True,
     group="shard",
     query=lambda tables, args: queries.sum_sales(tables, args.midnights, args.after),
-    since=versions.V7,
-    too_early=shard_upgrading,
 )
 
 SUM_SOURCES: Final = Call(
@@ -202,8 +182,6 @@ SUM_SOURCES: Final = Call(
     query=lambda tables, args: queries.sum_sales(
         tables, args.midnights, args.after, args.since
     ),
-    since=versions.V14,
-    too_early=shard_upgrading,
 )
 
 SUM_VISITS: Final = Call(
@@ -214,8 +192,6 @@ SUM_VISITS: Final = Call(
     is_read=True,
     group="inventory",
     query=lambda tables, args: sources.sum_visits(tables, args.since, args.until),
-    since=versions.V14,
-    too_early=inventory_upgrading,
 )
 
 SUM_TAKINGS: Final = Call(
@@ -226,8 +202,6 @@ SUM_TAKINGS: Final = Call(
     is_read=True,
     group="shard",
     query=lambda tables, args: takings.sum_takings(tables, args.today, args.after),
-    since=versions.V11,
-    too_early=shard_upgrading,
 )
 
 CALLS: Final = (

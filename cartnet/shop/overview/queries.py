@@ -14,8 +14,6 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.shop.orders.holds.reads import build_held_query
 from cartnet.shop.orders.responses import stored_currency
 from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE, on_hold_sql
@@ -117,7 +115,6 @@ def count_orders(tables: Tables) -> OrderListCounts:
         return int(tables.cursor.fetchone()[0])
 
     held = build_held_query(tables)
-    has_packed_index = group.version(tables) >= versions.V11
     owed, owed_shipped = _count_owed_on_delivery(tables)
     return OrderListCounts(
         to_pack=count(f"{_TO_PACK} AND log_index NOT IN ({held})"),
@@ -125,12 +122,12 @@ def count_orders(tables: Tables) -> OrderListCounts:
         owed_on_delivery=owed,
         owed_after_shipping=owed_shipped,
         refunds_due=count(_REFUND_DUE),
-        packed=count(_PACKED) if has_packed_index else None,
+        packed=count(_PACKED),
         on_hold=count(f"orders WHERE placed_at IS NOT NULL AND {on_hold_sql(held)}"),
     )
 
 
-def _count_owed_on_delivery(tables: Tables) -> tuple[int, int] | tuple[None, None]:
+def _count_owed_on_delivery(tables: Tables) -> tuple[int, int]:
     """Count all orders that are to be paid on delivery, and then the shipped ones."""
 
     def count(delivery: str) -> int:
@@ -138,8 +135,6 @@ def _count_owed_on_delivery(tables: Tables) -> tuple[int, int] | tuple[None, Non
         tables.cursor.execute(sql, (ORDERS_COUNTED_MAX,))
         return int(tables.cursor.fetchone()[0])
 
-    if not versions.SETTLED_ORDERS.is_available(group.version(tables)):
-        return None, None
     shipped = count("delivery = 'shipped'")
     unshipped = count("COALESCE(delivery, 'packed') = 'packed'")
     return min(shipped + unshipped, ORDERS_COUNTED_MAX), shipped
@@ -165,9 +160,8 @@ def sum_sales(
     :param sources_since: The orders from this time on are also added up by source.
     """
     since, last_index = after or (midnights[0], -1)
-    knows_tests = versions.TEST_PAYMENTS.is_available(group.version(tables))
     sql = _SALES.format(
-        is_test=IS_TEST_PAYMENT if knows_tests else "FALSE",
+        is_test=IS_TEST_PAYMENT,
         source="" if sources_since is None else f", {_SOURCE}",
     )
     tables.cursor.execute(

@@ -83,18 +83,17 @@ class OrderCounts(msgspec.Struct, frozen=True):
 class OrderListCounts(OrderCounts, frozen=True):
     """The number of orders in each list that means work. Counting stops at 1,000.
 
-    :ivar packed: The orders that are packed but not shipped. It and the following
-        counts may be null during an upgrade.
+    :ivar packed: The orders that are packed but not shipped.
     :ivar on_hold: The unshipped orders on hold, including waiting pre-orders.
     :ivar owed_on_delivery: The orders that are still to be paid on delivery.
     :ivar owed_after_shipping: The shipped or collected orders that are still to be paid
         on delivery.
     """
 
-    packed: int | None = None
-    on_hold: int | None = None
-    owed_on_delivery: int | None = None
-    owed_after_shipping: int | None = None
+    packed: int
+    on_hold: int
+    owed_on_delivery: int
+    owed_after_shipping: int
 
 
 class DayVisits(msgspec.Struct, frozen=True):
@@ -171,16 +170,16 @@ class Overview(OrderCounts, frozen=True):
 
     :ivar sales: One entry for each currency in which the period has sales.
     :ivar owed_after_shipping: The shipped or collected orders that are still to be paid
-        on delivery. It may be null during an upgrade.
+        on delivery.
     :ivar sources: The sources of the last ``source_days`` days. It is null without that
-        argument, while the setting ``statistics`` is ``off``, during an upgrade, and if
-        the visits cannot be read.
+        argument, while the setting ``statistics`` is ``off``, and if the visits cannot
+        be read.
     """
 
     timezone: str
     sales: tuple[Sales, ...]
     low_stock: LowStock
-    owed_after_shipping: int | None = None
+    owed_after_shipping: int
     sources: Sources | None = None
 
 

@@ -158,26 +158,16 @@ class OverviewRoutes:
             except ApiError:
                 return None
 
-        try:
-            visits, parts = await gather_pair(
-                read_visits(),
-                _read_sales(shards, midnights, midnights[-1 - len(dates)]),
-            )
-        except ApiError as error:
-            if not error.needs_upgrade:
-                raise
-            return await _read_sales(shards, midnights), None
+        visits, parts = await gather_pair(
+            read_visits(),
+            _read_sales(shards, midnights, midnights[-1 - len(dates)]),
+        )
         return parts, None if visits is None else join_sources(dates, visits, parts)
 
     async def _read_visits(self, dates: Sequence[date], deadline: float) -> VisitSums:
         inventory = self._forwarder.inventory
         call = calls.SUM_VISITS(dates[0], dates[-1])
-        try:
-            return await send(inventory.call, call, resend=True, deadline=deadline)
-        except ApiError as error:
-            if error.is_from_older_release:
-                raise calls.inventory_upgrading() from None
-            raise
+        return await send(inventory.call, call, resend=True, deadline=deadline)
 
     def _last_days(self, days: int, timezone: str) -> tuple[list[date], list[int]]:
         """Return the dates up to today, and their starts followed by today's end."""
@@ -243,13 +233,12 @@ async def _read_sales(
 
 
 async def _count_orders(shards: Iterable[ShardReader]) -> OrderListCounts:
-    """Add up the shards' counts. A sum is null if any shard lacks that count."""
+    """Add up the shards' counts."""
     counts = await gather(shard.ask(calls.COUNT_ORDERS()) for shard in shards)
     rows = [msgspec.structs.asdict(each) for each in counts]
     totals = {
         name: min(sum(row[name] for row in rows), ORDERS_COUNTED_MAX)
         for name in OrderListCounts.__struct_fields__
-        if all(row[name] is not None for row in rows)
     }
     return OrderListCounts(**totals)
 

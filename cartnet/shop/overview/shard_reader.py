@@ -41,8 +41,6 @@ class ShardReader:
                 self._shard.call, call, resend=True, deadline=self._deadline
             )
         except ApiError as error:
-            if error.is_from_older_release:
-                raise calls.shard_upgrading() from None
             is_late = self._clock.seconds() >= self._deadline
             began_late = sent_at > (self._began_at + self._deadline) / 2
             if error.code == "unavailable" and is_late and began_late:

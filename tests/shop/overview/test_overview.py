@@ -8,10 +8,8 @@ from typing import Any
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.overview import queries, routes
-from cartnet.shop.overview.results import OrderCounts, OrderListCounts
 from tests.shop.overview.berlin_shop import BERLIN, BerlinShop
 from tests.shop.refusals import code_of
 
@@ -125,19 +123,6 @@ def test_order_counts(shop: BerlinShop) -> None:
     assert code_of(shop.ask, "get_order_counts", shop.ann) == "forbidden"
 
 
-def test_order_counts_beside_an_older_shard(
-    shop: BerlinShop, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """A count is null if one shard does not give it, and the others remain."""
-    answers = [OrderCounts(1, 2, 3), OrderListCounts(1, 1, 1, 1, 1, 1, 1)]
-    monkeypatch.setattr(queries, "count_orders", lambda _: answers.pop())
-
-    counts = shop.staff("get_order_counts")
-
-    assert (counts["unpaid"], counts["packed"], counts["on_hold"]) == (3, None, None)
-    assert (counts["owed_on_delivery"], counts["owed_after_shipping"]) == (None, None)
-
-
 def test_low_stock(shop: BerlinShop, monkeypatch: pytest.MonkeyPatch) -> None:
     """The threshold is inclusive, the emptiest come first, and hidden items are out."""
     monkeypatch.setattr(routes, "LOW_ITEMS_LISTED_MAX", 2)
@@ -193,5 +178,3 @@ def test_refusals(shop: BerlinShop) -> None:
     assert code(None) == "unauthenticated"
     assert code(shop.ann) == "forbidden"
     assert code(shop.operator, days=0) == code(shop.operator, days=185) == "bad_request"
-    shop.groups["s2"].version = versions.V7 - 1
-    assert code(shop.operator) == "unavailable"

@@ -9,7 +9,6 @@ import msgspec
 import pytest
 from twisted.internet.defer import ensureDeferred
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LINE_BYTES_MAX
 from cartnet.shop.overview import queries, takings
@@ -113,20 +112,11 @@ def test_no_table_with_statistics_off(shop: CountingShop) -> None:
 def test_overview_survives_unreadable_visits(shop: CountingShop) -> None:
     shop.order_from(NEWSLETTER)
     shop.staff("get_overview")
-    shop.groups["it"].version = versions.V13
+    shop.groups["it"].elect(None)
 
     overview = shop.staff("get_overview", source_days=7)
 
     assert (len(overview["sales"]), overview["sources"]) == (1, None)
-    assert code_of(shop.staff, "get_sources") == "unavailable"
-
-
-def test_overview_survives_an_older_shard(shop: CountingShop) -> None:
-    shop.order_from(NEWSLETTER)
-    shop.groups["s2"].version = versions.V13
-
-    assert shop.table() is None
-    assert shop.sales(source_days=7) == [("EUR", "2023-11-14", 1, 1000, 0)]
     assert code_of(shop.staff, "get_sources") == "unavailable"
 
 

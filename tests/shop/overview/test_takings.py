@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.overview import routes, takings
 from tests.shop.books.bookshop import Bookshop
@@ -107,11 +106,7 @@ def test_currencies_stay_apart(shop):
     assert [each["currency"] for each in methods] == ["CHF", "EUR"]
 
 
-def test_refusals(shop):
+def test_customers_are_refused(shop):
     with pytest.raises(ApiError) as refusal:
         shop.ask("get_takings", shop.ada)
     assert refusal.value.code == "forbidden"
-    shop.groups["s2"].version = versions.V10
-    with pytest.raises(ApiError, match="upgrade"):
-        money(shop)
-    assert shop.staff("get_overview")["sales"] == []
