@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Final, Literal
+from typing import Final, Literal
 
-from cartnet.base import versions
 from cartnet.base.stripe_api import PaymentAction
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
-from cartnet.shop.api.annotations import Logged, Needs, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -150,8 +149,8 @@ class ClosePaymentSessionArgs(Arguments, frozen=True):
 
 class UpdateClearingArgs(ClosePaymentSessionArgs, frozen=True):
     has_failed: bool = False
-    action: Annotated[PaymentAction, Needs(versions.V9, "the action")] | None = None
-    has_action_ended: Annotated[bool, Needs(versions.V9, "the action")] | None = None
+    action: PaymentAction | None = None
+    has_action_ended: bool | None = None
 
 
 class DisputeUnmatchedPaymentArgs(Arguments, frozen=True):
@@ -217,7 +216,6 @@ LIST_DISPUTED_ORDERS: Final = Call(
     response=DisputedOrders,
     group="shard",
     query=list_disputed_orders,
-    since=versions.V8,
 )
 
 DISPUTE_UNMATCHED_PAYMENT: Final = Call(

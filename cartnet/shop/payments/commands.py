@@ -15,7 +15,6 @@ from cartnet.shop.machines.locks import Lock
 class OpenPaymentSession(Command, frozen=True, tag="open_payment_session"):
     """Record an unpaid order's Stripe session, before the customer is sent to it."""
 
-    since = versions.V7
     locks = (Lock.ORDER,)
 
     order: str
@@ -28,7 +27,6 @@ class OpenPaymentSession(Command, frozen=True, tag="open_payment_session"):
 class ClosePaymentSession(Command, frozen=True, tag="close_payment_session"):
     """Record that a Stripe session can no longer bring in any money."""
 
-    since = versions.V7
     locks = (Lock.ORDER,)
 
     order: str
@@ -42,7 +40,6 @@ class UpdateClearing(Command, frozen=True, tag="update_clearing"):
     :ivar has_action_ended: Whether the payment no longer waits for the recorded step.
     """
 
-    since = versions.V8
     locks = (Lock.ORDER,)
 
     order: str
@@ -58,7 +55,6 @@ class RecordUnmatchedPayment(Command, frozen=True, tag="record_unmatched_payment
     Repeating the command has no effect.
     """
 
-    since = versions.V7
     locks = (Lock.UNMATCHED_PAYMENT,)
 
     order: str
@@ -74,7 +70,6 @@ class ResolveUnmatchedPayment(
 ):
     """Record that an unmatched payment no longer has to be refunded."""
 
-    since = versions.V7
     call = "resolve_unmatched_payment"
     locks = (Lock.UNMATCHED_PAYMENT,)
 
@@ -89,7 +84,6 @@ class DisputeUnmatchedPayment(Command, frozen=True, tag="dispute_unmatched_payme
     A disputed payment is not listed among those that have to be refunded.
     """
 
-    since = versions.V8
     locks = (Lock.UNMATCHED_PAYMENT,)
 
     order: str

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from msgspec.structs import asdict, replace
+from msgspec.structs import asdict
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import rules as orders
@@ -61,10 +60,7 @@ class PaymentSessionHandlers:
     async def _list_tasks(
         self, context: RequestContext[calls.ListStripeTasksArgs]
     ) -> StripeTasks:
-        store = self._dispatcher.store
-        if not versions.CARD_PAYMENTS.is_available(store.version):
-            return StripeTasks((), None)
-        now = store.now()
+        now = self._dispatcher.store.now()
         return await self._dispatcher.read_linearizable(
             context, lambda tables: list_tasks(tables, now, context.args.after)
         )
@@ -99,8 +95,6 @@ class PaymentSessionHandlers:
         self, context: RequestContext[refund_calls.UpdateRefundArgs]
     ) -> NoResult:
         command = UpdateRefund(**asdict(context.args))
-        if not versions.WAITING_REFUNDS.is_available(self._dispatcher.store.version):
-            command = replace(command, waiting_reason=None)
         await self._dispatcher.propose(command, context.deadline)
         return NoResult()
 
@@ -113,6 +107,4 @@ class UnmatchedPaymentHandlers:
         dispatcher.serve(calls.LIST_UNMATCHED_PAYMENTS, self._list)
 
     async def _list(self, context: RequestContext) -> UnmatchedPayments:
-        if not versions.CARD_PAYMENTS.is_available(self._dispatcher.store.version):
-            return UnmatchedPayments(())
         return await self._dispatcher.read_linearizable(context, unmatched.list_due)

@@ -18,7 +18,6 @@ if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.base.versions import Capability
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.api.call import BoundCall
     from cartnet.shop.orders.results import Order
@@ -84,11 +83,6 @@ class PaymentRecords:
 
     async def find_state(self, order: str) -> PaymentState | None:
         return await self._find(calls.GET_PAYMENT_STATE(order=order))
-
-    async def supports(self, order: str, capability: Capability) -> bool:
-        """Return whether the format version of an order's shard has a capability."""
-        state = await self.find_state(order)
-        return state is not None and capability.is_available(state.version)
 
     async def _find(self, call: BoundCall[T]) -> T | None:
         try:

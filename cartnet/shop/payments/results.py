@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.shop.orders.results import Order
 from cartnet.shop.payments.tables import PaymentSessionRow
 
@@ -100,13 +99,13 @@ class StripeStatus(msgspec.Struct, frozen=True, omit_defaults=True):
 class PaymentState(msgspec.Struct, frozen=True, omit_defaults=True):
     """An order, and its latest Stripe session.
 
-    :ivar version: The shard's format version. Releases up to 0.7.0 do not send it.
+    :ivar version: The shard's format version, which release 0.13.0 needs.
     :ivar is_held: Whether the review of a restore lets it be paid after ``pay_by``.
     """
 
     order: Order
     session: PaymentSessionRow | None
-    version: int = versions.V8
+    version: int
     is_held: bool = False
 
 
@@ -134,7 +133,7 @@ class StripeTasks(msgspec.Struct, frozen=True):
 
     :ivar next: The value of ``after`` for the next page, or null on the last page.
     :ivar disputed: The refunds that a dispute holds up. They are kept out of ``tasks``,
-        because release 0.6.0 would send them again.
+        because they must not be sent again.
     """
 
     tasks: tuple[StripeTask, ...]

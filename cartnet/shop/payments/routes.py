@@ -169,18 +169,8 @@ class PaymentRoutes:
                 payment = Payment(
                     args.order, args.reference, args.amount, is_another=has_moved
                 )
-                await self._record(payment)
+                await self._records.record_if_unmatched(payment)
             raise
-
-    async def _record(self, payment: Payment) -> None:
-        try:
-            await self._records.record_if_unmatched(payment)
-        except ApiError as error:
-            # Ignore the error only if the inventory is below format version 7, and so
-            # cannot store unmatched payments. After any other error, the caller must
-            # repeat the confirmation.
-            if not error.needs_upgrade:
-                raise
 
     async def _get_stripe_status(self, context: RequestContext) -> StripeStatus:
         await self._rights.require(context.request.session, "orders", context.deadline)

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.replication.objects.group import minimum_version
 from tests.fake_stripe.account import DAY
 from tests.shop.payments.steps import bank, mark
 
@@ -31,7 +29,6 @@ def test_nothing_is_paid_and_the_customer_hears_of_no_refund(shop, paid, cause):
 
     assert marked["refunds"][0]["not_owed"]
     assert "refund" not in marked["payment"]
-    assert shop.groups["s1"].query(minimum_version) == versions.V9
     assert mark(shop, order) == marked
     assert (shop.due(), shop.account.refunds, shop.mails(order)) == ([], {}, mails)
     seen = shop.ask("get_order", shop.ada, order=order)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig, Terms
 from tests.shop.market import Market
@@ -90,15 +89,6 @@ def test_customers_can_neither_add_nor_see_payments(shop):
     assert confirm(shop, "nonsense", 5, "a", ada) == "forbidden"
     with pytest.raises(ApiError, match="only staff"):
         shop.ask("list_unmatched_payments", ada)
-    assert unmatched(shop) == []
-
-
-def test_nothing_is_recorded_below_version_7(shop, order):
-    shop.groups["it"].version = versions.V7 - 1
-
-    assert confirm(shop, order["id"], 1, "a") == "conflict"
-
-    shop.groups["it"].version = versions.V7
     assert unmatched(shop) == []
 
 

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Final, cast
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.shop.api.sender import send
@@ -77,10 +76,6 @@ class StripeDisputes:
     async def _list_changed(self, order: Order, payment: str) -> list[Dispute]:
         recorded = [replace(each, at=0) for each in order.disputes]
         listed = [_convert(d, order) for d in await self._api.list_disputes(payment)]
-        if any(each.inquiry for each in listed) and not await self._records.supports(
-            order.id, versions.INQUIRIES
-        ):
-            listed = [replace(each, inquiry=False) for each in listed]
         changed = [each for each in listed if each not in recorded]
         return sorted(changed, key=lambda each: _REPORTING_ORDER.index(each.status))
 

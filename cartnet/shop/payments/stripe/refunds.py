@@ -5,7 +5,6 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final, Literal
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import (
     StripeForbiddenError,
@@ -151,7 +150,7 @@ class StripeRefunds:
         for _ in range(_READINGS_MAX):
             refunds = await self._record_listed(order, payment)
             state = await self._records.find_state(order.id) if refunds else None
-            if state is None or not versions.SHIPPING_HOLDS.is_available(state.version):
+            if state is None:
                 return refunds
             order = state.order
             if order.refunding == _is_refunding(order, refunds):

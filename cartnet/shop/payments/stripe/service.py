@@ -10,7 +10,6 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Final, cast
 
-from cartnet.base import versions
 from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
@@ -297,9 +296,7 @@ class StripeService:
         update = partial(UPDATE_CLEARING, order=order_id, session_id=session.session_id)
         if found.has_failed and session.is_clearing:
             call = update(has_failed=True)
-        elif found.action != action_of(session) and await self._records.supports(
-            order_id, versions.PAYMENT_ACTIONS
-        ):
+        elif found.action != action_of(session):
             call = update(action=found.action, has_action_ended=found.action is None)
         elif not session.is_clearing:
             call = update()

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.payments.results import (
@@ -40,7 +39,7 @@ _SESSIONS_TO_END: Final = """is_open = 1 AND log_index > ? AND (
 _PENDING_REFUNDS: Final = """status <> 'done' AND status = 'pending' AND order_index > ?
 ORDER BY order_index, refund LIMIT ?"""
 
-# On PostgreSQL, release 0.7.0 can cancel an order without clearing `is_refunding`.
+# On PostgreSQL, release 0.7.0 cancelled orders without clearing `is_refunding`.
 _REFUNDING: Final = """is_refunding = 1 AND log_index > ? AND EXISTS (
     SELECT 1 FROM orders WHERE orders.log_index = payments.log_index AND status IS NULL
 ) ORDER BY log_index LIMIT ?"""
@@ -69,9 +68,8 @@ def list_tasks(tables: Tables, now: int, after: int) -> StripeTasks:
         TASKS_PER_PAGE,
     )
     refunds = tables.select(RefundRow, _PENDING_REFUNDS, after, TASKS_PER_PAGE)
-    rows: list[TaskRow] = [*sessions, *refunds]
-    if versions.SHIPPING_HOLDS.is_available(group.version(tables)):
-        rows += tables.select(PaymentRow, _REFUNDING, after, TASKS_PER_PAGE)
+    refunding = tables.select(PaymentRow, _REFUNDING, after, TASKS_PER_PAGE)
+    rows: list[TaskRow] = [*sessions, *refunds, *refunding]
     page = sorted(rows, key=_order_index)[:TASKS_PER_PAGE]
     tables.load(OrderRow, sorted(set(map(_order_index, page))))
     tasks: list[StripeTask] = []
