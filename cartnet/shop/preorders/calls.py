@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Final
+from typing import Final
 
 import msgspec
 
-from cartnet.base import versions
-from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
-from cartnet.shop.api.annotations import Logged, Omittable
+from cartnet.shop.api.annotations import Logged
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, ItemId, Note, OrderId, SingleLine, Stock
 from cartnet.shop.catalogue.details import PreorderDate
@@ -42,7 +40,7 @@ class ReleasePreordersArgs(Arguments, frozen=True, omit_defaults=True):
     """
 
     item: Logged[ItemId]
-    on_hand: Annotated[Stock | None, Since(versions.V12)] = None
+    on_hand: Stock | None = None
 
 
 class AnnouncePreorderDelayArgs(Arguments, frozen=True):
@@ -62,9 +60,9 @@ class AnnounceDelayArgs(Arguments, frozen=True):
     preorder_date: PreorderDate
     staff: SingleLine
     note: Note | None = None
-    ships_on: Annotated[PreorderDate, Omittable(versions.V13)] | None = None
-    agree_by: Annotated[PreorderDate, Omittable(versions.V13)] | None = None
-    unmailed: Annotated[Flag, Omittable(versions.V13)] = False
+    ships_on: PreorderDate | None = None
+    agree_by: PreorderDate | None = None
+    unmailed: Flag = False
 
 
 class FindUninformedArgs(Arguments, frozen=True):
@@ -108,8 +106,7 @@ class Preorders(msgspec.Struct, omit_defaults=True):
         does not respond.
     :ivar expected_on_hand: The item's stock plus its unrefunded units in all orders
         that are neither cancelled, packed nor shipped, including unpaid and held ones.
-        It is absent whenever ``expected`` is, after the first page, and while a shard
-        runs release 0.10.0.
+        It is absent whenever ``expected`` is, and after the first page.
     :ivar lost_shards: The shards that were declared lost. Their orders are left out,
         so the expected numbers may be too low.
     :ivar truncated: Whether ``items`` leaves out some items.
@@ -195,7 +192,6 @@ ANNOUNCE_PREORDER_DELAY: Final = Call(
     http="POST /preorders/announce-delay",
     errors=("conflict",),
     group="router",
-    since=versions.V12,
     audit="staff",
 )
 
@@ -221,7 +217,6 @@ FIND_UNINFORMED_ORDERS: Final = Call(
     query=lambda tables, args: queries.find_uninformed(
         tables, args.item, args.preorder_date, args.after
     ),
-    since=versions.V12,
 )
 
 PAGE_WAITING_ORDERS: Final = Call(

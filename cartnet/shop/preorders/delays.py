@@ -38,7 +38,6 @@ class AnnounceDelay(Command, frozen=True, tag="announce_delay"):
     The fields are those of ``Change``.
     """
 
-    since = versions.V12
     locks = (Lock.ORDER,)
 
     order: str

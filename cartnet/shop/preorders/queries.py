@@ -7,8 +7,6 @@ from typing import TYPE_CHECKING, Final, TypeVar
 
 import msgspec
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import padded
 from cartnet.shop.orders import contacts, events
 from cartnet.shop.orders.results import DELAYED, SWAPPED
@@ -89,8 +87,7 @@ class WaitingPart(msgspec.Struct, omit_defaults=True):
     :ivar next: The log index after which to continue, or null at the end.
     :ivar unreachable: The ids of the orders that are left out of ``orders`` because
         their customers cannot be told a new date.
-    :ivar dates: For an announcement, the dates of each of ``orders``, by its id. It is
-        empty while the shard cannot store an order's shipping day.
+    :ivar dates: For an announcement, the dates of each of ``orders``, by its id.
     """
 
     orders: list[WaitingOrder]
@@ -121,8 +118,6 @@ def find_unsettled(tables: Tables, item: str) -> list[int]:
 def find_waiting(tables: Tables, item: str | None, after: int) -> WaitingPart:
     """Return the next orders that wait for ``item``, or for any item if it is None."""
     part = WaitingPart([], [])
-    if not versions.PREORDERS.is_available(group.version(tables)):
-        return part
     if item is not None:
         part.unsettled = find_unsettled(tables, item)
     rows = tables.select(OrderRow, _HELD, after, item, PREORDERS_PER_PAGE_MAX)
@@ -140,7 +135,6 @@ def find_uninformed(tables: Tables, item: str, date: str, after: int) -> Waiting
     part = WaitingPart([], find_unsettled(tables, item))
     rows = tables.select(OrderRow, _HELD, after, item, PREORDERS_PER_PAGE_MAX)
     histories = _Histories(tables, rows)
-    has_days = versions.SHIPPING_DAYS.is_available(group.writers_version(tables))
     for order in rows:
         delays = histories.delays[order.log_index]
         is_news = needs_notice(order, delays, item, date) or is_mail_owed(order, delays)
@@ -150,8 +144,7 @@ def find_uninformed(tables: Tables, item: str, date: str, after: int) -> Waiting
             part.unreachable.append(order.order_id)
             continue
         part.orders += histories.describe(order, item)
-        if has_days:
-            part.dates[order.order_id] = _find_dates(tables, order, delays)
+        part.dates[order.order_id] = _find_dates(tables, order, delays)
     if len(rows) == PREORDERS_PER_PAGE_MAX:
         part.next = rows[-1].log_index
     return part
@@ -191,8 +184,6 @@ def find_page(tables: Tables, item: str, after: int) -> WaitingPart:
 
     If another page follows, the result has one order more than fits on a page.
     """
-    if not versions.PREORDERS.is_available(group.version(tables)):
-        return WaitingPart([], [])
     condition = (
         f"held_by IS NOT NULL AND {HELD_NUMBER} > ? AND {waits_for_sql('?')}"
         f" ORDER BY {HELD_NUMBER} LIMIT ?"

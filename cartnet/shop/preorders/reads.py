@@ -1,21 +1,16 @@
-"""A balancer's reads of the shards' waiting orders, and of the inventory's items.
-
-Release 0.10.0 can only list all of a shard's waiting orders, so its pages and totals
-are derived from that list.
-"""
+"""A balancer's reads of the shards' waiting orders, and of the inventory's items."""
 
 from __future__ import annotations
 
 from functools import partial
 from typing import TYPE_CHECKING
 
-from cartnet.base.errors import ApiError
 from cartnet.base.limits import ITEM_IDS_MAX
 from cartnet.shop.api.sender import send
 from cartnet.shop.catalogue.calls import GET_ITEMS
 from cartnet.shop.preorders import calls
 from cartnet.shop.preorders.queries import WaitingPart
-from cartnet.shop.preorders.totals import ShardTotals, Total
+from cartnet.shop.preorders.totals import ShardTotals
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -38,14 +33,7 @@ async def read_items(inventory: Client, ids: list[str], deadline: float) -> list
 
 async def read_waiting(shard: Client, item: str | None, deadline: float) -> WaitingPart:
     """Read all of a shard's waiting orders."""
-    try:
-        return await _read_parts(
-            shard, partial(calls.FIND_WAITING_ORDERS, item), deadline
-        )
-    except ApiError as error:
-        if not error.is_from_older_release:
-            raise
-    return WaitingPart([], [])  # A release that lacks the call has no pre-orders.
+    return await _read_parts(shard, partial(calls.FIND_WAITING_ORDERS, item), deadline)
 
 
 async def read_uninformed(
@@ -76,28 +64,15 @@ async def read_page(
 ) -> list[WaitingOrder]:
     """Read at least a page of the waiting orders that follow an order number."""
     call = calls.PAGE_WAITING_ORDERS(item, after)
-    try:
-        page = await send(shard.call, call, resend=True, deadline=deadline)
-    except ApiError as error:
-        if not error.is_from_older_release:
-            raise
-        page = await read_waiting(shard, item, deadline)
-    return [each for each in page.orders if each.number > after]
+    return (await send(shard.call, call, resend=True, deadline=deadline)).orders
 
 
 async def read_totals(shard: Client, item: str | None, deadline: float) -> ShardTotals:
     """Read a shard's totals for one item, or for all awaited items."""
     found = ShardTotals([], next="")
-    try:
-        while found.next is not None:
-            call = calls.ADD_UP_PREORDERS(item, found.next or None)
-            earlier = found.waiting
-            found = await send(shard.call, call, resend=True, deadline=deadline)
-            found.waiting += earlier
-    except ApiError as error:
-        if not error.is_from_older_release:
-            raise
-        part = await read_waiting(shard, item, deadline)
-        totals = [Total(e.item, e.item_name, e.units, 1, e.number) for e in part.orders]
-        return ShardTotals(totals, unsettled=bool(part.unsettled))
+    while found.next is not None:
+        call = calls.ADD_UP_PREORDERS(item, found.next or None)
+        earlier = found.waiting
+        found = await send(shard.call, call, resend=True, deadline=deadline)
+        found.waiting += earlier
     return found

@@ -5,11 +5,9 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
-from cartnet.shop.api.calls import GET_VERSIONS
-from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.api.sender import send_raw
 from cartnet.shop.documents.days import date_at
 from cartnet.shop.orders.calls import RELEASE_ORDER
 from cartnet.shop.orders.tables import PREORDER_HOLDER
@@ -126,9 +124,8 @@ class PreorderRoutes:
             return found
 
         def announce(order: str) -> BoundCall[object]:
+            notice = notices[order]
             call = partial(calls.ANNOUNCE_DELAY, order, item, date, staff.user, note)
-            if (notice := notices.get(order)) is None:
-                return call()  # The shop is still being upgraded.
             return call(notice.ships_on, notice.agree_by, not notice.is_mailed)
 
         changed = await _gather_changes(
@@ -147,17 +144,8 @@ class PreorderRoutes:
     async def _plan_notices(
         self, found: WaitingPart, today: str, deadline: float
     ) -> dict[str, Notice]:
-        """Return the notice for each order, by its id.
-
-        There are none while an older release may lead the inventory, because it would
-        send other mails than the notices record.
-        """
+        """Return the notice for each order, by its id."""
         inventory = self._forwarder.inventory
-        known = await send(
-            inventory.call, GET_VERSIONS(), resend=True, deadline=deadline
-        )
-        if not versions.SHIPPING_DAYS.is_available(known.version):
-            return {}
         ids = sorted({item for dates in found.dates.values() for item in dates.items})
         items = await read_items(inventory, ids, deadline)
         current = {item.id: item.preorder_date for item in items}
@@ -233,7 +221,7 @@ async def _count_reserved(shards: list[Client], item: str, deadline: float) -> i
     """Count an item's unpacked units in the orders that do not wait for it."""
     reserved = 0
     for totals in await gather(read_totals(each, item, deadline) for each in shards):
-        assert totals.unpacked is not None, "the call has shut out older releases"
+        assert totals.unpacked is not None, "the request names an item"
         reserved += sum([each.units for each in totals.unpacked])
         reserved -= sum([each.units for each in totals.waiting])
     return reserved

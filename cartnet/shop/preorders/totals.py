@@ -6,8 +6,6 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.shop.preorders.queries import find_unsettled, waits_for_sql
 from cartnet.shop.refunds.results import Credit
 
@@ -52,7 +50,7 @@ class ShardTotals(msgspec.Struct):
 
     :ivar waiting: Totals of the waiting orders. One item can have several.
     :ivar unpacked: Totals of the requested item's orders that are neither cancelled,
-        packed nor shipped. It is null without an item, or if the shard cannot tell.
+        packed nor shipped. It is null without an item.
     :ivar unsettled: Whether a checkout or restock of that item is in progress.
     :ivar next: The item after which to continue, or null at the end.
     """
@@ -69,8 +67,6 @@ def add_up(tables: Tables, item: str | None, after: str) -> ShardTotals:
     :param item: The only item to count. Its unpacked orders are then added up too.
     :param after: Without ``item``, the result is a page of the items after this id.
     """
-    if not versions.PREORDERS.is_available(group.version(tables)):
-        return ShardTotals([])
     if item is None:
         waiting = _sum_lines(tables, f"{_WAITING} AND l.item > ?", after)
         is_full = len(waiting) == _ITEMS_AT_ONCE

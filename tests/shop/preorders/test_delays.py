@@ -103,8 +103,6 @@ def test_simultaneous_calls_mail_once(shop):
     order = shop.enter(vase=1)
     shop.change("vase", preorder_date=LATER)
     shards = [shop.groups[name] for name in ("s1", "s2")]
-    assert announce(shop, DATE) == 0  # The first call shuts out older releases.
-    shop.change("vase", preorder_date=LATER)
     for shard in shards:
         shard.holds = True
     calls = [shop.begin("announce_preorder_delay", shop.operator, item="vase")]

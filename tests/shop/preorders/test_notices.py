@@ -91,7 +91,6 @@ def test_variant_that_was_delayed_with_another_still_decides_the_day(shop):
 def test_simultaneous_announcements_of_two_items_mail_once(shop):
     shop.put("jug", preorder_date=DATE)
     shop.enter(vase=1, jug=1)
-    announce(shop, DATE)  # The first call shuts out older releases.
     shop.change("vase", preorder_date=LATER)
     shop.change("jug", preorder_date=JULY)
     shards = [shop.groups[name] for name in ("s1", "s2")]

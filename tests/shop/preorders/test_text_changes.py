@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
-from tests.shop.market import Market
 from tests.shop.preorders.workshop import refusal, texts
 
 RING = {"item": "ring", "quantity": 1}
@@ -62,21 +60,6 @@ def test_correction_keeps_the_limit_of_an_order(shop):
     long = texts(**{letter * 500: 1 for letter in "一二三四五六七八九十百千"})
 
     assert refusal(correct, shop, order, long)[0] == "too_large"
-
-
-def test_correction_waits_for_the_upgrade():
-    shop = Market(version=versions.V11)
-    ann = shop.log_in("s1", "ann")
-    shop.ask("add_to_cart", ann, item="A", quantity=1)
-    args = {"order": shop.ask("checkout", ann)["id"]}
-    lines = [{"item": "A", "texts": texts(a=1)}]
-
-    refused = refusal(shop.ask, "correct_order", shop.operator, lines=lines, **args)
-    shop.ask("correct_order", shop.operator, lines=[], vat_id="DE123456789", **args)
-
-    assert refused[0] == "unavailable"
-    assert not any(b'"lines":[]' in entry for entry in shop.groups["s1"].entries)
-    shop.stop()
 
 
 @pytest.mark.parametrize("price", [1000, 1500])

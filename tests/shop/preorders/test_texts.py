@@ -8,12 +8,10 @@ from random import Random
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.carts.calls import ADD_TO_CART
 from cartnet.shop.carts.texts import decode_texts
 from tests import cases
-from tests.shop.market import Market
 from tests.shop.preorders.workshop import FIELD, refusal, texts
 
 
@@ -63,21 +61,6 @@ def test_refusals_of_set_cart_texts(shop):
     shop.add("a")
     assert refused(texts=texts(a=2)) == ("conflict", "texts")
     assert refused(texts=[], cart_version=0) == ("conflict", "cart_changed")
-
-
-@pytest.mark.parametrize(
-    ("version", "code"), [(versions.V10, "unavailable"), (versions.V11, "bad_request")]
-)
-def test_no_text_before_older_releases_are_shut_out(version, code):
-    shop = Market(version=version)
-    ann, line = shop.log_in("s1", "ann"), {"item": "A", "quantity": 1}
-    items = [line | {"texts": texts(a=1)}]
-    assert refusal(shop.ask, "merge_cart", ann, items=items)[0] == code
-    shop.ask("add_to_cart", ann, text="", **line)
-    shop.ask("checkout", ann)
-    assert not any(b"text" in entry for entry in shop.groups["s1"].entries)
-    assert shop.ask("list_preorders", shop.operator)["items"] == []
-    shop.stop()
 
 
 def test_retry_keeps_its_result(shop):
