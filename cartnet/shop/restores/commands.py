@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow
@@ -11,14 +10,12 @@ from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 class FinishRestoreReview(Command, frozen=True, tag="finish_restore_review"):
     """End the inventory's review, if it has one."""
 
-    since = versions.V9
     locks = (Lock.BOOKS,)
 
 
 class ReportRecovery(Command, frozen=True, tag="report_recovery"):
     """Make the inventory's review cover a recovered shard's, or begin one that does."""
 
-    since = versions.V9
     locks = (Lock.BOOKS,)
 
     review: RestoreReviewRow
@@ -30,7 +27,6 @@ class FollowRestoreReview(Command, frozen=True, tag="follow_restore_review"):
     :ivar reported: The ``began_at`` of the shard's own review, if ``review`` covers it.
     """
 
-    since = versions.V9
     locks = (Lock.BOOKS, Lock.UNPAID_ORDERS)
 
     review: RestoreReviewRow

@@ -5,7 +5,6 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from cartnet.base import versions
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts.apps.machine import list_apps
 from cartnet.shop.accounts.staff_rules import list_staff, list_tokens
@@ -63,8 +62,6 @@ class RestoreReviewFollower:
         self, context: RequestContext[calls.FollowRestoreReviewArgs]
     ) -> StoredRestoreReview:
         dispatcher, args = self._dispatcher, context.args
-        if not versions.RESTORE_REVIEWS.is_available(dispatcher.store.version):
-            return StoredRestoreReview(None)
         own = await dispatcher.read_linearizable(context, rules.latest)
         command = args.review and FollowRestoreReview(args.review, args.reported)
         has_unheld = partial(rules.has_unheld_orders, wall_time=dispatcher.store.now())

@@ -6,8 +6,6 @@ from typing import TYPE_CHECKING
 
 from typing_extensions import override
 
-from cartnet.base import versions
-from cartnet.base.errors import ApiError
 from cartnet.shop.jobs.base import ShardJob
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.restores import calls, rules
@@ -38,8 +36,6 @@ class RestoreReviewJob(ShardJob):
     @override
     async def serve(self, shard: Client) -> bool:
         store = self._store
-        if not versions.RESTORE_REVIEWS.is_available(store.version):
-            return False
         # A stale read is enough, because a shard ignores an outdated review.
         review = await store.read(rules.latest, stale=True)
         if review and review != self._announced and review.is_open(store.now()):
@@ -64,9 +60,4 @@ class RestoreReviewJob(ShardJob):
     ) -> RestoreReviewRow | None:
         """Send a review to a shard, and return the shard's own if it is unreported."""
         follow = calls.FOLLOW_RESTORE_REVIEW(review=review, reported=reported)
-        try:
-            return (await self.send(shard, follow)).review
-        except ApiError as error:
-            if not error.is_from_older_release:
-                raise
-            return None  # An older release leads the shard, and has no reviews.
+        return (await self.send(shard, follow)).review

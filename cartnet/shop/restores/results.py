@@ -55,7 +55,7 @@ class RestoreReview(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar access: For the operator only, everything that has access to the shop. The
         restore has undone any removals since ``lost_since``.
     :ivar refunds_due: The orders from before the restore that have a due refund, which
-        staff may already have paid. It is null if an older release leads a shard.
+        staff may already have paid.
     """
 
     began_at: int
@@ -66,8 +66,8 @@ class RestoreReview(msgspec.Struct, frozen=True, omit_defaults=True):
     unpaid: OrdersToReview
     unshipped: OrdersToReview
     missing_shards: tuple[str, ...]
+    refunds_due: OrdersToReview
     access: tuple[Access, ...] | None = None
-    refunds_due: OrdersToReview | None = None
 
 
 class OpenRestoreReview(msgspec.Struct, frozen=True):
@@ -87,7 +87,7 @@ class StoredRestoreReview(msgspec.Struct, frozen=True, omit_defaults=True):
 class ShardOrders(msgspec.Struct, frozen=True, omit_defaults=True):
     unpaid: OrdersToReview
     unshipped: OrdersToReview
-    refunds_due: OrdersToReview | None = None
+    refunds_due: OrdersToReview
 
 
 class Rehearsal(msgspec.Struct, frozen=True):

@@ -48,7 +48,6 @@ class RestoreReviewRoutes:
             shards += await routes.forwarder.shards.all(deadline)
         lists = await gather(_list_orders(each, deadline) for each in shards)
         answers = zip(shards, lists, strict=True)
-        refunds = [each.refunds_due for each in lists if each]
         return OpenRestoreReview(
             RestoreReview(
                 row.began_at,
@@ -59,20 +58,15 @@ class RestoreReviewRoutes:
                 _merge([each.unpaid for each in lists if each]),
                 _merge([each.unshipped for each in lists if each]),
                 tuple(shard.group.name for shard, found in answers if found is None),
+                _merge([each.refunds_due for each in lists if each]),
                 stored.access if staff.user == OPERATOR else None,
-                None if None in refunds else _merge([*filter(None, refunds)]),
             )
         )
 
 
 async def _read_review(inventory: Client, deadline: float) -> StoredRestoreReview:
     call = calls.READ_RESTORE_REVIEW()
-    try:
-        return await send(inventory.call, call, resend=True, deadline=deadline)
-    except ApiError as error:
-        if not error.is_from_older_release:
-            raise
-        return StoredRestoreReview(None)  # An older release leads, and has no reviews.
+    return await send(inventory.call, call, resend=True, deadline=deadline)
 
 
 async def _list_orders(shard: Client, deadline: float) -> ShardOrders | None:

@@ -1,7 +1,7 @@
 """Begins and finishes the review of a restore, in the inventory and in the shards.
 
 A review moves the payment deadlines, instead of ignoring them. An overdue order can
-then still be paid, and an older release that shares the database leaves it alone too.
+then still be paid.
 """
 
 from __future__ import annotations

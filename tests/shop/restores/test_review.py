@@ -14,7 +14,6 @@ from cartnet.shop.checkout.commands import AllocateStock
 from cartnet.shop.orders.tables import HoldRow
 from cartnet.shop.restores import queries, rules
 from cartnet.shop.restores.commands import FollowRestoreReview
-from cartnet.shop.restores.results import ShardOrders
 from tests.fake_stripe.account import DAY
 from tests.fake_stripe.server import FakeStripe
 from tests.shop.restores.recovered_shop import RecoveredShop
@@ -136,17 +135,6 @@ def test_due_refunds_are_listed_until_they_are_paid(shop):
     assert untouched in shop.listed("unshipped")
     shop.staff("confirm_refund", order=cancelled)
     assert shop.listed("refunds_due") == [refunded]
-
-
-def test_an_older_shard_is_not_taken_to_have_no_due_refunds(shop, monkeypatch):
-    def without_refunds(unpaid, unshipped, _):
-        return ShardOrders(unpaid, unshipped)
-
-    order = shop.buy()
-    shop.recover()
-    monkeypatch.setattr(queries, "ShardOrders", without_refunds)
-    assert shop.listed("unpaid") == [order]
-    assert "refunds_due" not in shop.review()
 
 
 def test_finishing_does_not_cancel_an_order_that_is_being_paid(shop):
