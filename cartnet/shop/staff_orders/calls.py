@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated, Final, Literal
 
-from cartnet.base import versions
 from cartnet.base.limits import CART_LINES_MAX
-from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import AddressField, check_email
 from cartnet.shop.api.annotations import Logged, Trusted
@@ -126,8 +124,8 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
     discount_percent: Logged[Percent] | None = None
     replaces: Flag = False
     returned: Annotated[_Units, list_of(CART_LINES_MAX, _UNITS, 0)] = ()
-    restock_returned: Annotated[Flag, Since(versions.V14)] = False
-    ships_with: Annotated[Logged[OrderId], Since(versions.V14)] | None = None
+    restock_returned: Flag = False
+    ships_with: Logged[OrderId] | None = None
 
     def __post_init__(self) -> None:
         check_email("contact.email", self.contact.email if self.contact else None)
@@ -155,15 +153,6 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
     def is_follow_up(self) -> bool:
         return self.replaces or bool(self.returned)
 
-    def required_version(self) -> int:
-        if self.is_follow_up:
-            return versions.LISTED_COPIES.since
-        if self.staff_discount is not None:
-            return versions.STAFF_DISCOUNTS.since
-        if self.stored_texts:
-            return versions.PERSONAL_TEXTS.since
-        return versions.STAFF_ORDERS.since
-
 
 class OrderCopyArgs(Arguments, frozen=True):
     order: OrderId
@@ -176,7 +165,7 @@ class ExchangeLineArgs(RequestedLineArgs, frozen=True):
         personal texts, if it is clear which they are. Send ``[]`` to prevent that.
     """
 
-    texts: Annotated[Texts, Since(versions.V12)] | None = None
+    texts: Texts | None = None
 
     def __post_init__(self) -> None:
         check_text_units(self.texts or (), self.quantity)
@@ -202,8 +191,6 @@ CREATE_ORDER: Final = Call(
     http="POST /orders 201",
     errors=("out_of_stock", "price_changed", "not_found", "conflict", "too_large"),
     group="shard",
-    since=versions.STAFF_ORDERS.since,
-    shuts_out_older=StaffOrderArgs.required_version,
     audit="staff",
 )
 

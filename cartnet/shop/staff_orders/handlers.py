@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
 from cartnet.shop.checkout.commands import RequestedLine
@@ -116,10 +115,9 @@ class StaffOrderHandlers:
 
     async def _finish_moves(self, context: RequestContext) -> object:
         dispatcher = self._dispatcher
-        if versions.LISTED_COPIES.is_available(dispatcher.store.version):
-            found = await dispatcher.read_linearizable(context, moves.find_unfinished)
-            for command in found:
-                await dispatcher.propose(command, context.deadline)
+        found = await dispatcher.read_linearizable(context, moves.find_unfinished)
+        for command in found:
+            await dispatcher.propose(command, context.deadline)
         return {}
 
     async def _build_command(

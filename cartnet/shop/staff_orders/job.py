@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Final
 
 from typing_extensions import override
 
-from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.shop.jobs.base import ShardJob
 from cartnet.shop.staff_orders.calls import FINISH_PAYMENT_MOVES
@@ -27,9 +26,5 @@ class PaymentMoveJob(ShardJob):
     @override
     async def serve(self, shard: Client) -> bool:
         await pause(self._clock, PAYMENT_MOVE_SECONDS)
-        try:
-            await self.send(shard, FINISH_PAYMENT_MOVES())
-        except ApiError as error:
-            if not error.is_from_older_release:
-                raise
+        await self.send(shard, FINISH_PAYMENT_MOVES())
         return True

@@ -41,7 +41,6 @@ class BeginStaffOrder(
     :ivar texts: The lines' personal texts as JSON, by item.
     """
 
-    since = versions.STAFF_ORDERS.since
     call = "create_order"
     # If two commands insert the same key, one retries and finds it.
     locks: ClassVar[tuple[Lock, ...]] = ()
@@ -62,7 +61,6 @@ class BeginStaffOrder(
 class BeginFollowUp(BeginStaffOrder, frozen=True, kw_only=True, tag="begin_follow_up"):
     """Begin a successor or an exchange, if the state of its original allows that."""
 
-    since = versions.LISTED_COPIES.since
     locks = (Lock.FOLLOW_UPS, Lock.ORDER)
 
     @property
@@ -74,7 +72,6 @@ class BeginFollowUp(BeginStaffOrder, frozen=True, kw_only=True, tag="begin_follo
 class BeginAddition(BeginStaffOrder, frozen=True, kw_only=True, tag="begin_addition"):
     """Begin an order that is to be shipped with its original, if that is unshipped."""
 
-    since = versions.ORDER_CHANGES.since
     locks = (Lock.ORDER,)
 
     @property

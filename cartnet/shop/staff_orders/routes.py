@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, NoReturn
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.calls import ASSIGN_GUEST
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.carts.texts import TOO_MUCH_TEXT, exceeds_limit
 from cartnet.shop.catalogue.calls import GET_ITEMS
@@ -99,14 +98,9 @@ class StaffOrderRoutes:
         lines = [(line.item, line.quantity) for line in args.lines]
         terms = self._settings.config.terms
         call = bind_price_lines(0, lines, choice, args.address, terms)
-        try:
-            return await send_raw(
-                inventory.call, call, resend=True, deadline=context.deadline
-            )
-        except ApiError as error:
-            if error.details.get("field") == "choice":  # An older release refused it.
-                raise still_upgrading("the inventory", "try again later") from None
-            raise
+        return await send_raw(
+            inventory.call, call, resend=True, deadline=context.deadline
+        )
 
     async def _get_copy(
         self, context: RequestContext[calls.OrderCopyArgs]

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.limits import ADDITIONS_MAX
-from tests.shop.books.bookshop import Bookshop
 from tests.shop.refusals import code_of, reason_of, refusal
 from tests.shop.staff_orders.entries import (
     MUG,
@@ -231,24 +229,6 @@ def test_addition_is_erased_as_a_guests_order_and_not_with_the_account(shop, ori
 
     shop.staff("erase_guest", email=addition["contact"]["email"])
     assert "address" not in reread(shop, addition)
-
-
-def test_new_arguments_begin_nothing_until_the_inventory_is_upgraded():
-    shop = Bookshop(version=versions.V13)
-    unshipped, shipped = shop.pay(shop.buy()), shop.pay(shop.buy())
-    mark(shop, shipped, "shipped")
-    exchange = {"copied_from": shipped["id"], "returned": [MUG]}
-    for name in "lb", *shop.shards:
-        shop.groups[name].upgrade(versions.V14)
-
-    codes = (
-        code_of(add_to, shop, unshipped),
-        code_of(enter, shop, PHONE_ORDER | exchange, restock_returned=True),
-    )
-
-    assert codes == ("unavailable", "unavailable")
-    assert not any("copies" in reread(shop, each) for each in (unshipped, shipped))
-    shop.stop()
 
 
 @pytest.mark.parametrize(

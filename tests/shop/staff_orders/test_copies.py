@@ -6,7 +6,6 @@ import pytest
 from twisted.internet.defer import Deferred
 
 from cartnet.base import versions
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.orders import copies
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.memory import EPOCH
@@ -53,7 +52,6 @@ def test_original_lists_its_copies_for_staff_only(shop):
     ]
     assert reread(shop, original)["copies"] == draft(shop, original)["copies"] == listed
     assert "copies" not in shop.ask("get_order", shop.ada, order=original["id"])
-    assert shop.groups["s1"].query(minimum_version) == versions.V10
 
 
 def test_many_plain_copies_do_not_hide_a_successor(shop, monkeypatch):
@@ -80,7 +78,6 @@ def test_shard_of_the_previous_format_copies_without_listing():
     assert copy["total"] == original["total"]
     assert "copies" not in reread(shop, original)
     assert shop.pay(cancel(shop, original))["payment"]["refund"] == "due"
-    assert code_of(enter, shop, PHONE_ORDER, lines=REDUCED) == "unavailable"
     shop.stop()
 
 
@@ -125,7 +122,6 @@ def test_percentage_is_spread_like_a_code(shop):
     order = enter(shop, args, discount_percent="12.5")
 
     assert (order["discount"], order["lines"]) == (567, with_code["lines"])
-    assert shop.groups["s1"].query(minimum_version) == versions.V11
 
 
 def test_discount_can_make_a_line_free_but_no_cheaper(shop):
