@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Annotated, Final
 
-from cartnet.base import versions
 from cartnet.base.limits import SWAP_LINES_MAX
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
@@ -105,7 +104,6 @@ SWAP_ITEMS: Final = Call(
     http="POST /orders/{id=order}/swaps",
     errors=("out_of_stock", "not_found", "conflict", "too_large"),
     group="order",
-    since=versions.ORDER_CHANGES.since,
     audit="staff",
 )
 
@@ -115,7 +113,6 @@ SWAP_STOCK: Final = Call(
     SwapStockArgs,
     "replica",
     group="inventory",
-    since=versions.ORDER_CHANGES.since,
 )
 
 CALLS: Final = (SWAP_ITEMS, SWAP_STOCK)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.checkout.commands import OutOfStock
 from cartnet.shop.machines.commands import KeyedCommand
@@ -29,7 +28,6 @@ class BeginSwap(KeyedCommand, frozen=True, tag="begin_swap"):
     :ivar note: Text that the customer sees.
     """
 
-    since = versions.ORDER_CHANGES.since
     call = "swap_items"
     key_fields = ("order", "arguments")
     locks = (Lock.ORDER,)
@@ -67,7 +65,6 @@ class SwapStock(Command, frozen=True, tag="swap_stock"):
         :class:`SwapBegun`.
     """
 
-    since = versions.ORDER_CHANGES.since
     # On PostgreSQL, this runs inside another command, which holds the locks.
     locks = None
 
@@ -137,7 +134,6 @@ class FinishSwap(Command, frozen=True, tag="finish_swap"):
     If the swap is no longer pending, the command only returns its outcome.
     """
 
-    since = versions.ORDER_CHANGES.since
     # On PostgreSQL, this runs inside another command, which holds the locks.
     locks = None
 

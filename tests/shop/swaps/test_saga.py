@@ -6,9 +6,8 @@ from functools import partial
 
 import pytest
 
-from cartnet.base import versions
 from tests.shop.refusals import code_of, reason_of
-from tests.shop.swaps.shop import ShirtShop, kinds, quantities, units
+from tests.shop.swaps.shop import kinds, quantities, units
 
 pytestmark = pytest.mark.standard
 
@@ -104,22 +103,6 @@ def test_no_order_is_frozen_while_the_inventory_is_down(shop):
     assert code_of(swap_in_shard, "new") == "unavailable"
     assert not shop.pending_swaps()
     assert swap_in_shard("done")
-
-
-@pytest.mark.parametrize("older", ["s1", "it"])
-def test_no_swap_begins_until_both_groups_are_upgraded(older):
-    shop = ShirtShop(version=versions.V13)
-    order = shop.paid({"M": 2})
-    for name in shop.groups.keys() - {older}:
-        shop.groups[name].upgrade(versions.V14)
-
-    assert code_of(shop.swap, order, key="k") == "unavailable"
-    assert not shop.pending_swaps()
-
-    shop.groups[older].upgrade(versions.V14)
-    shop.swap(order, key="k")
-    assert_swapped_once(shop, order)
-    shop.stop()
 
 
 # --- Races ---------------------------------------------------------------------------
