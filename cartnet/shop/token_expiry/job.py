@@ -33,7 +33,6 @@ class TokenExpiryJob(QueueJob):
 
         while True:
             await pause(self._clock, _INTERVAL_SECONDS)
-            if store.version >= WarnOfTokenExpiry.since:
-                with suppress(ApiError):
-                    if await self.in_time(store.read(is_due)):
-                        await self.in_time(store.propose(WarnOfTokenExpiry()))
+            with suppress(ApiError):
+                if await self.in_time(store.read(is_due)):
+                    await self.in_time(store.propose(WarnOfTokenExpiry()))

@@ -6,7 +6,6 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.tables import Tables
@@ -31,7 +30,6 @@ _DAY_SECONDS: Final = 24 * 3600
 class WarnOfTokenExpiry(Command, frozen=True, tag="warn_of_token_expiry"):
     """Queue a notice for each token that :func:`find_due` returns."""
 
-    since = versions.V11
     locks = (Lock.OPERATOR_ACCOUNT,)
 
 

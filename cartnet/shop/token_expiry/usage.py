@@ -34,8 +34,7 @@ class TokenUseRecorder:
 
     def _on_request(self, context: RequestContext) -> None:
         store, token = self._store, context.request.session or ""
-        can_record = store.is_leader and store.version >= RecordAppUse.since
-        if not (can_record and token.startswith(f"{store.group.name}.")):
+        if not (store.is_leader and token.startswith(f"{store.group.name}.")):
             return
         session, now = hash_token(token), self._clock.seconds()
         seen_at = self._seen_at.get(session)

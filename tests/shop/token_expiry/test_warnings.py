@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.shop.notifications.notice_job import NoticeJob
 from cartnet.shop.notifications.owner import Owner
 from cartnet.shop.token_expiry.job import TokenExpiryJob
@@ -14,8 +13,8 @@ DAY = 24 * 3600
 
 
 class TokenShop(Market):
-    def __init__(self, version=versions.NEWEST):
-        super().__init__(version=version)
+    def __init__(self):
+        super().__init__()
         self.sent = []
         context = self.job_context()
         owner = Owner("ann@shop.test", self._send)
@@ -48,8 +47,8 @@ class TokenShop(Market):
 
 
 @pytest.fixture
-def shop(request):
-    shop = TokenShop(*getattr(request, "param", ()))
+def shop():
+    shop = TokenShop()
     yield shop
     for job in shop.jobs:
         job.on_step_down()
@@ -108,12 +107,3 @@ def test_use_is_recorded_once_an_hour(shop):
     shop.use()
 
     assert shop.listed()["used_at"] >= first + 3600
-
-
-@pytest.mark.parametrize("shop", [(versions.V10,)], indirect=True)
-def test_during_an_upgrade_only_the_use_is_recorded(shop):
-    shop.warnings_after(340)
-    shop.use()
-
-    assert shop.warnings_after(1) == []
-    assert "used_at" in shop.listed()
