@@ -6,7 +6,6 @@ from typing import Annotated, Final, Literal
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.call import Call
@@ -73,7 +72,6 @@ LIST_WEBHOOKS: Final = Call(
     http="GET /webhooks",
     right="orders",
     group="inventory",
-    since=versions.V9,
 )
 
 PUT_WEBHOOK: Final = Call(
@@ -88,7 +86,6 @@ PUT_WEBHOOK: Final = Call(
     right="orders",
     group="inventory",
     command=PutWebhook,
-    shuts_out_older=True,
 )
 
 REMOVE_WEBHOOK: Final = Call(

@@ -8,7 +8,6 @@ from typing import Any
 import msgspec
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 
@@ -19,7 +18,6 @@ class PutWebhook(KeyedCommand, frozen=True, tag="put_webhook"):
     :ivar default_secret: A random secret, for a new webhook that is given none.
     """
 
-    since = versions.V9
     call = "put_webhook"
     key_fields = ("webhook", "url", "name", "topic", "secret", "paused")
     locks = (Lock.OPERATOR_ACCOUNT, Lock.ALL_SUBSCRIBERS)
@@ -42,7 +40,6 @@ class PutWebhook(KeyedCommand, frozen=True, tag="put_webhook"):
 class RemoveWebhook(KeyedCommand, frozen=True, tag="remove_webhook"):
     """Remove a webhook and its progress."""
 
-    since = versions.V9
     call = "remove_webhook"
     key_fields = ("webhook",)
     locks = (Lock.OPERATOR_ACCOUNT, Lock.ALL_SUBSCRIBERS)

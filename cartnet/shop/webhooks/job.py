@@ -13,7 +13,7 @@ from cartnet.shop.jobs.base import POLL_SECONDS, QueueJob
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.sessions.users import OPERATOR
-from cartnet.shop.webhooks.commands import PutWebhook, RemoveWebhook
+from cartnet.shop.webhooks.commands import RemoveWebhook
 from cartnet.shop.webhooks.machine import find_all
 
 if TYPE_CHECKING:
@@ -38,9 +38,8 @@ class WebhooksJob(QueueJob):
     async def run(self) -> None:
         await self._settings.when_loaded()
         while True:
-            if self._store.version >= PutWebhook.since:
-                with suppress(ApiError):
-                    await self._poll()
+            with suppress(ApiError):
+                await self._poll()
             await pause(self._clock, POLL_SECONDS)
 
     @override

@@ -19,7 +19,6 @@ from cartnet.shop.api.sender import send
 from cartnet.shop.notifications.errors import DeliveryHeld, Undelivered
 from cartnet.shop.notifications.private_networks import PublicOnlyReactor
 from cartnet.shop.notifications.webhook import deliver, signature_headers
-from cartnet.shop.orders.calls import GET_ORDER
 from cartnet.shop.orders.results import CONFIRMATION_RESENT, NOTED, Order
 from cartnet.shop.orders.statuses import status_of
 from cartnet.shop.sessions.users import OPERATOR
@@ -56,7 +55,6 @@ class StoredSubscriber:
             headers = signature_headers(key, event.cursor, wall(), body)
         elif (order := _decode_order(event.order)) and row.topic in _topics_of(order):
             assert context.encode_for_app is not None, "the server supplies it"
-            order = await self._add_exchange_problem(order)
             body = await context.encode_for_app(context, order)
             headers = self._woocommerce_headers(row.topic, event.cursor, body)
         else:
@@ -73,21 +71,6 @@ class StoredSubscriber:
                 "name, and repeat put_webhook with it"
             )
         await deliver(self._network, row.url, body, headers, wall)
-
-    async def _add_exchange_problem(self, order: Order) -> Order:
-        """Add an exchange's current problem, if an older shard has sent no holds."""
-        is_exchange = order.staff_entry and order.staff_entry.returned
-        if order.shipping_holds is not None or not is_exchange:
-            return order
-        call = GET_ORDER(order=order.id)
-        deadline = self._context.clock.seconds() + self._context.timeout
-        try:
-            current = await self._feed.ask_shard(call, order.id, deadline) or order
-        except ApiError as error:
-            if error.code != "not_found":
-                raise
-            return order  # Its shard has been wiped or restored.
-        return replace(order, exchange_problem=current.exchange_problem)
 
     async def _require_second_factor(self) -> None:
         """Hold the event unless the owner's shard confirms a second factor."""

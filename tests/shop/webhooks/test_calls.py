@@ -5,7 +5,6 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.machines import owner_notices
 from cartnet.shop.machines.tables import IdempotencyKeyRow
@@ -155,9 +154,3 @@ def test_the_owner_is_told_of_a_new_app_key_but_not_its_secret(shop):
     for text in (repr(mail), repr(shop.acts)):
         assert "erp" in text
         assert key["consumer_secret"] not in text
-
-
-def test_refused_during_an_upgrade():
-    shop = Bookshop(version=versions.V8)
-    assert refusal(shop.staff, "put_webhook", url=URL) == "unavailable"
-    shop.stop()
