@@ -6,7 +6,6 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
@@ -133,7 +132,6 @@ LIST_WITHDRAWALS: Final = Call(
     is_large=True,
     group="shard",
     query=queries.list_page,
-    since=versions.V8,
 )
 
 RESOLVE_WITHDRAWAL: Final = Call(
@@ -214,7 +212,6 @@ LIST_WITHDRAWAL_TASKS: Final = Call(
     "replica",
     response=Tasks,
     group="shard",
-    since=versions.V8,
 )
 
 MATCH_ORDERS: Final = Call(
@@ -233,7 +230,6 @@ LIST_NAMED_ORDERS: Final = Call(
     response=NamedOrders,
     group="shard",
     query=queries.list_named_orders,
-    since=versions.HOLD_LISTS.since,
 )
 
 FINISH_WITHDRAWAL_TASK: Final = Call(

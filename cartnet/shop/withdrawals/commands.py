@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.withdrawals.results import Outcome
@@ -16,7 +15,6 @@ class StoreWithdrawal(Command, frozen=True, tag="store_withdrawal"):
         sender has submitted too many.
     """
 
-    since = versions.V8
     locks = (Lock.WITHDRAWALS,)
 
     withdrawal: str
@@ -33,7 +31,6 @@ class StoreWithdrawal(Command, frozen=True, tag="store_withdrawal"):
 class ResolveWithdrawal(Command, frozen=True, tag="resolve_withdrawal"):
     """Record that staff have dealt with a withdrawal. Repeating this has no effect."""
 
-    since = versions.V8
     locks = (Lock.WITHDRAWALS,)
 
     withdrawal: str
@@ -44,7 +41,6 @@ class ResolveWithdrawal(Command, frozen=True, tag="resolve_withdrawal"):
 class DiscardWithdrawals(Command, frozen=True, tag="discard_withdrawals"):
     """Delete withdrawals that staff regard as junk, and their unsent mails."""
 
-    since = versions.V9
     locks = (Lock.WITHDRAWALS,)
 
     withdrawals: tuple[str, ...]
@@ -56,7 +52,6 @@ class FinishWithdrawalTask(Command, frozen=True, tag="finish_withdrawal_task"):
     The command has no effect if that task has already ended.
     """
 
-    since = versions.V8
     locks = (Lock.WITHDRAWALS,)
 
     withdrawal: str

@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from msgspec.structs import replace
-
-from cartnet.base import versions
 from cartnet.shop.withdrawals import calls, queries
 from cartnet.shop.withdrawals.commands import FinishWithdrawalTask
 
@@ -33,9 +30,6 @@ class WithdrawalHandlers:
     async def _finish_task(
         self, context: RequestContext[calls.FinishTaskArgs]
     ) -> object:
-        args, version = context.args, self._dispatcher.store.version
-        outcome = args.outcome
-        if outcome.match and not versions.PROTECTED_WITHDRAWALS.is_available(version):
-            outcome = replace(outcome, match=replace(outcome.match, has_key=False))
-        command = FinishWithdrawalTask(args.withdrawal, args.task, outcome)
+        args = context.args
+        command = FinishWithdrawalTask(args.withdrawal, args.task, args.outcome)
         return await self._dispatcher.propose(command, context.deadline)

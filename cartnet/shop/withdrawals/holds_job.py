@@ -76,8 +76,7 @@ class HoldsJob(Job):
         try:
             return await work
         except ApiError as error:
-            if not error.needs_upgrade:
-                self._report(shard, error)
+            self._report(shard, error)
             return None
 
     async def _list_named_orders(self, shard: Client) -> dict[str, bool]:

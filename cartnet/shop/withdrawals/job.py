@@ -92,12 +92,7 @@ class WithdrawalsJob(ShardJob):
         # Note the running attempts before the call. One that ends during the call may
         # still be listed as due, and must not be started again.
         under_way = set(self._attempts)
-        try:
-            due = await self.send(shard, calls.LIST_WITHDRAWAL_TASKS())
-        except ApiError as error:
-            if error.needs_upgrade:
-                return False
-            raise
+        due = await self.send(shard, calls.LIST_WITHDRAWAL_TASKS())
         for task in due.tasks:
             key = name, task.withdrawal.id, task.name
             if key not in under_way:

@@ -181,8 +181,8 @@ class WithdrawalRoutes:
                 resend=True,
                 deadline=self._halfway(context),
             )
-        except ApiError as error:
-            return Withdrawals((), None) if error.needs_upgrade else None
+        except ApiError:
+            return None
         return calls.LIST_WITHDRAWALS.decode_response(page)
 
     async def _resolve(
@@ -195,7 +195,7 @@ class WithdrawalRoutes:
                 return result
         for error in results:
             assert isinstance(error, ApiError)
-            if error.code != "not_found" and not error.needs_upgrade:
+            if error.code != "not_found":
                 raise error
         return UNKNOWN.raise_()
 

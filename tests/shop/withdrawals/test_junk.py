@@ -2,7 +2,6 @@
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.withdrawals.routes import WITHDRAWALS_MAILED_PER_HOUR_MAX
 from tests.shop.refusals import code_of
@@ -111,17 +110,3 @@ def test_discarding_fails_only_if_it_needs_the_shard_that_is_down(shop):
     assert discard(shop, *shop.listed())
     with pytest.raises(ApiError):
         discard(shop, *junk)
-
-
-def test_shards_at_version_8_get_no_new_field(shop):
-    link = link_of(shop.buy())
-    for name in shop.shards:
-        shop.groups[name].version = versions.V8
-
-    receipt = shop.withdraw(**link)
-
-    assert recipients(shop, receipt) == [ADA, OWNER]
-    assert shop.listed()[0]["verified"]
-    assert code_of(discard, shop, receipt) == "unavailable"
-    for name in shop.shards:
-        assert b"has_key" not in b"".join(shop.groups[name].entries)

@@ -2,7 +2,6 @@
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.withdrawals import routes
 from tests.shop.market import Market
@@ -159,10 +158,4 @@ def test_setting_needs_a_mail_server(setting):
     with pytest.raises(ApiError, match=r"\[mail\].*whoever runs") as raised:
         market.change_settings(**{setting: True})
     assert raised.value.details == {"field": setting}
-    market.stop()
-
-
-def test_shop_that_is_being_upgraded_has_no_statements():
-    market = Market(version=versions.V7)
-    assert market.ask("list_withdrawals", market.operator)["withdrawals"] == []
     market.stop()
