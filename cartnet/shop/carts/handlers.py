@@ -46,6 +46,7 @@ class CartHandlers(Listener):
         self,
         dispatcher: Dispatcher,
         proposer: CartProposer,
+        _checkout_arguments: object,
     ) -> None:
         self._dispatcher = dispatcher
         self._store = dispatcher.store

@@ -61,6 +61,7 @@ class CheckoutHandlers:
         dispatcher: Dispatcher,
         proposer: CartProposer,
         coordinator: Coordinator,
+        _inventory: object,
         settings: SettingsCache,
         currency: ShopCurrency,
         guesses: GuessLimit,
