@@ -15,6 +15,7 @@ from cartnet.postgres.leader_election import LeaderElection
 from cartnet.postgres.locks import LOCK_BOOKS
 from cartnet.shop.documents.tables import DocumentRow
 from cartnet.shop.jobs import base as shard_job
+from cartnet.shop.machines import old_rules
 from tests.postgres.shop import DatabaseShop, record_round_trips
 from tests.postgres.two_processes import concurrently
 from tests.postgres.whole_process import (
@@ -147,19 +148,18 @@ class JobTests(DatabaseTestCase):
         numbers = [each["number"] for each in await shop.documents(orders[0])]
         self.assertEqual(numbers, ["1", "1-1", "R-100"])
 
-    async def test_preorders_are_invoiced_at_payment_without_a_restart(self) -> None:
+    async def test_earlier_preorders_are_listed_as_uninvoiced(self) -> None:
         await self.open_shop()
         await self.stop_all()
-        for group in ("it", "s1", "s2"):
-            self.connect().execute(f"UPDATE {group}.machine SET minimum_version = 11")
+        unreleased = versions.Capability(versions.NEWEST + 1)
+        old_rule = self.patch(old_rules, "ADVANCE_INVOICES", unreleased)
         shop = await self.start()
         await shop.staff("change_settings", expected_version=1, invoice_at="shipment")
         await shop.staff("change_item", item="A", preorder_date="2099-03-01")
         earlier = [await shop.pay(await shop.buy()) for _ in range(4)]
         self.assertEqual([each["documents"] for each in earlier], [[]] * 4)
 
-        for group in ("it", "s1", "s2"):
-            self.connect().execute(f"UPDATE {group}.machine SET minimum_version = 12")
+        old_rule.restore()
         (invoice,) = await shop.documents(await shop.pay(await shop.buy()))
 
         self.assertEqual(invoice["expected_on"], "2099-03-01")

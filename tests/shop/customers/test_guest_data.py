@@ -13,6 +13,7 @@ from cartnet.shop.accounts.commands import DeleteAccount
 from cartnet.shop.customers import guest_export
 from cartnet.shop.customers.commands import EraseGuestOrder
 from cartnet.shop.customers.results import ErasedOrders
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
@@ -190,11 +191,16 @@ def test_large_export_lists_everything_once(shop, monkeypatch, page_bytes):
         shop.staff("export_guest", email=EMAIL, before=pages[-2]["next"])
 
 
-@pytest.mark.parametrize("version", [versions.V8, versions.V9])
+@pytest.mark.parametrize("is_old_rule", [True, False])
 @pytest.mark.parametrize("is_guest", [True, False])
-def test_erasure_removes_notes_from_idempotency_keys(request, version, is_guest):
-    """Retries still have no effect. At version 8, the rows stay as 0.7.0 keeps them."""
-    shop = Bookshop(version=version)
+def test_erasure_removes_notes_from_idempotency_keys(
+    request, monkeypatch, is_old_rule, is_guest
+):
+    """Retries still have no effect. The old rule leaves the rows as 0.7.0 did."""
+    if is_old_rule:
+        unreleased = versions.Capability(versions.NEWEST + 1)
+        monkeypatch.setattr(old_rules, "HASHED_KEY_ARGUMENTS", unreleased)
+    shop = Bookshop()
     request.addfinalizer(shop.stop)
     order = shop.pay(buy(shop, new_guest(shop) if is_guest else shop.ada))
     notes = {"order": order["id"], "note": "Dear Ada", "internal_note": "Ada rang"}
@@ -208,7 +214,7 @@ def test_erasure_removes_notes_from_idempotency_keys(request, version, is_guest)
         shop.wait(shop.groups["s1"].members["s1r0"].propose(DeleteAccount("ada")))
 
     keys = shop.groups["s1"].query(lambda t: t.select(IdempotencyKeyRow, "TRUE"))
-    if version == versions.V8:
+    if is_old_rule:
         assert "Ada rang" in str(keys)
     else:
         assert not any(word in str(keys) for word in ("Ada", "country"))

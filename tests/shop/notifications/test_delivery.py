@@ -4,17 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from typing import Any
+from unittest import mock
 
 import msgspec
 import pytest
 from twisted.internet.defer import Deferred, maybeDeferred
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.shop.notifications import delivery as deliveries
-from cartnet.shop.notifications.commands import PruneSubscribers
 from cartnet.shop.notifications.delivery import (
     DELIVERY_BATCH_SECONDS,
     DELIVERY_SECONDS_MAX,
@@ -23,6 +22,7 @@ from cartnet.shop.notifications.delivery import (
     SubscriberDelivery,
 )
 from cartnet.shop.notifications.errors import SubscriberGone, Undelivered
+from cartnet.shop.notifications.subscriber_list import SubscriberList
 from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
 from tests.shop.market import TIMEOUT, Market
@@ -300,12 +300,9 @@ class FirstOrdersTests(SynchronousTestCase):
 
     def test_registered_before_the_first_event(self) -> None:
         """A missing subscriber is registered before the first event is added."""
-        market = Market(receivers=("webhook:books",))
+        with mock.patch.object(SubscriberList, "sync_with_configuration"):
+            market = Market(receivers=("webhook:books",))
         self.addCleanup(market.stop)
-        inventory = market.groups["it"]
-        inventory.members["it0"].propose(PruneSubscribers(()))
-        inventory.version = versions.V7 - 1
-        inventory.elect("it0")
         self.assertEqual(self.waiting(market), {})
 
         market.order(market.log_in("s1", "ann"))

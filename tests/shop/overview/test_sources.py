@@ -12,6 +12,7 @@ from twisted.internet.defer import ensureDeferred
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LINE_BYTES_MAX
 from cartnet.shop.overview import queries, takings
+from cartnet.shop.overview.routes import OverviewRoutes
 from cartnet.shop.visits.sources import SOURCE_CHARACTERS_MAX, Source
 from tests.shop.market import TIMEOUT
 from tests.shop.overview.counting_shop import (
@@ -109,10 +110,15 @@ def test_no_table_with_statistics_off(shop: CountingShop) -> None:
     assert shop.table() is None
 
 
-def test_overview_survives_unreadable_visits(shop: CountingShop) -> None:
+def test_overview_survives_unreadable_visits(
+    shop: CountingShop, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def refuse(*_: object) -> None:
+        raise ApiError("unavailable", "the read timed out")
+
     shop.order_from(NEWSLETTER)
     shop.staff("get_overview")
-    shop.groups["it"].elect(None)
+    monkeypatch.setattr(OverviewRoutes, "_read_visits", refuse)
 
     overview = shop.staff("get_overview", source_days=7)
 

@@ -5,8 +5,7 @@ from __future__ import annotations
 import pytest
 from twisted.internet.task import deferLater
 
-from cartnet.base.errors import ApiError
-from cartnet.shop.preorders import calls, list_route, queries, totals
+from cartnet.shop.preorders import list_route, queries, totals
 from tests.shop.preorders.workshop import DATE
 
 
@@ -142,23 +141,6 @@ def test_cut_list_says_so(shop, small_pages, monkeypatch, is_ordered):
         listed = shop.staff("list_preorders")
         assert len(listed["items"]) == min(count, 2)
         assert listed.get("truncated", False) == (count == 3)
-
-
-def test_shard_of_release_0_10_is_listed_but_cannot_count_the_shelf(
-    shop, small_pages, monkeypatch
-):
-    def call(name, *args, **options):
-        if name in (calls.ADD_UP_PREORDERS.name, calls.PAGE_WAITING_ORDERS.name):
-            raise ApiError("bad_request", f"unknown call {name!r}")
-        return original(name, *args, **options)
-
-    for each in shop.ann, shop.bob, shop.bob, shop.bob:
-        shop.buy(each, vase=2)
-    expected = all_pages(shop), shop.staff("list_preorders")
-    del expected[0][0]["expected_on_hand"]
-    original = shop.clients["s2"].call
-    monkeypatch.setattr(shop.clients["s2"], "call", call)
-    assert (all_pages(shop), shop.staff("list_preorders")) == expected
 
 
 def test_only_the_list_with_customers_is_audited(shop):

@@ -5,10 +5,10 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from cartnet.shop.orders.results import Order
-from cartnet.shop.preorders.notices import OrderDates, plan_notice
+from cartnet.shop.preorders import routes
+from cartnet.shop.preorders.notices import Notice, OrderDates, plan_notice
 from tests.shop.preorders.workshop import DATE, LATER
 
 JULY, AUGUST = "2099-07-01", "2099-08-02"
@@ -120,8 +120,9 @@ def test_date_that_moves_back_is_not_called_original(shop):
 
 
 def test_delay_without_a_recorded_day_is_mailed_with_the_latest_date(shop, monkeypatch):
-    unreleased = versions.Capability(versions.NEWEST + 1)
-    monkeypatch.setattr(versions, "SHIPPING_DAYS", unreleased)
+    # Releases before 0.12.0 recorded no shipping day.
+    without_day = Notice(None, None, is_mailed=True, is_postponed=False)
+    monkeypatch.setattr(routes, "plan_notice", lambda *_, **__: without_day)
     shop.put("jug", preorder_date=JULY)
     shop.enter(vase=1, jug=1)
 
