@@ -1,4 +1,4 @@
-"""A shop without shipping rules quotes exactly as 0.12.0 does, whatever its classes."""
+"""Random carts are quoted exactly as by the previous release."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from cartnet.shop.settings.model import Settings
 from cartnet.verification.simulator.release import load
 from cartnet.verification.workload import offers
 from cartnet.verification.workload.owner import CODES, TAX_RATES
-from tests.released import BEFORE_V14, source
+from tests.released import LATEST, source
 
 pytestmark = pytest.mark.standard
 
@@ -40,6 +40,7 @@ def draw_case(random):
         each
         | {"name": "", "price": random.randrange(900)}
         | offers.draw_regions(random)
+        | (offers.draw_shipping_rules(random) if random.random() < 0.5 else {})
         for each in random.sample(METHODS, random.randrange(5))
     ]
     choice = {
@@ -62,7 +63,7 @@ def outcome(case, quote, item, settings, choice, discount):
 
 
 def test_random_carts():
-    module, random = load(source(BEFORE_V14)).module, Random(0)
+    module, random = load(source(LATEST)).module, Random(0)
     released = (
         module("shop.pricing.quote").quote,
         module("shop.catalogue.results").Item,

@@ -8,9 +8,10 @@ from random import Random
 from types import SimpleNamespace
 from typing import Any, Final, TypeVar
 
-from cartnet.verification.simulator.release import load
-from tests.released import BEFORE_V8, FORMATS, source
-from tests.released.logs.mixed_group import MixedGroup
+from cartnet.base import versions
+from tests.released import LATEST, source
+from tests.released.logs.mixed_group import MixedGroup, released_module
+from tests.released.logs.recording import SetFirstVersion
 from tests.shop.log_fixture import START
 
 T = TypeVar("T")
@@ -21,6 +22,36 @@ ITEMS: Final = ("A", "B", "C", "tea", "mug", "e-book", "Größe/1")
 CODES: Final = ("TEN", "FREE", "STRASSE", "Straße", "ß" * 40, "ten", "İ-1")
 """Discount codes. Some of them are the same after a change of case."""
 
+LIMITS: Final = {
+    "ADDITIONS_MAX": 2,
+    "CART_LINES_MAX": 5,
+    "CART_TEXT_BYTES_MAX": 200,
+    "CATALOGUE_ITEMS_MAX": 14,
+    "DISCOUNTS_MAX": 5,
+    "DISCOUNT_RULES_BYTES_MAX": 150,
+    "IMPORT_STEP_ROWS": 3,
+    "INVOICES_MAX": 2,
+    "ITEM_IDS_MAX": 4,
+    "KEYS_PER_USER_MAX": 10,
+    "ORDERS_ANONYMISED_AT_ONCE_MAX": 3,
+    "ORDER_CHANGES_MAX": 8,
+    "ORDER_SWAPS_MAX": 2,
+    "OWN_PAGES_MAX": 2,
+    "REDIRECTS_MAX": 3,
+    "REFUNDS_MAX": 3,
+    "RESENDS_MAX": 2,
+    "SALES_MAX": 4,
+    "SCAN_STEP_ROWS": 5,
+    "SMALL_CATALOGUE_ITEMS_MAX": 9,
+    "SOURCES_PER_DAY_MAX": 3,
+    "STAFF_NOTES_MAX": 2,
+    "TAX_TABLE_ROWS_MAX": 4,
+    "TAX_TABLE_STEP_ROWS_MAX": 2,
+    "UPLOADED_REVIEWS_MAX": 8,
+    "WEBHOOKS_MAX": 2,
+}
+"""Limits for both releases, small enough for a short log to reach each of them."""
+
 _COMMAND_MODULES: Final = (
     "**/commands.py",
     "machines/registry.py",
@@ -28,6 +59,7 @@ _COMMAND_MODULES: Final = (
     "machines/daily_notices.py",
     "accounts/apps/machine.py",
     "closing/machine.py",
+    "confirmations/machine.py",
     "order_index/machine.py",
     "order_numbers/machine.py",
     "orders/holds/sync.py",
@@ -39,14 +71,12 @@ _COMMAND_MODULES: Final = (
 
 
 @cache
-def released_commands(release: str) -> SimpleNamespace:
-    """Return a release's command classes, and the classes of their fields."""
-    shop = source(release) / "cartnet" / "shop"
+def released_commands() -> SimpleNamespace:
+    """Return the release's command classes, and the classes of their fields."""
+    shop = source(LATEST) / "cartnet" / "shop"
     paths = sorted(path for each in _COMMAND_MODULES for path in shop.glob(each))
     names = [".".join(p.relative_to(shop.parent).with_suffix("").parts) for p in paths]
-    modules = map(
-        load(source(release)).module, [*names, "replication.objects.commands"]
-    )
+    modules = map(released_module, [*names, "replication.objects.commands"])
     return SimpleNamespace(**{k: v for each in modules for k, v in vars(each).items()})
 
 
@@ -56,20 +86,20 @@ class Groups:
     :ivar time: the leaders' Unix time.
     """
 
-    def __init__(self, release: str, seed: int) -> None:
-        self.module = load(source(release)).module
-        self.commands = released_commands(release)
+    def __init__(self, seed: int) -> None:
+        self.module = released_module
+        self.commands = released_commands()
         self.random = Random(seed)
         self.time = START
         self.all = {
-            kind: MixedGroup(release, kind)
+            kind: MixedGroup(f"seed {seed}", kind, LIMITS)
             for kind in ("balancer", "shard", "inventory")
         }
         self._count = 0
         for kind, group in self.all.items():
             group.apply(self.time, self.commands.InitGroup(f"{len(kind):08x}"))
             if seed % 3 == 1:
-                group.set_first_version(FORMATS[BEFORE_V8])
+                group.change_group(SetFirstVersion(versions.V7))
 
     def directory(self, command: Any) -> Any:
         return self._apply("balancer", command)
