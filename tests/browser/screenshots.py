@@ -46,7 +46,7 @@ def _operator_view(view: str) -> Scene:
 def _upgrade(page: Page, shop: ShopHelper) -> None:
     """Open the overview during an upgrade that some replicas have not joined yet."""
     disconnected = {"it2": "not connected"}
-    older = {"s1r1": "speaks version 2", "s1r2": "speaks version 2"}
+    older = {"s1r1": "speaks version 14", "s1r2": "speaks version 14"}
     override_groups(page, {"s1": {"awaited": older}, "it": {"awaited": disconnected}})
     _operator_view("overview")(page, shop)
     page.get_by_text("An upgrade is in progress").wait_for()

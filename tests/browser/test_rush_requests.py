@@ -138,7 +138,7 @@ def expect_requests(page: Page, found: Counter[str], wanted: Counter[str]) -> No
     assert found == wanted
 
 
-@pytest.mark.parametrize("release", [None, *released.releases_from(released.BEFORE_V9)])
+@pytest.mark.parametrize("release", [None, released.LATEST])
 def test_guest_makes_the_requests_of_chromium(
     chromium: Browser, monkeypatch: pytest.MonkeyPatch, release: str | None
 ) -> None:

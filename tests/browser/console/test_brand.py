@@ -224,7 +224,6 @@ def test_typeface(browsers: Browsers, shop: ShopHelper) -> None:
         label = page.locator(f"label[data-typeface={name}]")
         expect(label).to_have_css("font-family", re.compile(f"^ui-{name}"))
 
-    # Sending the setting would shut out older releases.
     serif.check()
     sans.check()
     fill(page, {"Accent colour": "#225544"})

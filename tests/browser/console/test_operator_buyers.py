@@ -17,7 +17,7 @@ from tests.browser.browsers import (
     violations,
 )
 from tests.browser.keyboard import press
-from tests.browser.operator_page import UPGRADING, dialog, open_page
+from tests.browser.operator_page import dialog, open_page
 from tests.browser.order_pages import click_action, open_order, order_row, private_link
 from tests.browser.shops import (
     BERLIN,
@@ -217,26 +217,6 @@ def test_the_list_is_searched_and_continued(browsers, shop):
 
     page.get_by_label("Search").fill("")
     expect(buyers).to_contain_text("Somebody Else")
-
-
-def test_in_an_upgrade_accounts_are_listed_and_an_address_opens_its_page(
-    browsers, shop
-):
-    browsers.allow_error("503|404")
-    user = shop.create_account("old")
-    check_out(shop, user, "old@example.org")
-    order = sell(shop, "Ann", "ann@example.org")
-    sell(shop, "Joann", "joann@example.org")
-    page = open_page(browsers, shop, "sales")
-    refusal = {"status": 503, "json": {"error": UPGRADING}}
-    page.route(re.compile(r"/buyers\?|exact="), lambda route: route.fulfill(**refusal))
-    page.goto("/operator#people")
-    expect(page.get_by_role("table", name="Customers")).to_contain_text(user)
-
-    search(page, "ann@example.org")
-    links = region(page, "Orders").get_by_role("link")
-    expect(links).to_have_text([str(order["number"])])
-    expect(page.get_by_role("button", name="Erase data")).to_be_visible()
 
 
 def test_staff_without_the_permission_for_customers_get_no_link(browsers, shop):

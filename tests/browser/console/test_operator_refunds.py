@@ -374,8 +374,7 @@ def test_counter_sale_in_the_overview(browsers: Browsers, shop: ShopHelper) -> N
     page.reload()
     expect(cash).to_have_text(["€79.20after €1.80 refunded"])
 
-    browsers.allow_error("404")  # As from a web server of release 0.9.0.
-    page.route("**/takings?*", lambda route: route.fulfill(status=404))
+    page.route("**/takings?*", lambda route: route.fulfill(status=504))
     page.reload()
     expect(card(page, "Takings")).to_contain_text("cannot be loaded")
     expect(card(page, "Revenue")).to_be_visible()

@@ -83,22 +83,6 @@ def test_reprice_keeps_prices_that_are_edited_while_it_saves(browsers, shop):
     assert [shop.price(item) for item in "ABC"] == [100, 333, 333]
 
 
-def test_reprice_during_an_upgrade(browsers, shop):
-    """An older web server refuses ``expected_price`` as it does any unknown field."""
-
-    def act_as_older(route):
-        body = route.request.post_data.replace("expected_price", "expected_price_")
-        route.continue_(post_data=body)
-
-    browsers.allow_error("status of 400")
-    page = open_page(browsers, shop, "items")
-    modal = start(page, "Reprice", "A")
-    modal.get_by_role("textbox").fill("7")
-    page.route("**/v1/inventory", act_as_older)
-    confirm(modal, "Reprice")
-    assert shop.price("A") == 700
-
-
 def test_reprice(browsers, shop):
     """Prices are exact, and an item that is gone meanwhile stops the whole change."""
     browsers.allow_error("status of 404")

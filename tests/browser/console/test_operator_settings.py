@@ -562,11 +562,6 @@ def test_search_on_a_phone(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.get_by_role("switch", name="Bank transfer")).to_be_focused()
 
 
-def test_old_address_of_the_redirects(browsers: Browsers, shop: ShopHelper) -> None:
-    page = open_page(browsers, shop, "settings?show=redirects")
-    expect(page.get_by_role("heading", level=1)).to_have_text("Redirects")
-
-
 def test_lost_response_is_retried(browsers: Browsers, shop: ShopHelper) -> None:
     """Saving again after a lost response succeeds, and is not taken for a conflict."""
 

@@ -11,7 +11,6 @@ from tests.browser.accessibility import check_accessibility
 from tests.browser.keyboard import keyboard_problems, type_text
 from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import (
-    UPGRADING,
     add_chip,
     add_shirts,
     choose_files,
@@ -164,7 +163,7 @@ def test_title_and_names(browsers, shop):
 
 
 def test_add_and_remove_variants(browsers, shop):
-    """New variants inherit the shared fields, and need nothing that 0.6.0 lacks."""
+    """New variants inherit the shared fields."""
     item = shop.put_item("coat", "Coat", category="Clothes", description="Warm.")
     page = open_page(browsers, shop, f"items/{item}")
     choose_files(page, {"photo.png": png("red")})
@@ -278,22 +277,17 @@ def test_index_that_is_behind(browsers, shop):
     assert values(shop, ids, "hidden") == [True] * 3
 
 
-@pytest.mark.parametrize("is_upgrading", [False, True])
-def test_lost_response(browsers, shop, is_upgrading):
-    """An edit applies once, also with the calls that work during an upgrade."""
+def test_lost_response(browsers, shop):
+    """An edit applies only once."""
 
     def lose_response(route):
         route.fetch()
         route.abort()
 
-    browsers.allow_error("ERR_FAILED|status of 503")
-    ids = small, medium, large = add_shirts(shop)
+    browsers.allow_error("ERR_FAILED")
+    ids = small, medium, _ = add_shirts(shop)
     page = open_page(browsers, shop, f"items/{small}")
-    if is_upgrading:
-        refusal = {"status": 503, "json": {"error": UPGRADING}}
-        page.route("**/inventory", lambda route: route.fulfill(**refusal))
-    last_step = f"**/inventory/{large}" if is_upgrading else "**/inventory"
-    page.route(last_step, lose_response, times=1)
+    page.route("**/inventory", lose_response, times=1)
     click(page, "Remove Clothes")
     add_chip(page, "Categories", "Tops")
     field(page, "In stock of S").fill("25")
@@ -305,7 +299,6 @@ def test_lost_response(browsers, shop, is_upgrading):
     click(page, "Save")
     expect(page.get_by_text("The change may have been saved anyway")).to_be_visible()
     expect(field(page, "In stock of S")).to_be_disabled()
-    page.unroute("**/inventory")  # The upgrade has finished meanwhile.
     click(page, "Check again")
     expect(page.get_by_text("Saved.", exact=True).first).to_be_visible()
 

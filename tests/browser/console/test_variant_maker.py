@@ -11,7 +11,6 @@ from tests.browser.accessibility import check_accessibility
 from tests.browser.keyboard import keyboard_problems, press, type_text
 from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import (
-    UPGRADING,
     add_chip,
     add_shirts,
     open_page,
@@ -279,23 +278,6 @@ def test_values_keep_their_order(browsers, shop):
     found = variants(shop, "Coffee")
     ordered = sorted(found, key=lambda name: found[name]["variant_position"])
     assert ordered == ["Whole", "Coarse", "Fine", "Espresso"]
-
-
-@pytest.mark.parametrize("refusals", [1, 2], ids=["at once", "in steps"])
-def test_an_order_that_an_upgrade_prevents_is_reported(browsers, shop, refusals):
-    browsers.allow_error("status of 503")
-    page = open_page(browsers, shop, "add-item")
-    refusal = {"status": 503, "json": {"error": UPGRADING}}
-    page.route("**/inventory", lambda route: route.fulfill(**refusal), times=refusals)
-    field(page, "Title").fill("Coffee")
-    field(page, "Price").fill("9")
-    add_option(page, "Grind", "Fine, Espresso, Coarse")
-
-    click(page, "Add product")
-
-    expect(page.get_by_text("The order of the variants cannot").first).to_be_visible()
-    found = variants(shop, "Coffee").values()
-    assert [item.get("variant_position") for item in found] == [None] * 3
 
 
 def test_bold_leaves_other_text_alone(browsers, shop):

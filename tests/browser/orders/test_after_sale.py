@@ -14,7 +14,7 @@ from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browsers
 from tests.browser.german_shop import card, confirm, open_refund_dialog
 from tests.browser.keyboard import press
-from tests.browser.operator_page import choose_files, dialog, open_page, stored
+from tests.browser.operator_page import choose_files, dialog, stored
 from tests.browser.order_pages import click_action, fetch_order, order_action
 from tests.browser.shops import BERLIN, GERMANY, set_up
 from tests.browser.storefront.steps import mail_with
@@ -334,31 +334,6 @@ def test_an_interrupted_exchange_happens_once(browsers, visit, shop, has_arrived
     expect(unfinished).to_have_count(0)
 
 
-def test_an_older_pages_unfinished_exchange_warns_about_the_stock(browsers, shop):
-    original = ship(shop)
-    free = exchange_by_api(shop, original)
-    request = {
-        "body": {},
-        "created": free,
-        "restock": True,
-        "units": "2 \u00d7 Red cap",
-    }
-    request["sentAt"] = time.time() * 1000
-    page = open_page(browsers, shop, "orders")
-    page.evaluate(
-        "([name, request]) => sessionStorage.setItem(name, JSON.stringify(request))",
-        [f"cartnet.new-order.operator exchange {original['id']}", request],
-    )
-    page.goto(f"/operator#orders/{original['id']}")
-    confirm(dialog(page, "The exchange is not finished"), "Try again")
-
-    warning = dialog(page, "may not be back in stock")
-    expect(warning).to_contain_text("Check the stock of 2 \u00d7 Red cap")
-    check_accessibility(page)
-    confirm(warning, "View the new order")
-    shown_exchange(page, shop, original)
-
-
 def test_a_sold_out_exchange_can_be_repeated(browsers, visit, shop):
     browsers.allow_error("409")
     original = ship(shop)
@@ -659,7 +634,7 @@ def test_a_withdrawal_that_the_list_does_not_show_yet_stops_packing(
 
 
 def test_a_withdrawal_that_is_not_a_hold_yet_warns_before_shipping(visit, shop):
-    """An older release may lead the inventory, and lacks the job that marks orders."""
+    """The job that marks orders may not have run yet."""
     free = exchange_by_api(shop, ship(shop))
     shop.operator.call("mark_order", {"order": free["id"], "delivery": "packed"})
     page = visit(free)

@@ -234,7 +234,7 @@ def test_issue_and_replace(browsers: Browsers, shop: ShopHelper) -> None:
     expect(documents).to_contain_text(re.compile(f"{first['number']}.*Replaced"))
     check_accessibility(page)
     customer = browsers.page()
-    customer.goto(private_link(order, "/invoice"))
+    customer.goto(private_link(order, f"/documents/{second['id']}"))
     expect(customer.get_by_role("article")).to_contain_text(second["number"])
     customer.get_by_role("link", name="Back to the order").click()
     customer.get_by_role("link", name=f"Credit note {note['number']}").click()
@@ -250,7 +250,7 @@ def test_pages_wait_for_the_number(browsers: Browsers, shop: ShopHelper) -> None
     customer, staff = browsers.page(), open_order(browsers, shop, order)
     for page in (customer, staff):
         rewrite(page, "/api/.*/documents/", without("number", "date", "language"))
-    customer.goto(private_link(order, "/invoice"))
+    customer.goto(private_link(order, f"/documents/{invoice['id']}"))
     expect(customer.get_by_text("This document is being prepared")).to_be_visible()
     expect(customer.get_by_role("button", name="Print")).to_have_count(0)
     with staff.expect_response(re.compile("/documents/")):
@@ -261,25 +261,24 @@ def test_pages_wait_for_the_number(browsers: Browsers, shop: ShopHelper) -> None
         expect(page.locator(".invoice h2")).to_have_text(f"Invoice {invoice['number']}")
 
 
-def test_urls_of_earlier_releases(browsers: Browsers, shop: ShopHelper) -> None:
+def test_urls_of_documents(browsers: Browsers, shop: ShopHelper) -> None:
     """They work for stored documents, and for an order outside the books."""
     refunded, cancelled = paid_order(shop), paid_order(shop)
     shop.operator.call("refund_order", {"order": refunded["id"], "amount": 100})
     for order in (refunded, cancelled):
         shop.operator.call("cancel_order", {"order": order["id"]})
         stored = [each["number"] for each in numbered(shop, order)]
-        refunds = fetch_order(shop, order)["refunds"]
-        paths = ["/invoice", *(f"/credit-notes/{each['id']}" for each in refunds)]
-        derived = [f"{order['number']}{n}" for n in ("", "-1", "-2")][: len(paths)]
+        derived = [f"{order['number']}{n}" for n in ("", "-1", "-2")][: len(stored)]
         outside = browsers.page()
         rewrite(outside, "/view$", without("documents"))
         for page, numbers in ((browsers.page(), stored), (outside, derived)):
-            for path, number in zip(paths, numbers, strict=True):
-                page.goto(private_link(order, path))
+            for position, number in enumerate(numbers):
+                page.goto(private_link(order))
+                page.locator(".document-row a").nth(position).click()
                 expect(page.locator(".invoice h2")).to_have_text(
                     re.compile(f" {number}$")
                 )
-            page.goto(private_link(order, "/credit-notes/1"))
+            page.goto(private_link(order, "/documents/unknown"))
             expect(page.get_by_text("Document not found")).to_be_visible()
 
 
@@ -290,7 +289,7 @@ def test_pdf_files(browsers: Browsers, shop: ShopHelper) -> None:
     customer, staff = browsers.page(), open_order(browsers, shop, order)
     urls: list[str] = []
     customer.on("request", lambda request: urls.append(request.url.partition("#")[0]))
-    customer.goto(private_link(order, "/invoice"))
+    customer.goto(private_link(order, f"/documents/{invoice['id']}"))
 
     pdf = download(customer.get_by_role("button", name="Download PDF"))
 

@@ -51,9 +51,9 @@ def test_packing_takes_two_clicks_and_updates_the_counts(page, busy):
     expect(tab(page, "Packed 1")).to_be_visible()
 
 
-def test_an_older_server_gives_a_list_without_counts(page, busy):
-    busy.browsers.allow_error("404.*order-counts")
-    page.route("**/order-counts", lambda route: route.fulfill(status=404))
+def test_the_list_works_without_counts(page, busy):
+    busy.browsers.allow_error("504.*order-counts")
+    page.route("**/order-counts", lambda route: route.fulfill(status=504))
     tab(page, "Packed 1").click()
 
     expect(tab(page, "Packed")).to_be_visible()

@@ -213,7 +213,7 @@ def test_the_customer_sees_the_swap_and_a_new_invoice(browsers, visit, shop, str
     expect(documents).to_have_count(3)
     expect(documents.first).to_contain_text("Replaced")
     expect(documents.filter(has_text="Replaced")).to_have_count(1)
-    page.goto(private_link(order, "/invoice"))
+    documents.last.get_by_role("link").click()
     expect(page.locator(".invoice-lines").last).to_contain_text("(L)")
 
 

@@ -146,7 +146,7 @@ CASES = [
         "Warning: check before you ship",
     ),
     Case(
-        "older_shard",
+        "not_listed",
         "warning",
         ["To pack", "Holds not checked"],
         CHECK,
@@ -183,7 +183,7 @@ def test_every_kind_has_texts_and_a_case():
     kinds = {kind.name for kind in KINDS}
     assert set(with_texts) == {*kinds, "unchecked"}
     with_cases = kinds - {"ships_with"}  # It needs a second order: test_edit_order.py.
-    assert {case.kind for case in CASES} == {*with_cases, "later_kind", "older_shard"}
+    assert {case.kind for case in CASES} == {*with_cases, "later_kind", "not_listed"}
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: f"{case.kind}-{case.level}")

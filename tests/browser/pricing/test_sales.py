@@ -6,7 +6,6 @@ import re
 from datetime import datetime
 from zoneinfo import ZoneInfo
 
-import pytest
 from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility
@@ -15,7 +14,6 @@ from tests.browser.console.selections import confirm
 from tests.browser.keyboard import press
 from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import (
-    UPGRADING,
     add_chip,
     add_shirts,
     dialog,
@@ -120,19 +118,6 @@ def test_product_form_during_a_sale(browsers, shop):
     item = stored(shop, "POT")
     assert item["price"] == 500
     assert not item.keys() & {"compare_at_price", "extra_categories"}
-
-
-@pytest.mark.parametrize("shop", ["replicas"], indirect=True)
-def test_product_form_during_an_upgrade(browsers, shop):
-    """A new price is sent without any field that older releases lack."""
-    browsers.allow_error("status of 503")
-    page = open_page(browsers, shop, "items/A")
-    refusal = {"status": 503, "json": {"error": UPGRADING}}
-    page.route("**/v1/sales", lambda route: route.fulfill(**refusal))
-    fill(page, {"Price": "5"})
-    with page.expect_request("**/inventory") as request:
-        save_item(page)
-    assert request.value.post_data_json["items"] == [{"ids": ["A"], "price": 500}]
 
 
 def test_reprice_all_pages(browsers, shop):

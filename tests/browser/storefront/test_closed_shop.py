@@ -51,18 +51,9 @@ def browsers(chromium, shop):
         yield browsers
 
 
-@pytest.mark.parametrize("is_older_template", [False, True])
-def test_pages_say_so_before_the_address(browsers, shop, is_older_template):
-    def remove_bar(route):
-        response = route.fetch()
-        bar = re.compile('<aside id="cartnet-announcement".*?</aside>', re.DOTALL)
-        route.fulfill(response=response, body=bar.sub("", response.text()))
-
+def test_pages_say_so_before_the_address(browsers, shop):
     change_settings(shop, {"closed": True})
     page = browsers.page(width=390)
-    if is_older_template:
-        page.route("**/items/LAMP", remove_bar)
-        browsers.allow_error("LOCAL_NETWORK")  # The replaced page counts as remote.
     assert page.goto("/items/LAMP").status == 200
     expect(page.locator("#cartnet-announcement")).to_have_text(
         f"{CLOSED} {ANNOUNCEMENT}"

@@ -216,25 +216,3 @@ def test_open_page_stops_sending_once_statistics_are_off(page, shop):
     page.wait_for_function("() => !('cartnet.arrival' in localStorage)")
 
     assert "arrival" not in confirm(page, shop)[0][0]
-
-
-def test_older_release_gets_the_checkout_again_without_it(page, browsers, shop):
-    keys = []
-
-    def refuse_arrival(route):
-        keys.append(route.request.headers["idempotency-key"])
-        if "arrival" not in route.request.post_data_json:
-            return route.fallback()
-        message = 'checkout has no argument "arrival"; it takes: address'
-        error = {"code": "bad_request", "message": message}
-        return route.fulfill(status=400, json={"error": error})
-
-    browsers.allow_error("400")
-    page.route("**/api/v1/checkout", refuse_arrival)
-    arrive(page, TAGGED)
-
-    [first, second], source = buy(page, shop)
-
-    assert first == {**second, "arrival": {"query": TAGS}}
-    assert keys[0] == keys[1]
-    assert source is None

@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 from playwright.sync_api import Browser, Page, Route, expect
 
-import cartnet
 from tests.browser.accessibility import expect_to_fit
 from tests.browser.browsers import (
     UNREPLICATED,
@@ -21,7 +18,6 @@ from tests.browser.browsers import (
 from tests.browser.keyboard import focus, keyboard_problems, press
 from tests.browser.layout_shifts import PAINT, SUM_SHIFTS
 from tests.browser.storefront.clothes import set_up_clothes
-from tests.released import BEFORE_V13, source
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.surroundings import ShopFolders
 
@@ -181,32 +177,3 @@ def test_buy_bar_gives_way_to_the_banner(browsers: Browsers):
     expect(page.locator(".buy-bar")).to_be_visible()
     page.evaluate("document.getElementById('banner').innerHTML = '<p>Offline</p>'")
     assert page.locator(".buy-bar").is_hidden()
-
-
-@pytest.mark.parametrize("edited", ["*.html", "base.html", "components.html"])
-def test_filter_and_buy_with_older_templates(chromium, tmp_path: Path, edited: str):
-    installed = tmp_path / "installed"
-    for folder in ("cartnet", "twisted", "web_console"):
-        shutil.copytree(Path(cartnet.__file__).parents[1] / folder, installed / folder)
-    for template in (source(BEFORE_V13) / "web_console/templates").glob(edited):
-        shutil.copy(template, installed / "web_console/templates")
-    with temporary_cluster(tmp_path / "shop", UNREPLICATED, console=True) as cluster:
-        cluster.environment = {"PYTHONPATH": str(installed)}
-        fill(cluster)
-        with open_browsers(chromium, cluster) as browsers:
-            page = visit(browsers, "/categories/Women")
-            assert page.locator("#brand svg, .item.card").count(), "nothing is older"
-            has_drawer = edited != "*.html"
-            page.locator(
-                "#open-filters" if has_drawer else "#filter-groups summary"
-            ).first.click()
-            page.get_by_role("checkbox", name="M", exact=True).check()
-            card = page.locator("#items .item").first
-            expect(card).to_contain_text("59.00")
-            expect_to_fit(page)
-            page.keyboard.press("Escape")
-            card.locator(".item-name a").click()
-            page.locator(".option", has_text="Sand").click()
-            page.locator("#buy [type=submit]").click()
-            page.locator("#cart-link .count").click()
-            expect(page.locator("[data-route=cart] #cart")).to_contain_text("Sand")

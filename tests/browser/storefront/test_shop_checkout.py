@@ -251,50 +251,6 @@ def test_cart_changed_and_reverted_elsewhere(
     assert shop.stock(item) == 19
 
 
-def test_version_is_omitted_for_older_clusters(
-    browsers: Browsers, shop: ShopHelper
-) -> None:
-    """The cart's version is omitted unless the cluster says that it accepts it."""
-    user = shop.create_account()
-    item = shop.put_item(shop.unique_name("OLDER"), "Bought of an older release")
-    page = open_review(browsers, shop, user, {item: 1})
-    filter_socket(page, lambda message: message.replace('"checkout_takes":', '"x":'))
-
-    with page.expect_request(CHECKOUT) as sent:
-        page.locator("#confirm").click()
-
-    assert sent.value.post_data_json == {"expected_total": 250}
-    expect(page.get_by_text("Thank you for your order")).to_be_visible()
-
-
-def test_checkout_is_resent_without_version(
-    browsers: Browsers, shop: ShopHelper
-) -> None:
-    """If an older console rejects the version, the same order is resent without it."""
-    user = shop.create_account()
-    item = shop.put_item(shop.unique_name("MIXED"), "Bought of two consoles")
-    page = open_review(browsers, shop, user, {item: 1})
-    browsers.allow_error("status of 400")
-    sent = []
-
-    def reject_version(route: Route) -> None:
-        request = route.request
-        sent.append((request.headers["idempotency-key"], request.post_data_json))
-        if "version" in request.post_data_json:
-            error = {"code": "bad_request", "message": "unknown field", "details": {}}
-            route.fulfill(status=400, json={"error": error})
-        else:
-            route.continue_()
-
-    page.route(CHECKOUT, reject_version)
-    page.locator("#confirm").click()
-    expect(page.get_by_text("Thank you for your order")).to_be_visible()
-
-    (key, first), retry = sent
-    assert first == {"expected_total": 250, "version": 1}
-    assert retry == (key, {"expected_total": 250})
-
-
 def test_checkout_that_failed_to_load_can_be_reloaded(
     browsers: Browsers, shop: ShopHelper
 ) -> None:

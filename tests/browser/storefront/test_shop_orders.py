@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Iterator
 from typing import Any
@@ -20,6 +19,7 @@ from tests.browser.browsers import (
     violations,
 )
 from tests.browser.keyboard import press, type_into
+from tests.browser.operator_page import UPGRADING
 from tests.browser.shops import BERLIN, EMAIL, fill_address
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.surroundings import ShopFolders
@@ -229,8 +229,6 @@ def test_contact_details_are_stored_per_user(
     page.get_by_role("button", name="Log out", exact=True).click()
     expect(page.get_by_role("heading", level=1)).to_have_text("Shop")
     log_in(page, ben)
-    store_script = "text => localStorage.setItem('cartnet.contact.null', text)"
-    page.evaluate(store_script, json.dumps(ROBIN))  # As older releases did.
     page.reload()
     page.get_by_role("button", name="Add Item A").click()
     page.locator("#cart-link").click()  # The purchase has closed the panel.
@@ -261,52 +259,17 @@ def test_typing_is_not_disturbed(browsers: Browsers, shop: ShopHelper) -> None:
     assert shop.operator.call("find_orders", {"user": user})["orders"] == []
 
 
-UPGRADING = {"code": "unavailable", "message": "wait", "details": {"upgrading": True}}
-OLD_CONSOLE = {"code": "bad_request", "message": "checkout has no argument 'address'"}
-
-
-@pytest.mark.parametrize(
-    ("status", "error"), [(503, UPGRADING), (404, {"code": "not_found"})]
-)
-def test_address_is_one_text_without_quotes(
-    browsers: Browsers, shop: ShopHelper, status: int, error: dict[str, Any]
-) -> None:
-    """During an upgrade, the checkout uses only the arguments of release 0.5.0."""
-    browsers.allow_error(f"status of {status}")
-    user = shop.create_account()
-    page = open_checkout(browsers, shop, user, {"A": 1})
-    page.route("**/quote", lambda it: it.fulfill(status=status, json={"error": error}))
-    page.reload()
-    page.get_by_label("Terms of sale").check()
-    for name, text in ROBIN.items():
-        page.locator(f"#contact-{name}").fill(text)
-
-    with page.expect_request("**/checkout") as sent:
-        page.get_by_role("button", name="Place order for 9.50").click()
-
-    arguments = {"expected_total": 950, "version": 1, "contact": ROBIN}
-    assert sent.value.post_data_json == arguments
-    expect(page.locator("#to-pay")).to_be_visible()
-
-
-@pytest.mark.parametrize(("status", "error"), [(503, UPGRADING), (400, OLD_CONSOLE)])
-def test_refused_address_is_kept_as_text(
-    browsers: Browsers, shop: ShopHelper, status: int, error: dict[str, Any]
-) -> None:
-    """If an upgrade keeps the shop from taking an address, it need not be retyped."""
-    browsers.allow_error(f"status of {status}")
+def test_checkout_that_an_upgrade_refuses(browsers: Browsers, shop: ShopHelper) -> None:
+    """The customer learns why, and need not type anything again."""
+    browsers.allow_error("status of 503")
     page = open_checkout(browsers, shop, shop.create_account(), {"A": 1})
     fill_in(page)
-    refusal = {"error": error}
-    page.route(
-        "**/checkout", lambda it: it.fulfill(status=status, json=refusal), times=1
-    )
+    refusal = {"error": UPGRADING}
+    page.route("**/checkout", lambda it: it.fulfill(status=503, json=refusal), times=1)
 
     page.locator("#confirm").click()
 
     expect(page.locator("#refused")).to_contain_text("The shop is being updated")
-    address = page.get_by_label("Address", exact=True)
-    expect(address).to_have_value("Kastanienallee 7\n10435 Berlin\nGermany")
     page.locator("#confirm").click()
     expect(page.locator(".receipt-facts")).to_contain_text("Robin Weber")
 

@@ -19,6 +19,7 @@ from tests.browser.browsers import (
     violations,
 )
 from tests.browser.keyboard import focus, keyboard_problems, press, type_into, type_text
+from tests.browser.operator_page import UPGRADING
 from tests.browser.shops import (
     BANK_ACCOUNT,
     BERLIN,
@@ -588,8 +589,8 @@ def test_code_that_runs_out_needs_consent(
 def test_retry_sends_identical_arguments(
     browsers: Browsers, germany: ShopHelper
 ) -> None:
-    """Neither a reload, new settings nor an older console changes a pending request."""
-    browsers.allow_error("net::ERR_FAILED|status of 400")
+    """Neither a reload, new settings nor an upgrade changes a pending request."""
+    browsers.allow_error("net::ERR_FAILED|status of 503")
     page = open_guest_checkout(browsers.page(), {"LAMP": 1})
     fill_address(page, BERLIN)
     apply_code(page, "WELCOME")
@@ -602,8 +603,7 @@ def test_retry_sends_identical_arguments(
             change_settings(germany, {"shipping_methods": []})
             route.abort()
         elif len(sent) == 2:
-            error = {"code": "bad_request", "message": "it has no argument 'address'"}
-            route.fulfill(status=400, json={"error": error})
+            route.fulfill(status=503, json={"error": UPGRADING})
         else:
             with contextlib.suppress(Error):  # The reload may have cancelled it.
                 route.continue_()

@@ -376,29 +376,14 @@ def test_broken_picture_shows_a_placeholder(
     expect(item(page, "VASE").locator("svg.tile")).to_be_visible()
 
 
-def test_released_addresses(browsers: Browsers, shop: ShopHelper) -> None:
-    """Addresses of earlier releases lead to the same products, loaded or followed."""
-    sizes = add_shirts(shop)
-    shop.put_item("LAMP", "Café lamp", category="Light & shade/Desk")
+def test_addresses_with_a_hash(browsers: Browsers, shop: ShopHelper) -> None:
+    """A view in the hash gets the path "/", and an empty route is the home page."""
     page = browsers.page()
-    for n, (released, current, text) in enumerate(
-        (
-            ("/#/?q=cafe", "/search?q=cafe", "1 product"),
-            ("/#/?sort=dear&stock=1", "/?sort=-price&in_stock=1", "Linen shirt"),
-            ("/#/items/LAMP", "/items/LAMP", "SKU: LAMP"),
-            ("/#/?sort=stock", "/", "Item A"),
-            (
-                "/#/?category=Light+%26+shade%2FDesk&sort=cheap",
-                "/categories/Light%20%26%20shade%2FDesk?sort=price",
-                "Café lamp",
-            ),
-            (f"/#/items/{sizes['S']}?choose", f"/items/{sizes['S']}?choose", "from"),
-            ("/items/LAMP#/cart", "/#/cart", "Your cart"),
-        )
+    for given, current, text in (
+        ("/items/A#/cart", "/#/cart", "Your cart"),
+        ("/#/", "/", "Item A"),
     ):
-        if n % 2 == 0:
-            page.goto("about:blank")
-        page.goto(released)
+        page.goto(given)
         expect(page).to_have_url(browsers.url + current)
         expect(page.locator("#view")).to_contain_text(text)
 

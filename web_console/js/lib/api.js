@@ -31,14 +31,6 @@ export class ApiError extends Error {
     if (this.details.reason === "account_lost") return false;
     return this.outcomeUnknown || ["unavailable", "overloaded", "not_leader"].includes(this.code);
   }
-
-  /**
-   * Whether a process of an older release refused a call or an argument that it does not know.
-   * This holds only if the arguments are known to be valid, because bad input has the same code.
-   */
-  get isFromOlderRelease() {
-    return this.code === "bad_request";
-  }
 }
 
 /** Return a new idempotency key: 128 random bits as 32 hexadecimal digits. */

@@ -37,14 +37,6 @@ export function currentInvoice(documents) {
   return documents.findLast(({ kind }) => kind === "invoice");
 }
 
-/** Return the credit note for a refund among an order's documents, or undefined. */
-export function creditNoteFor(documents, refundId) {
-  // Only an order's first refund can have the id "cancellation".
-  if (refundId === "cancellation")
-    return documents[documents.indexOf(currentInvoice(documents)) + 1];
-  return documents.find(({ id, kind }) => id === `${refundId}-1` && kind === "credit_note");
-}
-
 // --- Orders outside the books --------------------------------------------------------------------
 
 /** Mirrors `store_legacy` in cartnet/shop/orders/invoicing.py. */

@@ -352,7 +352,7 @@ class OperatorPage {
 /**
  * Summarise cluster problems as `[tone, text]` for the Cluster tab. Returns null if there are none.
  */
-function clusterProblem({ groups, replicas, problems = [] }) {
+function clusterProblem({ groups, replicas, problems }) {
   const stopped = groups.filter(({ alive, majority }) => alive < majority);
   if (stopped.length) return ["bad", `no majority: ${stopped.map(({ name }) => name).join(", ")}`];
   const down = replicas.filter(({ state }) => state !== "alive");

@@ -42,8 +42,8 @@ const SUBPAGES = {
 /** The views in the Settings tab that only the operator may open. */
 const OPERATOR_VIEWS = ["approve-app", "apps", "programs", "staff"];
 
-/** Aliases for the URLs of earlier releases. */
-const ALIASES = { inventory: "items", cluster: "overview", "dated-sales": "discounts" };
+/** The link to the Cluster tab opens its first view. */
+const ALIASES = { cluster: "overview" };
 
 /** The views that have detail pages, such as `#orders/ID`. */
 const DETAIL_VIEWS = ["orders", "items", "people", "buyers", "replicas"];
@@ -60,7 +60,6 @@ function parseHash(hash) {
   // Links in emails have a slash after the `#`, like the shop's own URLs.
   const [path, query = ""] = hash.replace(/^#\/?/, "").split("?", 2);
   const [first, id = ""] = path.split("/", 2);
-  if (first === "settings" && query === "show=redirects") return parseHash("#redirects");
   const name = first === "buyers" && !id ? "people" : (ALIASES[first] ?? first);
   return {
     name,

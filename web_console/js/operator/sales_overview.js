@@ -202,7 +202,7 @@ export class SalesOverview {
 
 /**
  * Resolve to the takings and their `days`. If the period has too many orders to add up in time, they
- * are only today's. During an upgrade, they are null.
+ * are only today's. If even those cannot be loaded, they are null.
  */
 async function loadTakings(days) {
   const takings = await attempt(() => api("GET", `/takings?days=${days}`));

@@ -91,7 +91,6 @@ export class TodoCard {
   }
 
   async #loadHeldOrders() {
-    // This fails during an upgrade, while the shop does not know the filter.
     const page = await attempt(findHeldOrders);
     const rows = h("div", {}, page && [consentRow(page.orders), heldRows(page)]);
     // Compare only the text, so that a row which staff have expanded stays so.

@@ -7,7 +7,7 @@ import { gettext } from "../lib/i18n.js";
 const ID = "cartnet-announcement"; // An edited template may have its own "announcement".
 
 /**
- * Keep the bar up to date, and add it if an edited template of an earlier release has none.
+ * Keep the bar up to date. The server leaves it out of a page if it has nothing to say.
  *
  * @param {import("../lib/store.js").Store & Partial<Api.ShopInfo> & { trial?: string }} settings
  */

@@ -37,10 +37,8 @@ export function cartAdder(shop) {
         return isAdded;
       } catch (caught) {
         const error = /** @type {import("../lib/api.js").ApiError} */ (caught);
-        // These codes mean that guests are disabled, or unsupported during an upgrade. Ask for a
-        // login instead.
-        const needsLogin = ["forbidden", "bad_request"].includes(error.code);
-        if (!needsLogin || error.details.reason === "cookies_blocked") {
+        // If guests have been disabled meanwhile, ask for a login instead.
+        if (error.code !== "forbidden" || error.details.reason === "cookies_blocked") {
           const failure = gettext("%(name)s could not be added to your cart.");
           toast(`${interpolate(failure, { name: isolateText(name) })} ${errorText(error)}`);
           return false;

@@ -54,10 +54,8 @@ const BY_REASON = {
 
 /** Return the argument that an error refers to, such as `address.postcode`, or null. */
 export function fieldOf(error) {
-  // A process of an earlier release names an argument that it does not know only in its message.
-  const named = /^(contact\.\w+)|has no argument .(billing_address|vat_id)/;
-  const [, contactField, argument] = named.exec(error.message) ?? [];
-  return error.details.field ?? contactField ?? argument ?? null;
+  // An error about an invalid contact field may name it only in its message.
+  return error.details.field ?? /^contact\.\w+/.exec(error.message)?.[0] ?? null;
 }
 
 /** Return the message for an error's reason, or undefined if it has no message of its own. */

@@ -220,7 +220,6 @@ function drawNavigation() {
   const open = readStored("cart_open", !session.isGuest) && cartHasItems();
   if (open !== root.classList.contains("cart-open")) writeStored("cart_shown", open); // See early.js.
   root.classList.toggle("cart-open", open);
-  document.body.classList.toggle("cart-open", open); // For themes of earlier releases.
   $("cart").hidden = !(name === "cart" || (name === "" && open));
   setAttribute(cartLink, "aria-expanded", isCartSidebar() ? String(open) : null);
   drawHeader(name);

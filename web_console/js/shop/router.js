@@ -2,7 +2,6 @@
 // /items/LAMP-01. The scripts draw the views that are named in the hash, such as /#/orders/1e9c-6.
 
 const SERVER_PATHS = /^\/($|products$|offers$|search$|withdraw$|categories($|\/)|items\/|pages\/)/;
-const RELEASED_SORTS = { cheap: "price", dear: "-price" };
 
 /**
  * Parse the hash into `{ path: ["orders", "1e9c-6"], query: URLSearchParams }`. The path is empty
@@ -61,23 +60,10 @@ export function pushUrl(url) {
   shownUrl = location.href;
 }
 
-/** Give a view in the hash the path "/", and turn the hashes of earlier releases into paths. */
+/** Give a view in the hash the path "/". */
 function normaliseUrl() {
   if (!location.hash.startsWith("#/")) return;
-  history.replaceState(null, "", releasedUrl(currentRoute()) ?? `/${location.hash}`);
-}
-
-/** Return today's URL for an address such as /#/?q=lamp or /#/items/LAMP-01, or else null. */
-function releasedUrl({ path, query }) {
-  if (path.length === 2 && path[0] === "items")
-    return `${itemUrl(path[1])}${query.has("choose") ? "?choose" : ""}`;
-  if (path.length > 0) return null;
-  const [q, category] = [query.get("q"), query.get("category")];
-  const filters = { sort: RELEASED_SORTS[query.get("sort")], in_stock: query.has("stock") && "1" };
-  // Search has no filter for a category, but it does find the category's name.
-  if (q) return withQuery("/search", { q: category ? `${q} ${category}` : q, ...filters });
-  const levels = category?.split(" > ").map(encodeURIComponent).join("/");
-  return withQuery(levels ? `/categories/${levels}` : "/", filters);
+  history.replaceState(null, "", currentRoute().path.length > 0 ? `/${location.hash}` : "/");
 }
 
 /** Return whether a click has no modifier key, which would open a new tab or window. */

@@ -22,8 +22,7 @@ function settingsInPage() {
 }
 
 /**
- * The shop's settings. The defaults below apply until the promise `ready` resolves, and to any
- * setting that an older release does not send.
+ * The shop's settings. The defaults below apply until the promise `ready` resolves.
  *
  * - `ask` names the contact fields that a checkout requires.
  * - `pages` are `{ name, url }` links, and `accept` names the page that customers must accept.

@@ -115,7 +115,5 @@ export function viewName(/** @type {string[]} */ [first, ...rest]) {
   if (first === "reset") return rest.length === 2 ? "reset" : "missing";
   if (first !== "orders") return "missing";
   if (rest.length === 1) return "order";
-  if (rest.length === 2) return rest[1] === "invoice" ? "invoice" : "missing";
-  const isDocument = rest.length === 3 && ["documents", "credit-notes"].includes(rest[1]);
-  return isDocument ? "invoice" : "missing";
+  return rest.length === 3 && rest[1] === "documents" ? "invoice" : "missing";
 }

@@ -23,9 +23,3 @@ export async function findBuyers({ text, before, limit = 20 }) {
     without_email: [...page.without_email, ...rest.without_email],
   };
 }
-
-/** Return null if `findBuyers` has failed because of an upgrade, and rethrow any other error. */
-export function nullInUpgrade(/** @type {import("../../lib/api.js").ApiError} */ error) {
-  if (error.details?.upgrading || error.code === "not_found") return null;
-  throw error;
-}

@@ -10,7 +10,7 @@ import { customerUrl, isGuest } from "../orders/order_labels.js";
 import { showReadErrorIn } from "../widgets/error_notice.js";
 import { attempt } from "../widgets/requests.js";
 import { backLink, tile } from "../widgets/sections.js";
-import { findBuyers, nullInUpgrade } from "./buyer_api.js";
+import { findBuyers } from "./buyer_api.js";
 import { formatSpent, INCOMPLETE } from "./buyer_list.js";
 import { ORDERS_MAX, ordersSection } from "./customer_detail.js";
 
@@ -36,17 +36,11 @@ export class BuyerDetail {
   async opened() {
     const { email, shop } = this;
     await attempt(async () => {
-      const [totals] = await Promise.all([
-        findBuyers({ text: email }).catch(nullInUpgrade),
-        shop.ready,
-      ]);
+      const [totals] = await Promise.all([findBuyers({ text: email }), shop.ready]);
       /** @type {Api.FoundOrders} */
-      const page = await findOrders({ [totals ? "buyer" : "text"]: email, limit: ORDERS_MAX });
-      // A search for text also finds longer addresses.
-      const orders = page.orders.filter(
-        ({ contact }) => totals || contact?.email?.toLowerCase() === email.toLowerCase(),
-      );
-      const buyer = orders.length > 0 ? totals?.buyers[0] : undefined;
+      const page = await findOrders({ buyer: email, limit: ORDERS_MAX });
+      const { orders } = page;
+      const buyer = orders.length > 0 ? totals.buyers[0] : undefined;
       const summary =
         buyer &&
         h(
@@ -59,11 +53,11 @@ export class BuyerDetail {
       this.retitle();
       setChildren(
         this.element,
-        totals?.incomplete && h("p", { class: "notice" }, INCOMPLETE),
+        totals.incomplete && h("p", { class: "notice" }, INCOMPLETE),
         h(
           "div",
           { class: "two-columns" },
-          h("div", {}, summary, ordersSection(shop, { ...page, orders }, email)),
+          h("div", {}, summary, ordersSection(shop, page, email)),
           h("div", { class: "order-side" }, this.#cards(buyer, orders, Boolean(page.next))),
         ),
       );

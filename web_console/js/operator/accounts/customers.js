@@ -10,7 +10,7 @@ import { buyerUrl, customerUrl, isGuest } from "../orders/order_labels.js";
 import { showErrorIn } from "../widgets/error_notice.js";
 import { attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { searchField, section, table } from "../widgets/sections.js";
-import { findBuyers, nullInUpgrade } from "./buyer_api.js";
+import { findBuyers } from "./buyer_api.js";
 import { buyerList } from "./buyer_list.js";
 
 const ORDERS_MAX = 100; // The number of orders that a customer search looks through.
@@ -76,10 +76,7 @@ export class Customers {
     if (!text && !seesOrders) return;
     this.problem.replaceChildren();
     const search = async () => {
-      const [page] = await Promise.all([
-        seesOrders && findBuyers({ text }).catch(nullInUpgrade),
-        this.shop.ready,
-      ]);
+      const [page] = await Promise.all([seesOrders && findBuyers({ text }), this.shop.ready]);
       const hasBuyers = page?.buyers?.length > 0;
       const customers = await this.#lookUp(text, hasBuyers);
       if (isOutdated()) return;
@@ -93,7 +90,7 @@ export class Customers {
       const isOther = ({ name }) => name !== account?.name;
       if (hasBuyers || page?.without_email?.some(isOther)) announce("Customers found.");
       else if (customers.size === 1) location.hash = customerUrl([...customers.keys()][0]);
-      // The page also serves an address without orders, and buyers whom an upgrade hides.
+      // The page also serves an address without orders.
       else if (seesOrders && customers.size === 0 && /^\S+@\S+$/.test(text))
         location.hash = buyerUrl(normaliseEmail(text));
     };

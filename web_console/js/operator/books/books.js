@@ -44,7 +44,7 @@ export class Books {
 
   draw() {}
 
-  /** The report's option. It is left out unless it is on, because older releases refuse it. */
+  /** The report's option, if it is on. */
   get #split() {
     return this.byPlace.value ? { by_place: true } : {};
   }

@@ -32,7 +32,7 @@ export function noSeriesRow() {
 /** Resolve to whether the shop lacks a series that `account` could start now. */
 export async function needsSeries(account) {
   if (!account.hasPermission("settings")) return false;
-  // If this fails, the shop is still being upgraded, or the page reports an outage anyway.
+  // If this fails, the page reports an outage anyway.
   const series = await attempt(() => api("GET", "/invoice-series"));
   return series?.next_number === null;
 }

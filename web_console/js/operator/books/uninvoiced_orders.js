@@ -21,7 +21,7 @@ const ORDERS_LISTED_MAX = 50;
  */
 export async function loadUninvoicedNotice(account, onIssued) {
   if (!account.hasPermission("orders")) return null;
-  // This fails during an upgrade or an outage, which must not hide the books.
+  // This fails during an outage, which must not hide the books.
   /** @type {Api.FoundOrders | undefined} */
   const page = await attempt(() =>
     findOrders({ uninvoiced: true, partial: true, limit: ORDERS_LISTED_MAX }),

@@ -39,7 +39,7 @@ export class MaintenanceStatus {
   }
 
   show(report) {
-    const { at, certificates = [] } = report;
+    const { at, certificates } = report;
     this.backupIndicator.show(...backupStatus(report));
     this.offsiteIndicator.show(...offsiteStatus(report));
     this.certificateIndicator.element.hidden = !certificates.length;

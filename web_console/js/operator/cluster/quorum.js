@@ -18,7 +18,7 @@ export function groupName({ name }) {
 }
 
 /** Return the number of voting members in a group. Learners do not count. */
-export function voterCount({ members, learners = [] }) {
+export function voterCount({ members, learners }) {
   return members.length - learners.length;
 }
 
@@ -42,7 +42,7 @@ export function predictEffect(command, replica, group) {
   const isAlive = replica.state === "alive";
   const { removesVote, effectText } = VERBS[command];
   let after = before;
-  const vote = replica.role === "learner" || group.learners?.includes(replica.name) ? 0 : 1;
+  const vote = replica.role === "learner" || group.learners.includes(replica.name) ? 0 : 1;
   if (isAlive && removesVote) after -= vote;
   else if (!isAlive && command !== "kill") after += vote;
   return {

@@ -44,7 +44,7 @@ const COMMANDS = {
 };
 
 /** Return whether a group of a cluster report serves users. A shard that never opened does not. */
-export function isInService({ shards = [] }, group) {
+export function isInService({ shards }, group) {
   const shard = shards.find(({ name }) => name === group.name);
   return !shard || shard.state === "open" || shard.state === "closed";
 }
@@ -107,7 +107,7 @@ export class Shards {
   }
 
   show(report) {
-    const shards = (report.shards ?? []).map((shard) => {
+    const shards = report.shards.map((shard) => {
       const group = this.model.group(shard.name);
       return { ...shard, group, leader: group && this.model.replica(group.leader) };
     });

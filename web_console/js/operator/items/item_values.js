@@ -98,8 +98,8 @@ export function commonPictures(lists) {
 }
 
 /**
- * The API's arguments for the values that are not sent as they are. Each uses the oldest field that
- * suffices, because a newer one shuts out the processes of older releases.
+ * The API's arguments for the values that are not sent as they are. Each uses the simplest field
+ * that suffices, such as `picture` for a single picture.
  */
 const ENCODERS = {
   categories: ([category = "", ...extra], item) => ({

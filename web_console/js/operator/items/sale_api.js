@@ -1,22 +1,13 @@
 // @ts-check
 // The list of sales, and the prices of items with and without them.
 
-import { ApiError, api } from "../../lib/api.js";
+import { api } from "../../lib/api.js";
 
 /** @typedef {Api.Item | Api.Product} Item */
 
-/**
- * Fetch the sales. There are none while some hosts run a release without sales.
- * @returns {Promise<Api.ListedSales>}
- */
-export async function listSales() {
-  try {
-    return await api("GET", "/sales");
-  } catch (error) {
-    if (!(error instanceof ApiError)) throw error;
-    if ([400, 404].includes(error.status) || error.details.upgrading) return { sales: [] };
-    throw error;
-  }
+/** @returns {Promise<Api.ListedSales>} */
+export function listSales() {
+  return api("GET", "/sales");
 }
 
 /** @param {Item} item */

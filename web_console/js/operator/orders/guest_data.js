@@ -61,11 +61,8 @@ export async function loadData(path, body) {
   let before;
   do {
     const page = await api("POST", path, { body: { ...body, before } });
-    // A server of release 0.7.0 sends only the orders.
-    if (!page.documents)
-      throw new ApiError("unavailable", "The shop is still being upgraded. Try again later.");
-    for (const part of ["orders", "documents", "withdrawals"]) data[part].push(...page[part]);
-    data.product_reviews.push(...(page.product_reviews ?? [])); // Older releases have none.
+    for (const part of ["orders", "documents", "withdrawals", "product_reviews"])
+      data[part].push(...page[part]);
     if (page.unsubscribe) data.unsubscribe = page.unsubscribe;
     before = page.next;
   } while (before);

@@ -8,15 +8,8 @@ import { listUnmatchedPayments } from "./unmatched_payments.js";
 
 const NUMBER_PREFIX = /^(order ?)?(n[or]\.?|№)? ?#?/i;
 
-async function find(query) {
-  try {
-    return await api("GET", `/orders/search?${new URLSearchParams(query)}`);
-  } catch (error) {
-    const { partial, ...older } = query;
-    // During an upgrade, the request may reach a server that does not know `partial`.
-    if (partial && error instanceof ApiError && error.isFromOlderRelease) return find(older);
-    throw error;
-  }
+function find(query) {
+  return api("GET", `/orders/search?${new URLSearchParams(query)}`);
 }
 
 /**
@@ -26,14 +19,8 @@ async function find(query) {
  * Only if none matches are all orders searched for a part of a name or an address.
  */
 export async function findOrders(filters) {
-  try {
-    const page = filters.text && (await findText({ ...filters, exact: true }));
-    if (page?.orders?.length > 0) return page;
-  } catch (error) {
-    // During an upgrade, a part of the shop may not know `exact`.
-    if (!error.isFromOlderRelease && !error.details?.upgrading) throw error;
-  }
-  return findText(filters);
+  const page = filters.text && (await findText({ ...filters, exact: true }));
+  return page?.orders?.length > 0 ? page : findText(filters);
 }
 
 /**

@@ -187,7 +187,7 @@ class RefundForm {
       return null;
     }
     const [shipping, restock] = [this.shipping.read(), this.restock.read()];
-    const fee = this.#amountIn(this.fee) || undefined; // Older releases refuse the argument.
+    const fee = this.#amountIn(this.fee) || undefined;
     return { lines, shipping, amount: this.#amountIn(this.extra), fee, restock };
   }
 

@@ -130,9 +130,7 @@ export class RestoreReview {
     const advice =
       "Look for each refund in your account statement before you send it, so that nobody gets " +
       "the money twice. If you have sent it, open its order and mark it as refunded.";
-    if (due) return this.#orders("refunds", title, advice, due, ["Refund due", "refund_due"]);
-    const elsewhere = "Until the shop's upgrade is complete, see Refund due in the Orders tab.";
-    return section("refunds", title, `${elsewhere} ${advice}`, null);
+    return this.#orders("refunds", title, advice, due, ["Refund due", "refund_due"]);
   }
 
   #unsubscribes({ lost_since: since }) {

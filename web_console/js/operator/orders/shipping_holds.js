@@ -91,12 +91,11 @@ export const HOLD_TEXTS = {
   ships_with: { label: "Ships together" },
   unchecked: {
     label: "Holds not checked",
-    explain: (orders) =>
-      `The holds of ${orders} could not be checked, for example because the shop is being upgraded.`,
+    explain: (orders) => `The holds of ${orders} could not be checked.`,
   },
 };
 
-/** @type {Hold} Stands in for the list, which a shard on an older release does not send. */
+/** @type {Hold} Stands in for the list, which the result of an action on an order lacks. */
 const UNCHECKED = { kind: "unchecked", level: "warning" };
 
 /** Return an order's holds, the most serious one first. */

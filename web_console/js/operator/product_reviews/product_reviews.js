@@ -47,7 +47,6 @@ export function waitingReviewsNotice(/** @type {Account} */ account) {
   const element = h("div", {});
   const load = async () => {
     if (!account.hasPermission("catalogue")) return;
-    // This fails during an upgrade, while the shop does not know the call.
     const page = await attempt(() => findReviews("pending"));
     if (!page) return;
     const row = todoRow({

@@ -20,7 +20,7 @@ export async function listVariants(group, revision) {
       return { items, isComplete: false }; // The index is being built.
     }
     items.push(...page.items);
-    isComplete &&= (page.revision ?? revision) >= revision; // Older releases report none.
+    isComplete &&= page.revision >= revision;
     after = page.next ?? undefined;
   } while (after && items.length <= ITEM_IDS_MAX);
   return { items, isComplete };

@@ -36,7 +36,7 @@ export class ProductPage {
    * @param copy the id of an item of the product that the new one duplicates
    */
   constructor(socket, { id = null, copy = null, shop, account, retitle }) {
-    Object.assign(this, { socket, id, copy, retitle });
+    Object.assign(this, { id, copy, retitle });
     if (id === null) this.title = "Add product";
     this.backLink = h("a", { class: "back-link", href: "#items" }, icon("back"), "Products");
     this.product = new ProductForm(shop, account);
@@ -301,7 +301,7 @@ export class ProductPage {
   async #send(edit) {
     const key = this.#unconfirmed?.key ?? newIdempotencyKey();
     try {
-      this.#revision = await changeItems(this.socket, edit, key);
+      this.#revision = await changeItems(edit, key);
       this.#unconfirmed = null;
     } catch (error) {
       const isUnknown = error.outcomeUnknown || (this.#unconfirmed && error.isTransient);
@@ -326,7 +326,7 @@ export class ProductPage {
       danger: true,
     });
     if (!confirmed) return;
-    await changeItems(this.socket, { remove }, newIdempotencyKey());
+    await changeItems({ remove }, newIdempotencyKey());
     this.form.hidden = true;
     toast(`“${this.title}” was removed.`);
     location.replace("#items");

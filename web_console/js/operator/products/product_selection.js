@@ -39,8 +39,8 @@ export class ProductSelection {
    * @param changed called when the selection has changed
    * @param reload called when an action has changed the items
    */
-  constructor(socket, account, changed, reload) {
-    Object.assign(this, { socket, account, changed, reload });
+  constructor(account, changed, reload) {
+    Object.assign(this, { account, changed, reload });
     this.all = h("input", {
       type: "checkbox",
       onchange: () => this.select(this.#items, this.all.checked),
@@ -197,11 +197,11 @@ export class ProductSelection {
       send: async (values, { key }) => {
         const edited = edit(values);
         const check = () => checkPrices(chosenItems(), new Map(edited.changes), query);
-        // A shop that is being upgraded cannot check the prices itself.
+        // Checking first spares a large edit its upload if a price has changed.
         await check();
         checkOpen();
         try {
-          await changeItems(this.socket, edited, key, showProgress);
+          await changeItems(edited, key, showProgress);
         } catch (error) {
           if (error.code === "conflict") await check(); // It has the names and the prices.
           throw error;

@@ -57,7 +57,7 @@ export class ExclusionFields {
     };
   }
 
-  /** The arguments of `put_sale`. Unused lists are omitted, because they shut out older hosts. */
+  /** The arguments of `put_sale`. Unused lists are omitted. */
   get value() {
     const { names, stored } = this;
     const used = KINDS.filter((kind) => names[kind].length + stored[kind].length > 0);

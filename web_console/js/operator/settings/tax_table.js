@@ -18,7 +18,7 @@ import { UploadPreview } from "../widgets/upload_preview.js";
  * @param {HTMLElement} element
  */
 async function warnOfUnusablePostcodes(element) {
-  // If this fails, the shop is still being upgraded, or the page reports an outage anyway.
+  // If this fails, the page reports an outage anyway.
   /** @type {Partial<Api.CheckedTaxTable>} */
   const saved = (await attempt(() => api("GET", "/tax-table"))) ?? {};
   const { unusable_count: count = 0, unusable = [] } = saved;
@@ -92,7 +92,7 @@ export class TaxTable {
   /** @param {Blob} content */
   async #preview(content) {
     /** @type {Api.TaxTableReport} */
-    const { rows, notices, examples = [] } = await upload("/tax-table?check=true", content);
+    const { rows, notices, examples } = await upload("/tax-table?check=true", content);
     const load = async () => {
       /** @type {Api.TaxTableReport} */
       const report = await upload("/tax-table", content);

@@ -50,7 +50,6 @@ async function loadCatalogue() {
 }
 
 async function hasOptions() {
-  // This fails during an upgrade, while the shop does not know the argument.
   const found = await attempt(() => api("GET", "/search?with_options=true&limit=1"));
   return Boolean(found?.option_values?.length);
 }

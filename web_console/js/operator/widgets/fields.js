@@ -250,8 +250,7 @@ export function findField(fields, [name, ...path]) {
 
 /**
  * Return the API's arguments for some optional lists, flags and numbers. The server keeps those that
- * are left out, and sending one shuts out older releases, so an empty one is only sent to clear an
- * `old` one.
+ * are left out, so an empty one is only sent to clear an `old` one.
  */
 export function optionalArguments(values, old) {
   const isSet = (value) => value === true || Number.isInteger(value) || value?.length > 0;

@@ -35,8 +35,6 @@ class LineChange {
  * - `shipping` is the part of the total that is shipping, or null if the shop has no such setting.
  * - `asOf` is the Date of a stale read, or null if the lines are current.
  * - `pending` is the pending order that locks the cart, or null.
- * - `checkoutArguments` names the optional checkout arguments that the server accepts. Older
- *   releases reject arguments that they do not know.
  */
 export class Cart extends Store {
   lines = [];
@@ -47,7 +45,6 @@ export class Cart extends Store {
   error = null;
   asOf = null;
   version = -1;
-  checkoutArguments = [];
   #changes = new Map();
   #user = undefined; // The user whose cart is watched, or null if logged out.
   #owner = null; // The user whose lines are shown, even after the session expires.
@@ -278,7 +275,6 @@ export class Cart extends Store {
     if (isUnpriced && cart.version === this.version && this.asOf === null) return;
     this.asOf = cart.stale ? new Date() : null;
     this.version = cart.version;
-    this.checkoutArguments = cart.checkout_takes ?? [];
     this.lines = cart.items;
     this.total = cart.total;
     this.shipping = cart.shipping ?? null;

@@ -17,25 +17,11 @@ export function offerFromQuote(cart, quote) {
   return { ...quote, lines };
 }
 
-/**
- * Return the offer of a shop that gives no quotes during an upgrade. It has the cart's prices, or
- * any newer ones from a `price_changed` error.
- */
-export function offerFromCart(cart, { state, error, pricesAtFailure }) {
-  let lines = cart.displayLines();
-  let { shipping } = cart;
-  if (state === "refused" && error.code === "price_changed") {
-    const { lines: newest = [], total } = error.details;
-    const newPrices = new Map(newest.map((line) => [line.item, line.price]));
-    const newShipping = total - totalOf(newest);
-    const isOld = ({ item, price }) => newPrices.has(item) && pricesAtFailure.get(item) === price;
-    if (lines.every(isOld) && (newShipping > 0 || shipping !== null)) shipping = newShipping;
-    lines = lines.map((line) =>
-      isOld(line) ? { ...line, price: newPrices.get(line.item) } : line,
-    );
-  }
+/** Return the offer that is shown until there is a current quote. It cannot be ordered. */
+export function offerFromCart(cart) {
+  const lines = cart.displayLines();
+  const { shipping } = cart;
   return {
-    version: cart.checkoutArguments.includes("version") ? cart.version : undefined,
     lines,
     discount: 0,
     shipping,

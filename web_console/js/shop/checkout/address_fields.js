@@ -169,15 +169,6 @@ export function addressFields(draft, countries, kind = null) {
     get value() {
       return read();
     },
-    /** The address as lines of text, without the name. */
-    get text() {
-      const values = { ...read(), name: undefined };
-      values.region =
-        layout.regions.find(({ code }) => code === values.region)?.name ?? values.region;
-      const lines = layout.rows.map((row) => row.map((name) => values[name] ?? "").join(" "));
-      lines.push(country.input.selectedOptions[0]?.text ?? "");
-      return lines.filter((line) => line.trim() !== "").join("\n");
-    },
     /** Show an error at each required field that is empty, and return their inputs. */
     check() {
       const values = read();

@@ -3,7 +3,7 @@
 import { h, setText } from "../../lib/dom.js";
 import { gettext } from "../../lib/i18n.js";
 import { declineText } from "../error_texts.js";
-import { errorMessage, field, textOf } from "../field.js";
+import { field, textOf } from "../field.js";
 import { addressFields } from "./address_fields.js";
 import { earlierAddressField } from "./earlier_addresses.js";
 
@@ -92,8 +92,7 @@ export function billingFields(draft, countries, earlier) {
       const part = argument === "vat_id" ? vatPart : addressPart;
       if (!part.isChosen) return null;
       if (name !== undefined) return address.showError(name, declineText(error));
-      const isUpgrading = error.details.field === undefined || error.details.reason === "not_yet";
-      if (isUpgrading) return part.showUnavailable();
+      if (argument !== "vat_id") return null;
       vatId.setError(INVALID_VAT_ID);
       return vatId.input;
     },
@@ -106,16 +105,11 @@ function optionalPart(name, draft, content) {
   const input = h("input", {
     type: "checkbox",
     id,
-    "aria-describedby": `${id}-error`,
-    oninput: () => {
-      draft.set(entry, input.checked ? "yes" : "");
-      error.set("");
-    },
+    oninput: () => draft.set(entry, input.checked ? "yes" : ""),
   });
   const label = h("label", { for: id });
-  const error = errorMessage(`${id}-error`, input);
   const checkbox = h("div", { class: "check" }, input, label);
-  const element = h("div", { class: "stack" }, checkbox, error.element);
+  const element = h("div", { class: "stack" }, checkbox);
 
   return {
     element,
@@ -129,10 +123,6 @@ function optionalPart(name, draft, content) {
     },
     get isChosen() {
       return input.checked && !element.hidden;
-    },
-    showUnavailable() {
-      error.set(gettext("The shop cannot accept this right now. Try again in a few minutes."));
-      return input;
     },
   };
 }

@@ -32,9 +32,7 @@ export class Checkout extends Store {
   error = null;
   order = null;
   attempts = 0;
-  isRefusedByUpgrade = false; // Whether `error` means that the shop cannot take choices yet.
   inFlight = false; // Whether a request is in flight, which may place the order.
-  pricesAtFailure = new Map(); // The cart's prices by item id when the checkout last failed.
   #timer = 0;
   #user = null;
   #newOrder = null;
@@ -55,7 +53,7 @@ export class Checkout extends Store {
   /**
    * Order an offer's lines for its total. Repeated calls place only one order.
    *
-   * @param contact the customer's details, or undefined if the shop does not need or accept them
+   * @param contact the customer's details, or undefined if the shop does not need them
    * @param choices the other arguments, such as `address`; undefined ones are not sent
    */
   placeOrder(offer, contact, choices) {
@@ -138,8 +136,9 @@ export class Checkout extends Store {
     let error = null;
     try {
       const { total, version, contact, choices, key } = record;
-      const body = { expected_total: total, version, contact, ...choices };
-      order = await postCheckout(body, key, this.lastArrival.forCheckout());
+      const arrival = this.lastArrival.forCheckout();
+      const body = { expected_total: total, version, contact, ...choices, arrival };
+      order = await api("POST", "/checkout", { body, key });
     } catch (caught) {
       error = caught;
     }
@@ -168,32 +167,17 @@ export class Checkout extends Store {
 
   #onError(error) {
     this.error = error;
-    this.pricesAtFailure = new Map(this.cart.lines.map((line) => [line.item, line.price]));
     const mayBePlaced = this.state === "unknown";
-    const isAboutField = fieldOf(error) !== null;
-    const hasChoices = Object.values(this.record.choices ?? {}).some(Boolean);
-    this.isRefusedByUpgrade = hasChoices && !isAboutField && refusesChoices(error);
     if (error.code === "unauthenticated") {
       // Keep the record, so that the checkout resumes after the next login.
       this.session.onUnauthenticated();
-    } else if (error.outcomeUnknown || (mayBePlaced && this.isRefusedByUpgrade)) {
+    } else if (error.outcomeUnknown) {
       this.#scheduleRetry("unknown");
-    } else if (this.isRefusedByUpgrade || (isAboutField && !mayBePlaced)) {
+    } else if (!mayBePlaced && (fieldOf(error) !== null || error.details.upgrading)) {
       this.#refuse();
     } else if (error.isTransient || error.code === "rate_limited") {
       // This request placed no order, but an earlier one may have. In that case stay in `unknown`.
       this.#scheduleRetry(mayBePlaced ? "unknown" : "waiting", error.retryAfter);
-    } else if (
-      error.isFromOlderRelease &&
-      this.record.version !== undefined &&
-      !isAboutField &&
-      !hasChoices
-    ) {
-      // Behind a load balancer, a console of an older release may reject `version`. Retry without
-      // it. The idempotency key stays valid, because it does not cover the version.
-      this.record = { ...this.record, version: undefined };
-      writeStored(this.#storageKey, this.record);
-      this.#send();
     } else {
       if (error.code === "cart_changed") this.cart.applyServerCart(error.details.cart);
       this.#refuse();
@@ -222,23 +206,4 @@ export class Checkout extends Store {
     this.state = state;
     this.changed();
   }
-}
-
-/** Send a checkout. If its `arrival` is refused, as by an older release, send it without that. */
-async function postCheckout(body, key, arrival) {
-  try {
-    return await api("POST", "/checkout", { body: { ...body, arrival }, key });
-  } catch (error) {
-    if (!(arrival && error.isFromOlderRelease && /\barrival\b/.test(error.message))) throw error;
-  }
-  // The idempotency key stays valid, because it does not cover the arrival.
-  return api("POST", "/checkout", { body, key });
-}
-
-/** Return whether an error comes from a process or a group that has not been upgraded yet. */
-function refusesChoices({ isFromOlderRelease, message, details }) {
-  return (
-    Boolean(details.upgrading) ||
-    (isFromOlderRelease && /has no argument|upgrade has finished/.test(message))
-  );
 }

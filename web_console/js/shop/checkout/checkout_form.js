@@ -71,13 +71,11 @@ export function checkoutForm({ cart, inventory, session, settings }, quotes, onc
 
   function draw() {
     const asked = new Set([...settings.ask, ...demanded, ...(draft.isGuest ? ["email"] : [])]);
-    if (quotes.isUnsupported && delivery.hasAddress && draft.get("line1") !== "")
-      draft.set("address", delivery.address.text);
     // With shipping methods, the method decides whether an address is needed.
     const asksForAddress = asked.has("address") && settings.shipping_methods.length === 0;
     const goods = withItems(cart.displayLines(), inventory);
-    delivery.draw(quotes, asksForAddress || demanded.has("address"), goods);
-    if (!quotes.isUnsupported) asked.delete("address");
+    delivery.draw(quotes.quote, asksForAddress || demanded.has("address"), goods);
+    asked.delete("address");
     if (delivery.hasAddress) asked.delete("name");
     else if (!delivery.element.hidden) asked.add("name"); // The shop must know who picks it up.
     contact.show([...asked]);

@@ -169,8 +169,8 @@ export function expiredCheckoutNotice() {
 }
 
 /** Return the reason why a checkout was refused. */
-export function refusalText({ error, isRefusedByUpgrade }) {
-  if (isRefusedByUpgrade)
+export function refusalText(error) {
+  if (error.details.upgrading)
     return gettext("The shop is being updated. Check your details, then place the order again.");
   if (error.code === "cart_changed") return `${CHANGED_ELSEWHERE}.`;
   if (error.code === "price_changed")
@@ -186,7 +186,7 @@ export function refusalNotice(shop) {
   if (error.code === "out_of_stock") return shortageNotice(shop, error);
   if (error.code === "empty_cart")
     return errorNotice(error, { title: gettext("The cart was empty") });
-  let [title, text] = [gettext("The order was not placed"), refusalText(checkout)];
+  let [title, text] = [gettext("The order was not placed"), refusalText(error)];
   if (error.code === "cart_changed") {
     title = CHANGED_ELSEWHERE;
     text =

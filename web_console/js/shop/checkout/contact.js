@@ -23,14 +23,6 @@ const OVERRIDES = {
     ...EMAIL_INPUT,
     autocomplete: "email",
   },
-  // Used only while an upgrade keeps the shop from accepting a structured address.
-  address: {
-    label: gettext("Address"),
-    missing: gettext("Enter an address."),
-    hint: gettext("Street, postcode, town and country, as they should appear on the parcel"),
-    rows: 4,
-    autocomplete: "street-address",
-  },
   phone: {
     missing: gettext("Enter a phone number."),
     type: "tel",
@@ -142,18 +134,13 @@ export function contactFields(draft) {
 }
 
 function createField(name, draft) {
-  const { label, hint = null, missing, ...attributes } = describe(name);
-  const created = field(
-    `contact-${name}`,
-    label,
-    {
-      name,
-      required: missing !== undefined,
-      oninput: () => created.setError(""),
-      ...attributes,
-    },
-    hint,
-  );
+  const { label, missing, ...attributes } = describe(name);
+  const created = field(`contact-${name}`, label, {
+    name,
+    required: missing !== undefined,
+    oninput: () => created.setError(""),
+    ...attributes,
+  });
   draft.bind(created.input);
   return created;
 }

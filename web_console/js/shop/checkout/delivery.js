@@ -105,20 +105,19 @@ export function deliverySection(settings, draft, countries, earlier, setPhone) {
   return {
     finishOrder: billing.finishOrder,
     element: section.element,
-    address,
     /**
      * Update the section.
      *
-     * @param quotes the quotes; if the shop gives none, the section is hidden
+     * @param latestQuote the latest quote, or null
      * @param asksForAddress whether the shop requires an address whatever the order
      * @param lines the cart's lines with their items' details
      */
-    draw(quotes, asksForAddress, lines) {
+    draw(latestQuote, asksForAddress, lines) {
       goods = lines;
-      quote = quotes.quote;
+      quote = latestQuote;
       isTaxedByPostcode ||= quote?.needs === "address.postcode";
       // Most orders are shipped. Assume so, and the first quote already includes the delivery.
-      const assumesShipping = quote === null && !quotes.isUnsupported && !countries.hasFailed;
+      const assumesShipping = quote === null && !countries.hasFailed;
       const isShipped = quote?.requires_shipping ?? assumesShipping;
       const deliveries = settings.shipping_methods.filter((method) => !method.pickup);
       const hasPickups = deliveries.length < settings.shipping_methods.length;

@@ -3,8 +3,6 @@
 import { readStored, writeStored } from "../../lib/storage.js";
 import { Store } from "../../lib/store.js";
 
-writeStored("contact.null", undefined); // Older releases stored logged-out users' details here.
-
 /**
  * The entries by name. Listeners are called when all entries are replaced, which happens when they
  * are cleared or the user changes.

@@ -12,13 +12,11 @@ const RETRY_MS = 2000;
  * - `quote` is the latest quote, or null. It may be ordered only while `isCurrent` is true.
  * - `declined` is the error for which a choice was left out of that quote, or null.
  * - `error` is the reason why there is no current quote, or null. The request is retried.
- * - `isUnsupported` is true while an upgrade keeps the shop from taking quotes and choices.
  */
 export class Quotes extends Store {
   quote = null;
   declined = null;
   error = null;
-  #isRefused = false;
   #wanted = null; // Identifies the cart, the settings and the choices that must be priced.
   #isAnswered = false;
   #request = new AbortController();
@@ -33,11 +31,6 @@ export class Quotes extends Store {
 
   get isCurrent() {
     return this.#isAnswered && this.quote.version === this.cart.version;
-  }
-
-  get isUnsupported() {
-    // A release that takes no contact details gives no quotes either.
-    return this.#isRefused || !this.cart.checkoutArguments.includes("contact");
   }
 
   /** Request a quote, unless the last request was for the same cart, settings and choices. */
@@ -58,20 +51,12 @@ export class Quotes extends Store {
     this.#isAnswered = false;
   }
 
-  /** Forget the quote, and whether the shop has refused to give one. */
+  /** Forget the quote and its errors. */
   reset() {
     this.expire();
     this.quote = null;
     this.declined = null;
     this.error = null;
-    this.#isRefused = false;
-  }
-
-  /** Use the cart's total until the next reset. */
-  fallBack() {
-    this.reset();
-    this.#isRefused = true;
-    this.changed();
   }
 
   async #load(choices, signal) {
@@ -89,8 +74,6 @@ export class Quotes extends Store {
           delete choices[refused];
           if (refused !== "discount_code") declined = error;
           this.ondecline(error);
-        } else if (error.details.upgrading || [400, 404, 405].includes(error.status)) {
-          this.fallBack(); // An older process does not know the call.
         } else {
           if (error.code === "unauthenticated") this.cart.session.onUnauthenticated();
           this.error = error;

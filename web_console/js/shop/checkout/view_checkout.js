@@ -65,8 +65,7 @@ export function checkoutView(shop) {
     let differences = [];
     if (placeholder === null) differences = drawOffer();
     else quotes.expire();
-    const hasQuote = quotes.quote !== null || quotes.isUnsupported;
-    const canShowForm = hasQuote && !earlierAddresses.isAwaited;
+    const canShowForm = quotes.quote !== null && !earlierAddresses.isAwaited;
     // The form needs a quote. Show the summary no earlier, or the form would push it down.
     const isLoading = placeholder === null && !canShowForm && quotes.error === null && cart.settled;
     summary.hidden = isLoading;
@@ -85,20 +84,19 @@ export function checkoutView(shop) {
       form.restore(moved);
       agreement.end();
     }
-    if (quotes.isUnsupported && quotes.quote !== null) quotes.fallBack();
     earlierAddresses.load();
     const wasPickupOnly = form.isPickupOnly;
     form.draw();
     // The items' classes and weights may arrive after the first quote. That is no change of price.
     if (form.isPickupOnly && !wasPickupOnly) agreement.acceptNextCharges();
-    if (quotes.isUnsupported || !cart.settled || !form.isReady) quotes.expire();
+    if (!cart.settled || !form.isReady) quotes.expire();
     else quotes.request(form.choices);
     requestedChoices = form.isReady ? JSON.stringify(form.choices) : "";
     form.drawMethods();
-    offer = quotes.isCurrent ? offerFromQuote(cart, quotes.quote) : offerFromCart(cart, checkout);
+    offer = quotes.isCurrent ? offerFromQuote(cart, quotes.quote) : offerFromCart(cart);
     offer.awaitsShipping = offer.requires_shipping && settings.shipping_methods.length > 0;
     if (!agreement.open) agreement.begin(cart.displayLines());
-    const isCurrent = quotes.isCurrent || quotes.isUnsupported;
+    const { isCurrent } = quotes;
     const differences = isCurrent ? agreement.review(offer) : [];
     review.draw({ offer, isCurrent, differences, agreedTotal: isCurrent ? agreement.total : null });
     return differences;
@@ -112,7 +110,7 @@ export function checkoutView(shop) {
       isRefused &&
       ["price_changed", "cart_changed"].includes(error.code) &&
       placeholder === null &&
-      (showsChanges || !(quotes.isCurrent || quotes.isUnsupported));
+      (showsChanges || !quotes.isCurrent);
     const asOf = placeholder === null ? cart.asOf : null;
     const quoteError = placeholder === null ? quotes.error : null;
     const refusal = isRefused &&
@@ -141,7 +139,7 @@ export function checkoutView(shop) {
     agreement.accept(offer.lines);
     agreement.review(offer);
     cart.acceptAll();
-    if (checkout.error?.code === "cart_changed" || !quotes.isUnsupported) checkout.reset();
+    checkout.reset();
     draw();
   }
 
@@ -161,10 +159,7 @@ export function checkoutView(shop) {
     const items = cart.lines.map((line) => line.item);
     shop.inventory.watch("view", items);
     const { contact, choices } = form.value;
-    checkout.placeOrder(offer, cart.checkoutArguments.includes("contact") ? contact : undefined, {
-      ...choices,
-      trial: settings.trial,
-    });
+    checkout.placeOrder(offer, contact, { ...choices, trial: settings.trial });
   }
 
   function showOrder({ id }) {
@@ -178,7 +173,6 @@ export function checkoutView(shop) {
     settings.refresh();
     if (error.details.field === "text") shop.inventory.reload(error.details.item);
     quotes.expire();
-    if (checkout.isRefusedByUpgrade) quotes.fallBack();
     const control = form.showError(error);
     isErrorAtField = control !== null;
     draw();
@@ -186,7 +180,7 @@ export function checkoutView(shop) {
       control.focus();
     } else {
       notices.scrollIntoView({ block: "nearest" }); // On a phone they are far above the button.
-      announceError([gettext("The order was not placed."), refusalText(checkout)].join(" "));
+      announceError([gettext("The order was not placed."), refusalText(error)].join(" "));
     }
   }
 

@@ -306,9 +306,7 @@ function refundSummary(order) {
   if (movedPaymentText(order)) return h("p", {}, movedPaymentText(order));
   if (order.payment?.under_review)
     return h("p", {}, gettext("The shop is checking whether you have paid twice."));
-  // An earlier release reports a refund only as part of the payment.
-  const { amount, refund: status } = order.payment ?? {};
-  const refunds = order.refunds ?? (status ? [{ amount, status }] : []);
+  const { refunds = [] } = order;
   const sentence = (message, isDone) => {
     const sum = refunds
       .filter((refund) => (refund.status === "done") === isDone)

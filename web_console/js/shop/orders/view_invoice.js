@@ -1,13 +1,6 @@
 // The page that shows one of an order's invoices or credit notes.
 
-import {
-  creditNoteFor,
-  currentInvoice,
-  documentsOf,
-  loadDocument,
-  NUMBER_POLL_MS,
-  pdfPath,
-} from "../../lib/documents.js";
+import { documentsOf, loadDocument, NUMBER_POLL_MS, pdfPath } from "../../lib/documents.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { downloadFile } from "../../lib/download.js";
 import { gettext } from "../../lib/i18n.js";
@@ -29,11 +22,11 @@ export function invoiceView(shop) {
   let loaded = {}; // The `order`, its document `doc`, and the `sheet` that shows it, where found.
 
   async function load(stale) {
-    const { path } = currentRoute();
+    const [, , , id] = currentRoute().path;
     await settings.ready;
     try {
       const order = await fetchOrder(stale);
-      const summary = findDocument(documentsOf(order, settings), path);
+      const summary = documentsOf(order, settings).find((each) => each.id === id);
       const doc = summary && (await loadDocument(order, summary, accessKey()));
       loaded = { order, doc, sheet: doc?.date && (await renderDocument(doc, settings)) };
     } catch (error) {
@@ -76,12 +69,6 @@ export function invoiceView(shop) {
     },
   };
   return view;
-}
-
-/** Return the document that a URL names. Release 0.6.0 had the URLs other than `documents`. */
-function findDocument(documents, [, , kind, id]) {
-  if (kind === "documents") return documents.find((each) => each.id === id);
-  return kind === "invoice" ? currentInvoice(documents) : creditNoteFor(documents, id);
 }
 
 function buttons(pdf) {

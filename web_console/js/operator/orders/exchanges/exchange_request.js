@@ -9,11 +9,9 @@ import { readRequest, storeRequest } from "../new_order_request.js";
 import { orderName } from "../order_labels.js";
 
 /**
- * An exchange in progress. `units` describes the returned units. Only a request that release 0.12.0
- * or an earlier one has stored can have `restock`: its page restocked with a second call.
+ * An exchange in progress. `units` describes the returned units.
  * @typedef {{ body: { returned: Api.RequestedLine[], notify: boolean, restock_returned?: boolean },
- *   key: string, sentAt: number, units?: string, created?: Api.Order,
- *   restock?: boolean }} ExchangeRequest
+ *   key: string, sentAt: number, units?: string, created?: Api.Order }} ExchangeRequest
  */
 
 /** Return the name under which a tab stores an unfinished exchange. */
@@ -64,21 +62,10 @@ export function resumeExchange(
   return true;
 }
 
-/** Go to the new order, after a warning if the returned units may not have been restocked. */
-export function showExchange(/** @type {ExchangeRequest} */ { body, created, restock, units }) {
+/** Go to the new order. */
+export function showExchange(/** @type {ExchangeRequest} */ { body, created, units }) {
   if (!created) throw new Error("The exchange has not been sent.");
   const text = `Order ${orderName(created)} created.`;
-  const open = () => location.assign(`#orders/${encodeURIComponent(created.id)}`);
-  if (!restock) {
-    toast(body.restock_returned ? `${text} ${units} restocked.` : text);
-    return open();
-  }
-  openFormDialog({
-    title: "The returned items may not be back in stock",
-    notice: warningNotice(text, `Check the stock of ${units} under Products.`),
-    confirmLabel: "View the new order",
-    cancelLabel: "Close",
-    send: () => {},
-    done: open,
-  });
+  toast(body.restock_returned ? `${text} ${units} restocked.` : text);
+  location.assign(`#orders/${encodeURIComponent(created.id)}`);
 }

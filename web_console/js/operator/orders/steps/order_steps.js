@@ -97,7 +97,7 @@ function awaitedSteps(/** @type {Api.Order} */ order) {
   const [pack, handOver] = isPickup(order) ? [READY, COLLECTED] : [PACK, SHIP];
   const steps = [];
   const owed = refunds.find((refund) => isToBePaid(order, refund) && !mayNotBeOwed(order, refund));
-  if (owed || (owesRefund(order) && refunds.length === 0)) steps.push(confirmRefundStep(owed));
+  if (owed) steps.push(confirmRefundStep(owed));
   if (status === "unpaid" && !order.clearing) steps.push(CONFIRM_PAYMENT);
   if (mayShip(order) && delivery === "open") steps.push(pack, handOver);
   if (mayShip(order) && delivery === "packed") steps.push(handOver);

@@ -9,28 +9,25 @@ import { internalNoteField, noteFields, onSuccess } from "./step_forms.js";
 
 /** @import { Done, Run } from "./order_steps.js" */
 
-/** Create the step that confirms a refund. A shard on an older release lists none. */
-export function confirmRefundStep(/** @type {Api.Refund=} */ refund) {
+/** Create the step that confirms a refund. */
+export function confirmRefundStep(/** @type {Api.Refund} */ refund) {
   /** @type {Run} */
-  const run = (order, done) =>
-    confirmRefund(order, refund ?? { amount: order.payment?.amount }, done);
+  const run = (order, done) => confirmRefund(order, refund, done);
   return { name: "confirm-refund", label: "Mark as refunded …", run };
 }
 
-/** @param {Api.Order} order @param {Partial<Api.Refund>} refund @param {Done} done */
+/** @param {Api.Order} order @param {Api.Refund} refund @param {Done} done */
 function confirmRefund(order, { id, amount }, done) {
   const reference = order.payment?.reference;
   const paidWith = reference
     ? `Order ${orderName(order)} was paid with the reference ${isolateText(reference)}. `
     : "";
-  // Without an id, the call confirms a cancellation's refund even while the shop is being upgraded.
-  const refund = id === "cancellation" ? undefined : id;
   openFormDialog({
     title: `Mark ${formatMoney(amount, order)} as refunded?`,
     description: `${paidWith}Send the refund first. This only records it.`,
     fields: noteFields("Shown on the order's page."),
     confirmLabel: "Mark as refunded",
-    send: (notes, options) => updateOrder(order, "refund", { ...notes, refund }, options),
+    send: (notes, options) => updateOrder(order, "refund", { ...notes, refund: id }, options),
     done: onSuccess(order, "marked as refunded", done),
   });
 }
