@@ -8,12 +8,11 @@ from functools import partial
 import pytest
 
 from tests.fake_stripe.server import FakeStripe
-from tests.released import BEFORE_V14, source
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.line_clients import ErrorResponse, LineClient
 from tests.system.mail import SMALL
-from tests.system.owner import listed, owner, start_impatient, wait_seconds
+from tests.system.owner import listed, owner, start_impatient
 from tests.system.probes import request
 from tests.system.stripe_shop import EMAIL, open_card_shop, pay_by_http
 
@@ -118,35 +117,3 @@ def test_refused_key_causes_no_second_mail(cluster, owner, stripe):
     stripe.expired_keys.clear()
     assert pay_by_http(cluster, *orders[0])
     owner.expect_end(TITLE)
-
-
-def test_older_leader_mails_a_newer_balancers_problem(cluster, owner, stripe):
-    cluster.environment = {"PYTHONPATH": str(source(BEFORE_V14))}
-    start_impatient(cluster, "it0", "--replica=it0", "--replica=s1r0", "--admin=none")
-    start_impatient(cluster, "web", "--role", "console")
-    cluster.environment = {}
-    start_impatient(cluster, "lb0", "--replica=lb0", "--admin", "none")
-    orders = open_card_shop(cluster)
-
-    stripe.is_paused = True
-    fail_until_mailed(owner, partial(pay_by_line, cluster), orders)
-
-    assert "Card payments are failing." in owner.alerts()[0].body()
-    assert listed(cluster) == {PROBLEM}
-
-
-def test_older_balancer_refuses_a_newer_web_servers_report(cluster, stripe):
-    """The web server still lists its problem, and logs no error."""
-    cluster.environment = {"PYTHONPATH": str(source(BEFORE_V14))}
-    replicas = ("--replica=lb0", "--replica=it0", "--replica=s1r0")
-    start_impatient(cluster, "old", *replicas, "--admin=none")
-    cluster.environment = {}
-    start_impatient(cluster, "web", "--role", "console", SECONDS_TO_BEGIN=0)
-    orders = open_card_shop(cluster)
-
-    stripe.is_paused = True
-    assert not any(pay_by_http(cluster, *each) for each in orders)
-
-    wait_seconds(cluster, 2)
-    assert listed(cluster) == {PROBLEM}
-    assert "the check for problems has failed" not in cluster.logs()

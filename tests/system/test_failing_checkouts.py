@@ -10,7 +10,6 @@ from threading import Event
 import psycopg
 
 from cartnet.postgres.pool import DATABASE_WRITERS_MAX
-from tests.released import BEFORE_V13, source
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
@@ -220,37 +219,6 @@ def test_dead_inventory(tmp_path, owner):
         eventually(lambda: ENDED in mails(owner), "the second mail")
         assert mails(owner) == [BEGUN, ENDED]
         assert PROBLEM not in listed(cluster)
-
-
-def test_beside_an_older_release(tmp_path, server, owner):
-    """The older balancer refuses the report, and can read the newer one's status."""
-    engine = server.database(tmp_path.name)
-    with temporary_cluster(
-        tmp_path / "shop",
-        {"lb": 2},
-        console=True,
-        engine=engine,
-        extra=f"{owner.ini}{TIMING}[shard:s1]\n",
-    ) as cluster:
-        cluster.environment = {"PYTHONPATH": str(source(BEFORE_V13))}
-        cluster.start_replica("lb0")
-        cluster.start("web", "--role", "console")
-        for name in cluster.processes:
-            cluster.wait_for_output(name, "serving after")
-        cluster.environment = {}
-        start(cluster, "lb1", "--replica=lb1", "--admin", "none")
-        cluster.wait_for_output("lb1", "serving after")
-        ann = fill_cart(cluster, "s1")
-
-        with psycopg.connect(engine) as database:
-            database.execute("LOCK s1.orders IN SHARE MODE")
-            with retrying(lambda: by_line(cluster.balancers[1], ann)):
-                eventually(lambda: mails(owner), "the first mail")
-            eventually(lambda: not listed(cluster), "the older web server reads lb1")
-
-        assert by_line(cluster.balancers[1], fill_cart(cluster, "s1")) == "sold"
-        eventually(lambda: ENDED in mails(owner), "the second mail")
-        assert mails(owner) == [BEGUN, ENDED]
 
 
 def test_failovers_and_bad_requests_are_no_problem(tmp_path, owner):

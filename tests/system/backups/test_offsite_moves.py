@@ -12,7 +12,6 @@ from itertools import count
 
 import pytest
 
-from tests.released import BEFORE_V9, source
 from tests.system.backups.offsite_shop import (
     ONE_SERVER,
     OPERATOR,
@@ -162,25 +161,6 @@ def test_three_hosts_stop_in_turn(tmp_path, hosts):
         # A minority cannot know what was written.
         assert NOT_UPLOADED in old.out(hosts[2])
         assert "2 orders" in old.tool("backup", "--verify", address).stdout
-
-
-def test_a_stop_waits_for_the_upload_of_a_release_before_version_9(tmp_path):
-    address, extra = folder_settings(tmp_path)
-    extra = extra.replace("seconds = 1\n", "seconds = 4\n")
-    with shop(tmp_path / "old", extra, {"lb": 1, "s1": 1, "it": 1}) as old:
-        old.environment = {"PYTHONPATH": str(source(BEFORE_V9))}
-        old.start_replica("it0")
-        old.environment = {}
-        old.start("new", "--replica=lb0", "--replica=s1r0", "--admin", "none")
-        wait_for_chains(old)
-        with RetryingClient("ada", old.balancers) as ada:
-            ada.sign_up()
-            buy(ada)
-        old.stop("new")
-        old.stop("it0")
-
-        assert NOT_UPLOADED not in old.out("new")
-        assert "1 order" in old.tool("backup", "--verify", address).stdout
 
 
 @needs_minio

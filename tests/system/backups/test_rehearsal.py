@@ -9,10 +9,8 @@ from contextlib import closing
 
 import pytest
 
-from cartnet import __version__
 from cartnet.ops.rehearsal import MARKER, NOTICE
 from tests.fake_stripe.server import WEBHOOK_SECRET
-from tests.released import BEFORE_V9, source
 from tests.system.backups.offsite_shop import folder_settings, wait_for_chains
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
@@ -341,8 +339,8 @@ def test_a_mark_that_is_read_late_ends_the_process(tmp_path, server):
         cluster.kill_all()
 
 
-def test_real_and_older_processes_refuse_the_data(cluster, request, engine):
-    """The data is replaced under a running process, and then under an older one."""
+def test_real_processes_refuse_the_data(cluster, request, engine):
+    """The data is replaced under a running process."""
     folder = cluster.folder
     if engine:
         server = request.getfixturevalue("server")
@@ -358,11 +356,6 @@ def test_real_and_older_processes_refuse_the_data(cluster, request, engine):
         assert "one is a rehearsal" in cluster.admin_command("start it0")
         cluster.stop()
         assert "belongs to a rehearsal" in cluster.failed_start()
-
-    cluster.environment = {"PYTHONPATH": str(source(BEFORE_V9))}
-    cluster.start("old", "--data=copy")
-    refusal = "waiting for the database" if engine else f"with cartnet {__version__}"
-    eventually(lambda: refusal in (folder / "old.err").read_text(), "a refusal")
 
 
 @pytest.mark.parametrize("engine", ["replicas"], indirect=True)

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.released import source
+from tests.released import LATEST, source
 from tests.system.clusters import free_ports, temporary_cluster
 from tests.system.customers import RetryingClient
 
@@ -42,7 +42,7 @@ class AddressChangeTests(SynchronousTestCase):
     def test_before_an_upgrade(self) -> None:
         """A replica lost during an upgrade can be replaced at a new address."""
         with temporary_cluster(Path(self.mktemp()), GROUPS) as cluster:
-            cluster.environment = {"PYTHONPATH": str(source())}
+            cluster.environment = {"PYTHONPATH": str(source(LATEST))}
             cluster.start_each()
             cluster.wait_until_serving()
             cluster.kill("s1r2")

@@ -6,7 +6,7 @@ import shutil
 
 import pytest
 
-from tests.released import BEFORE_V7, FIRST, source
+from tests.released import LATEST, source
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 from tests.system.hosts.loopback_hosts import (
@@ -60,8 +60,8 @@ def test_after_a_recovery(hosts: Hosts, line: str) -> None:
 
 
 def test_hosts_of_the_latest_release(hosts: Hosts) -> None:
-    """Hosts running the latest release cannot join, but are still fenced."""
-    released = {"PYTHONPATH": str(source(BEFORE_V7))}
+    """Hosts running the latest release are fenced too."""
+    released = {"PYTHONPATH": str(source(LATEST))}
     hosts.cluster.environment = released
     orders = sell(hosts, "ada")
     hosts.tool("backup", "--with-credentials", BACKUP)
@@ -74,26 +74,6 @@ def test_hosts_of_the_latest_release(hosts: Hosts) -> None:
     hosts.start_again("bc")
 
     wait_until_fenced(hosts, "bc")
-    check_orders(hosts, orders)
-
-
-def test_hosts_of_the_first_release(hosts: Hosts) -> None:
-    """Hosts running the first release have no epochs, so they are rejected."""
-    released = {"PYTHONPATH": str(source(FIRST))}
-    hosts.cluster.environment = released
-    orders = sell(hosts, "ada")
-    hosts.cluster.kill(*"abc")
-    hosts.cluster.environment = {}
-    for file in hosts.data("b").glob("*.db*"):
-        shutil.copy(file, hosts.data("a"))
-    hosts.tool("backup", "--data=a", "--with-credentials", BACKUP)
-    hosts.restore("ade")
-    orders |= sell(hosts, "bob")
-
-    hosts.cluster.environment = released
-    hosts.start_again("bc")
-
-    wait_until_rejected(hosts, "a", "members of group")
     check_orders(hosts, orders)
 
 

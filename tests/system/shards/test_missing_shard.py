@@ -10,12 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.released import BEFORE_V7, source
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import PASSWORD, RetryingClient
 from tests.system.order_events import events
-from tests.system.probes import metrics, request
+from tests.system.probes import request
 from tests.system.webhooks import SECRET, ScriptedWebhook
 
 GROUPS = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
@@ -39,17 +38,14 @@ def order_on_s2(cluster: ProcessCluster, *, guest: bool) -> RetryingClient:
 
 
 @contextmanager
-def without_s2(cluster: ProcessCluster, *, files: bool) -> Iterator[None]:
-    """Run the cluster without the section, then restart it with the section.
-
-    :param files: whether the shard's files are on this host.
-    """
+def without_s2(cluster: ProcessCluster) -> Iterator[None]:
+    """Run the cluster without the shard's section and files, then restore them."""
     cluster.stop()
     path = cluster.folder / "cartnet.ini"
     whole = path.read_text()
     section = f"[shard:s2]\nreplicas = {cluster.addresses['s2r0']}\n"
     path.write_text(whole.replace(section, ""))
-    moved = [] if files else [*cluster.folder.glob("db/s2r0.*")]
+    moved = [*cluster.folder.glob("db/s2r0.*")]
     for file in moved:
         file.rename(cluster.folder / file.name)
     cluster.start("all", "--role", "all")
@@ -61,23 +57,9 @@ def without_s2(cluster: ProcessCluster, *, files: bool) -> Iterator[None]:
     cluster.start_all()
 
 
-@pytest.mark.parametrize(
-    ("guest", "files", "release"),
-    [
-        (True, False, None),
-        (True, True, BEFORE_V7),
-        (False, False, BEFORE_V7),
-    ],
-)
-def test_missing_shard(
-    tmp_path: Path, guest: bool, files: bool, release: str | None
-) -> None:
-    """While the shard is missing, no data is lost and no response is misleading.
-
-    :param files: whether the shard's files are on this host.
-    :param release: the earlier release that stored the shop, if any. It kept no shard
-        map, so nothing records the shard's addresses. Otherwise the shard is just down.
-    """
+@pytest.mark.parametrize("guest", [True, False])
+def test_missing_shard(tmp_path: Path, guest: bool) -> None:
+    """While the shard is missing, no data is lost and no response is misleading."""
     [port] = free_ports(1)
     extra = (
         f"[webhook:books]\nurl = http://127.0.0.1:{port}/\nsecret = {SECRET}\n"
@@ -87,24 +69,17 @@ def test_missing_shard(
         tmp_path / "shop", GROUPS, console=True, extra=extra
     ) as cluster:
         cluster.warnings.append(r"warning  not ready: .*\n")
-        if not files:
-            cluster.warnings.append(r"warning  shard s2 has no files in db and no .*\n")
-        if release is not None:
-            cluster.environment = {"PYTHONPATH": str(source(release))}
+        cluster.warnings.append(r"warning  shard s2 has no files in db and no .*\n")
         cluster.start_all()
-        cluster.environment = {}
         with cluster.operator() as operator:
             eventually(lambda: operator.call("list_receivers")["receivers"], "a hook")
         customer = order_on_s2(cluster, guest=guest)
-        if release is None:
-            eventually(lambda: has_shard_map(cluster), "the map has been started")
+        eventually(lambda: has_shard_map(cluster), "the map has been started")
         receiver = None
         try:
-            with without_s2(cluster, files=files):
+            with without_s2(cluster):
                 receiver = ScriptedWebhook(port)
-                if release is not None:
-                    check_warnings(cluster)
-                check_errors(cluster, customer, guest=guest, is_mapped=release is None)
+                check_errors(cluster, customer, guest=guest)
                 assert receiver.taken == []
             [event] = eventually(lambda: receiver.taken, "the webhook gets the order")
         finally:
@@ -122,29 +97,20 @@ def has_shard_map(cluster: ProcessCluster) -> bool:
         return bool(database.execute("SELECT * FROM shards").fetchall())
 
 
-def check_warnings(cluster: ProcessCluster) -> None:
-    eventually(lambda: "[shard:s2]" in request(cluster, "/readyz")[1], "s2 is named")
-    assert request(cluster, "/readyz")[0] == 503
-    cluster.wait_for_output("all", "lacks [shard:s2]")
-    assert metrics(cluster)["cartnet_replica_ready", "lb", "lb0"] == 0
-
-
 def check_errors(
-    cluster: ProcessCluster, customer: RetryingClient, *, guest: bool, is_mapped: bool
+    cluster: ProcessCluster, customer: RetryingClient, *, guest: bool
 ) -> None:
     cluster.wait_for_output("all", "serving after")
     with cluster.operator() as operator:
         staff = operator.session
     login = {"username": customer.user, "password": PASSWORD}
-    reason = "s2 has no reachable leader" if is_mapped else "shard s2 is missing"
     for status, text in (
         request(cluster, "/api/v1/cart", session=customer.session),
         request(cluster, "/api/v1/orders/events", session=staff),
         *([] if guest else [request(cluster, "/api/v1/session", login)]),
     ):
-        assert (status, reason in text) == (503, True), text
+        assert (status, "s2 has no reachable leader" in text) == (503, True), text
     assert request(cluster, "/api/v1/cart", session="s3.made-up")[0] == 401
     backup = cluster.tool("backup", "shop.backup")
-    reason = "s2" if is_mapped else "lacks [shard:s2]"
-    assert (backup.returncode, reason in backup.stderr) == (1, True)
+    assert (backup.returncode, "s2" in backup.stderr) == (1, True)
     assert not [*cluster.folder.glob("*shop.backup*")]

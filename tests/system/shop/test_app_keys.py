@@ -9,12 +9,9 @@ from http.client import HTTPConnection
 
 import pytest
 
-from tests.released import BEFORE_V9, source
 from tests.system.bookkeeping import OPERATOR, run_tool, running, use_engine
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
-from tests.system.line_clients import ErrorResponse
-from tests.system.second_factor import call
 from tests.system.webhooks import PRIVATE, Endpoint
 from tests.web.woocommerce.app_fixture import basic
 
@@ -107,19 +104,3 @@ def test_copy_and_restore(cluster, server):
             run_tool(cluster, "restore", backup)
         with running(cluster):
             assert read(cluster, key) == (401 if url == bare else 200)
-
-
-def test_an_older_web_server_must_stop_first(tmp_path):
-    groups = {"lb": 1, "s1": 1, "it": 1}
-    with temporary_cluster(tmp_path / "shop", groups, console=True) as cluster:
-        replicas = [f"--replica={name}" for name in cluster.addresses]
-        cluster.start("replicas", *replicas, "--console", "none")
-        cluster.wait_until_upgraded()
-        cluster.environment = {"PYTHONPATH": str(source(BEFORE_V9))}
-        cluster.start("old", "--role", "console", "--admin", "none")
-        cluster.wait_for_output("old", "serving after")
-        with cluster.operator() as operator:
-            with pytest.raises(ErrorResponse, match="an older release still runs"):
-                call(cluster, "create_app_key", APP, session=operator.session)
-            cluster.stop("old")
-            assert operator.call("create_app_key", APP)["consumer_key"]

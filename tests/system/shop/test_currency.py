@@ -1,10 +1,9 @@
-"""A change of currency rewrites no order, and an upgrade changes no price."""
+"""A change of currency rewrites no order."""
 
 from __future__ import annotations
 
 import pytest
 
-from tests.released import BEFORE_V7, source
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
@@ -23,15 +22,13 @@ def cluster(request, tmp_path):
         yield cluster
 
 
-def start(cluster, currency, *, old=False):
-    """Start or restart the shop with a currency, perhaps as release 0.5.0."""
+def start(cluster, currency):
+    """Start or restart the shop with a currency."""
     if cluster.processes:
         cluster.stop()
-    cluster.environment = {"PYTHONPATH": str(source(BEFORE_V7))} if old else {}
     cluster.configure(extra=f"[shop]\ncurrency = {currency}\n")
     cluster.start_all()
-    if not old:
-        cluster.wait_until_upgraded()
+    cluster.wait_until_upgraded()
 
 
 def buy(cluster, name):
@@ -47,32 +44,20 @@ def currency_of(cluster, order):
     return found.get("currency"), found.get("decimals")
 
 
-def has_logged_currency(cluster):
-    """The inventory's leader records the currency up to a second after the upgrade."""
-    files = [cluster.folder / "db" / name for name in ("it0.db-wal", "it0.db")]
-    return any(b"record_currency" in each.read_bytes() for each in files)
-
-
 def decimals_of_shop(cluster):
     with cluster.operator() as operator:
         return operator.call("get_shop")["decimals"]
 
 
 def test_orders_keep_their_currency(cluster):
-    start(cluster, "CHF", old=True)
-    before_upgrade = buy(cluster, "ada")
     start(cluster, "CHF")
-    eventually(lambda: currency_of(cluster, before_upgrade)[0], "a currency")
-    after_upgrade = buy(cluster, "bob")
+    order = buy(cluster, "ada")
     assert "warning" not in cluster.out("all")
-    if "it" in cluster.groups:
-        eventually(lambda: has_logged_currency(cluster), "the inventory has it too")
 
     start(cluster, "JPY")
 
     cluster.wait_for_output("all", "that cost CHF 12.50 now costs JPY 1250")
-    assert currency_of(cluster, before_upgrade) == ("CHF", 2)
-    assert currency_of(cluster, after_upgrade) == ("CHF", 2)
+    assert currency_of(cluster, order) == ("CHF", 2)
     assert currency_of(cluster, buy(cluster, "cyd")) == ("JPY", 0)
 
 
@@ -86,17 +71,14 @@ def test_orders_get_the_first_currency_that_is_named(cluster):
     assert "warning" not in cluster.out("all")
 
 
-@pytest.mark.parametrize(
-    ("old", "decimals", "price"), [(True, 2, "2.50"), (False, 0, "250")]
-)
-def test_only_new_shops_get_iso_decimals(cluster, old, decimals, price):
-    start(cluster, "RWF", old=old)
+def test_new_shops_get_iso_decimals(cluster):
+    start(cluster, "RWF")
     buy(cluster, "ada")
 
     start(cluster, "RWF")
 
-    assert decimals_of_shop(cluster) == decimals
-    assert currency_of(cluster, buy(cluster, "bob")) == ("RWF", decimals)
+    assert decimals_of_shop(cluster) == 0
+    assert currency_of(cluster, buy(cluster, "bob")) == ("RWF", 0)
     exported = cluster.tool("export-catalog")
-    assert f'"Item B","{price}"' in exported.stdout, exported
+    assert '"Item B","250"' in exported.stdout, exported
     assert "warning" not in cluster.out("all")

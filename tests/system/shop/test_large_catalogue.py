@@ -6,9 +6,6 @@ import json
 from contextlib import ExitStack, closing
 from typing import TYPE_CHECKING
 
-import pytest
-
-from tests.released import BEFORE_V7, source
 from tests.released.websocket import WebSocket
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
@@ -102,34 +99,3 @@ def check_stock_commands(cluster: ProcessCluster) -> None:
         assert "no item is called" in run("stock Z")
     assert "no item is called" in cluster.admin_command("stock no/such")
     assert "item" in over_http("stock Z 5")
-
-
-@pytest.mark.parametrize("old", ["lb0", "it0"])
-def test_balancer_and_inventory_of_different_releases(tmp_path: Path, old: str) -> None:
-    with (
-        temporary_cluster(tmp_path / "shop", {"lb": 1, "s1": 1, "it": 1}) as cluster,
-        ExitStack() as stack,
-    ):
-        for name in cluster.addresses:
-            path = {"PYTHONPATH": str(source(BEFORE_V7))}
-            cluster.environment = path if name == old else {}
-            cluster.start_replica(name)
-        cluster.wait_until_serving()
-        balancer = cluster.addresses["lb0"]
-        watcher = stack.enter_context(LineClient(balancer))
-        if old == "lb0":
-            watcher.call("watch_inventory")
-        else:
-            watcher.call("watch_items", {"ids": ["A"]})
-        read_until(watcher, shows(id="A", stock=100))
-        ada = stack.enter_context(RetryingClient("ada", [balancer]))
-        ada.sign_up()
-
-        assert ada.call("add_to_cart", {"item": "A", "quantity": 3})["total"] == 300
-        ada.call("checkout")
-
-        read_until(watcher, shows(id="A", stock=97))
-        if old == "it0":
-            found = ada.call("get_items", {"ids": ["Z", "A"]})
-            assert [(i["id"], i["stock"]) for i in found["items"]] == [("A", 97)]
-        cluster.stop()

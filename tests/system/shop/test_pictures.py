@@ -1,4 +1,4 @@
-"""Pictures in real clusters: lost hosts, upgrades and backups."""
+"""Pictures in real clusters: lost hosts and backups."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ from functools import partial
 from pathlib import Path
 
 from cartnet.shop.pictures.folder import PictureFolder
-from tests.released import BEFORE_V7, source
 from tests.shop.pictures.photos import (
     CAMERA,
     decode,
@@ -118,33 +117,3 @@ def test_abandoned_download(tmp_path: Path) -> None:
 
         assert download(cluster, name) == whole
         cluster.stop()
-
-
-def test_rolling_upgrade(tmp_path: Path) -> None:
-    """Uploads work at every step, and the release's pictures become replicated."""
-    with temporary_cluster(
-        tmp_path / "shop", THREE_HOSTS, console=True, extra=SETTINGS
-    ) as cluster:
-        cluster.environment = {"PYTHONPATH": str(source(BEFORE_V7))}
-        for host in range(3):
-            start_host(cluster, host, console=host == 0)
-        cluster.environment = {}
-        pictures: dict[str, bytes] = {}
-        for step in range(4):
-            if step:
-                cluster.kill(f"host{step - 1}", *(["console0"] if step == 1 else []))
-                start_host(cluster, step - 1, console=step == 1)
-            cluster.wait_until_serving()
-            for group in cluster.groups:
-                cluster.wait_until_caught_up(group)
-            with log_in(cluster) as operator:
-                pictures[upload(cluster, operator.session, small(step))] = small(step)
-            assert {name: download(cluster, name) for name in pictures} == pictures
-            backup = cluster.tool(
-                "backup", "--data=host0", "--running", f"{step}.backup"
-            )
-            assert f" {step + 1} uploaded picture" in backup.stdout, backup.stderr
-
-        assert [*pictures] == [name_of(data) for data in pictures.values()]
-        wait_for_copies(cluster, pictures)
-        assert "are now replicated" in cluster.logs()

@@ -4,17 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
-from tests.released import BEFORE_V9, source
 from tests.system.clusters import free_ports, temporary_cluster
-from tests.system.conditions import eventually
-from tests.system.line_clients import ErrorResponse
 from tests.system.second_factor import (
     call,
     check_backup_and_removal,
     enrol_operator_and_staff,
-    oathtool,
     refusal,
     run_tool,
 )
@@ -45,30 +39,6 @@ def test_a_code_works_once_across_a_failover(tmp_path: Path) -> None:
             call(
                 restored, "login", {**user.credentials, "code": user.recovery_codes[2]}
             )
-
-
-def test_an_older_web_server_must_stop_and_cannot_return(tmp_path: Path) -> None:
-    groups = {"lb": 1, "s1": 1, "it": 1}
-    with temporary_cluster(tmp_path / "shop", groups, console=True) as cluster:
-        replicas = [f"--replica={name}" for name in cluster.addresses]
-        cluster.start("replicas", *replicas, "--console", "none")
-        cluster.wait_until_upgraded()
-        cluster.environment = {"PYTHONPATH": str(source(BEFORE_V9))}
-        old = ("old", "--role", "console", "--admin", "none")
-        cluster.start(*old)
-        cluster.wait_for_output("old", "serving after")
-        with cluster.operator() as operator:
-            password = {"password": cluster.operator_password()}
-            code = {
-                "code": oathtool(operator.call("begin_totp", password)["secret"])[1]
-            }
-            with pytest.raises(ErrorResponse, match="an older release still runs"):
-                call(cluster, "confirm_totp", code, session=operator.session)
-            cluster.stop("old")
-            operator.call("confirm_totp", code)
-        cluster.start(*old)
-        logged = "the shop uses features of format version 9"
-        eventually(lambda: logged in cluster.logs(), "the replicas refuse it")
 
 
 def test_commands_log_in_through_the_admin_port_or_with_a_token(tmp_path: Path) -> None:

@@ -6,7 +6,6 @@ from urllib.request import urlopen
 
 import pytest
 
-from tests.released import BEFORE_V7, source
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.line_clients import LineClient
@@ -85,20 +84,6 @@ def test_command_line_imports_and_exports_in_the_saved_currency(cluster):
     assert '"Tea","0.125"' in cluster.tool("export-catalog").stdout
 
 
-def test_first_save_keeps_the_decimals_of_an_older_shop(cluster):
-    cluster.configure(extra="[shop]\ncurrency = RWF\n")
-    cluster.environment = {"PYTHONPATH": str(source(BEFORE_V7))}
-    cluster.start_all()
-    with cluster.operator() as operator:
-        operator.call("get_inventory")
-    cluster.stop()
-    cluster.environment = {}
-    cluster.start_all()
-    cluster.wait_until_upgraded()
-
-    assert save(cluster, name="Saved")["decimals"] == 2
-
-
 def test_changed_currency_in_an_overridden_file_is_not_called_a_change(cluster):
     cluster.start_all()
     cluster.wait_until_upgraded()
@@ -111,25 +96,3 @@ def test_changed_currency_in_an_overridden_file_is_not_called_a_change(cluster):
     cluster.wait_for_output("all", "[shop] currency: ignored")
     assert save(cluster)["currency"] == "CHF"
     assert "the currency has changed" not in cluster.out("all")
-
-
-def test_balancer_waits_quietly_for_the_inventory_to_be_upgraded(tmp_path):
-    groups = {"lb": 2, "s1": 1, "it": 1}
-    with temporary_cluster(tmp_path / "cluster", groups, extra=FILE) as cluster:
-        cluster.warnings.append(r"warning  .*: ignored, because the saved .*\n")
-        cluster.environment = {"PYTHONPATH": str(source(BEFORE_V7))}
-        cluster.start_replica("it0")
-        cluster.environment = {}
-        for name in ("lb0", "lb1", "s1r0"):
-            cluster.start_replica(name)
-        cluster.wait_until_serving()
-        assert name_at(cluster.balancers[1]) == "File"
-
-        cluster.stop("it0")
-        cluster.start_replica("it0")
-        cluster.wait_until_upgraded()
-        save(cluster, name="Saved")
-
-        for balancer in cluster.balancers:
-            eventually(lambda at=balancer: name_at(at) == "Saved", "it has them")
-        assert "watch_settings" not in cluster.logs()

@@ -10,7 +10,7 @@ import time
 from contextlib import closing
 from pathlib import Path
 
-from tests.released import source
+from tests.released import LATEST, source
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.storm.cpu_meter import CpuMeter
 from tests.system.upgrade.rolling_upgrade import WAITED_SECONDS_MAX
@@ -19,7 +19,7 @@ from tests.system.years.hosts import GROUPS, Hosts
 from tests.system.years.scenario import MaintenanceScenario, cluster_lines
 
 STEPS = {
-    "upgrade from 0.1.0": MaintenanceScenario.upgrade,
+    f"upgrade from {LATEST}": MaintenanceScenario.upgrade,
     "TLS switched on": MaintenanceScenario.switch_tls_on,
     "backup and restore": MaintenanceScenario.back_up_and_restore,
     "three members to five": MaintenanceScenario.grow_to_five,
@@ -35,7 +35,7 @@ def run_steps(cluster: ProcessCluster, cpu_meter: CpuMeter, shoppers: int) -> li
     """Run and report all steps; return the titles of those with a slow call."""
     hosts = Hosts(cluster)
     hosts.configure(cluster_lines())
-    cluster.environment = {"PYTHONPATH": str(source())}
+    cluster.environment = {"PYTHONPATH": str(source(LATEST))}
     hosts.open()
     late = []
     with closing(
