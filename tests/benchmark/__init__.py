@@ -21,7 +21,7 @@ files, so no result depends on an earlier load. Read in this order::
     purchase.py    a separate command: the processor time of a stranger's purchase
     instructions.py  a separate command: the instructions of that purchase
     slow_clock.py  holds back the server's timers, for that command
-    targets.py     a separate command: compares this checkout with release 0.6.0
+    targets.py     a separate command: compares this checkout with the last release
     arrivals.py    a separate command: cached pages with statistics off and on
     shards.py      a separate command: the inventory's cost per order, by shard count
     catalogue.py   a separate command: compares catalogues of several sizes
@@ -38,6 +38,5 @@ files, so no result depends on an earlier load. Read in this order::
     order_copies.py  fills a stopped shop with copies of its orders, for that command
     overview.py    a separate command: the overview with and without sources
     polls.py       a separate command: an app's poll and the tax report, by size
-    order_upgrade.py  a separate command: checkouts while a large shop is upgraded
     hops.py        a separate command: counts the files that one call runs through
 """

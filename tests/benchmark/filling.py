@@ -24,33 +24,16 @@ from typing import Any
 import msgspec
 from twisted.internet.task import react
 
-try:
-    from cartnet.config.configuration import parse
-    from cartnet.replication.objects.commands import Command, TimestampedCommand
-    from cartnet.replication.raft.messages import Entry
-    from cartnet.replication.storage.database import ThreadedDisk, choose_library
-    from cartnet.replication.storage.storage import Owner, Storage, Write
-    from cartnet.shop.accounts.commands import CreateAccount, OpenSession
-    from cartnet.shop.carts.commands import AddToCart
-    from cartnet.shop.catalogue.commands import PutItem
-
-    try:
-        from cartnet.shop.assembly.machines import machine_for
-        from cartnet.shop.sessions.tokens import hash_token
-    except ModuleNotFoundError:  # The layout of release 0.6.0.
-        from cartnet.shop.accounts.session_tokens import hash_token
-        from cartnet.shop.machines.factory import machine_for
-except ModuleNotFoundError:  # The layout of release 0.5.0.
-    from cartnet.calls.tokens import hashed as hash_token
-    from cartnet.consensus.messages import Entry
-    from cartnet.shop.commands import AddToCart, Command, CreateAccount, OpenSession
-    from cartnet.shop.commands import Stamped as TimestampedCommand
-    from cartnet.shop.inventory_commands import PutItem
-    from cartnet.shop.machine import machine_for
-    from cartnet.storage.database import ThreadedDisk
-    from cartnet.storage.database import library as choose_library
-    from cartnet.storage.storage import Owner, Storage, Write
-    from cartnet.topology.configuration import parse
+from cartnet.config.configuration import parse
+from cartnet.replication.objects.commands import Command, TimestampedCommand
+from cartnet.replication.raft.messages import Entry
+from cartnet.replication.storage.database import ThreadedDisk, choose_library
+from cartnet.replication.storage.storage import Owner, Storage, Write
+from cartnet.shop.accounts.commands import CreateAccount, OpenSession
+from cartnet.shop.assembly.machines import machine_for
+from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.catalogue.commands import PutItem
+from cartnet.shop.sessions.tokens import hash_token
 
 BATCH_ENTRIES = 1_000
 

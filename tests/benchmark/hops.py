@@ -9,7 +9,7 @@ simulator replaces (real sockets and threads) are not counted.
 A hop is a pair of files of which one calls the other, directly or through a library. A
 call is a function starting, or resuming after ``await`` or ``yield``.
 
-This file also runs against older releases, so it imports only what they all have.
+This file also runs against the last release, so it imports only what both have.
 """
 
 from __future__ import annotations
@@ -29,17 +29,9 @@ from typing import Any, Final, NamedTuple
 import msgspec
 
 import cartnet
-
-try:
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.simulator.disk import DiskSpeed
-    from cartnet.verification.simulator.network import NetworkLink
-except ModuleNotFoundError:  # The layout of releases before 0.6.0.
-    from cartnet.simulator.cluster import SimulatedCluster
-    from cartnet.simulator.disk import Speed as DiskSpeed
-    from cartnet.simulator.network import Link as NetworkLink
-
-    SimulatedCluster.run_until_complete = SimulatedCluster.do
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.disk import DiskSpeed
+from cartnet.verification.simulator.network import NetworkLink
 
 PACKAGE: Final = Path(cartnet.__file__).parent
 INSTANT: Final = 1e-6
@@ -205,7 +197,7 @@ def main() -> None:
         description="Trace an add and a checkout from socket to disk and back.",
     )
     other = parser.add_mutually_exclusive_group()
-    other.add_argument("--released", action="store_true", help="trace release 0.1.0")
+    other.add_argument("--released", action="store_true", help="trace the last release")
     other.add_argument(
         "--source", type=Path, metavar="FOLDER", help="trace another checkout"
     )
@@ -216,7 +208,7 @@ def main() -> None:
     if options.released:
         from tests import released
 
-        options.source = released.source()
+        options.source = released.source(released.LATEST)
     if options.source:
         if not (options.source / "cartnet" / "tap.py").is_file():
             parser.error(f"{options.source} is not a checkout of cartnet")

@@ -45,7 +45,7 @@ def write_catalogue(path: Path, count: int) -> None:
         cursor.execute("BEGIN")
         create(cursor, machine.kinds)
         tables = Tables(cursor)
-        migrate(tables, versions.V7)
+        migrate(tables, versions.OLDEST_SERVED)
         start = TimestampedCommand(0, InitGroup("shop"))
         machine.apply(tables, 1, msgspec.json.encode(start))
         tables.flush()

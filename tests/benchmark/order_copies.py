@@ -12,7 +12,6 @@ from typing import Any, Final
 
 import psycopg
 
-from cartnet.base import versions
 from tests.benchmark.filling import sqlite
 from tests.postgres.shop import BY_HAND
 from tests.system.clusters import ProcessCluster
@@ -60,13 +59,10 @@ def _copy_rows(cursor: Any, table: str, copies: int, **changes: str) -> None:
 
 def _copy_shard(cursor: Any, copies: int) -> None:
     (events,) = cursor.execute("SELECT MAX(number) FROM order_events").fetchone()
-    group_id, version = cursor.execute(
-        "SELECT group_id, version FROM machine"
-    ).fetchone()
+    (group_id,) = cursor.execute("SELECT group_id FROM machine").fetchone()
     age = (copies + 1) * _SECONDS_APART
-    if versions.ORDER_LOOKUPS.is_available(version):
-        cursor.execute("DELETE FROM order_lookups")
-        cursor.execute("UPDATE orders SET buyer_email = NULL, lookup_revision = 0")
+    cursor.execute("DELETE FROM order_lookups")
+    cursor.execute("UPDATE orders SET buyer_email = NULL, lookup_revision = 0")
     cursor.execute(f'UPDATE order_events SET "at" = "at" - {age}')
     cursor.execute(f"UPDATE orders SET placed_at = placed_at - {age}")
     order_id = f"'{group_id}-' || ({_CHANGES['log_index']})"

@@ -37,10 +37,7 @@ HTTP_ROUTES: Final = {
 
 VERSIONS: Final = """
 import importlib, twisted
-try:
-    from cartnet.replication.storage.database import choose_library
-except ModuleNotFoundError:  # The layout of releases before 0.6.0.
-    from cartnet.storage.database import library as choose_library
+from cartnet.replication.storage.database import choose_library
 sqlite = importlib.import_module(choose_library()[0])
 print(f"Twisted {twisted.__version__}, SQLite {sqlite.sqlite_version}")
 """
@@ -48,7 +45,7 @@ print(f"Twisted {twisted.__version__}, SQLite {sqlite.sqlite_version}")
 
 def source_tree(name: str) -> Path:
     """Return the folder for ``--against``: a release, or another checkout."""
-    if name in released.RELEASES[1:]:
+    if name == released.LATEST:
         return released.source(name)
     if not Path(name, "cartnet", "tap.py").exists():
         raise argparse.ArgumentTypeError(
@@ -142,9 +139,7 @@ def wait_until_scrubbed(cluster: ProcessCluster) -> None:
 
     def is_checked(name: str) -> bool:
         log = (cluster.folder / "logs" / f"{name}.log").read_text()
-        # Earlier releases end the message with "and sound".
-        finished_at = max(log.rfind("and are intact"), log.rfind("and sound"))
-        return finished_at >= log.rfind("tables are large")
+        return log.rfind("and are intact") >= log.rfind("tables are large")
 
     for name in cluster.addresses:
         eventually(partial(is_checked, name), f"{name} has checked its tables", 0.2)
@@ -355,9 +350,8 @@ class ShopOnPostgreSQL:
             self._engine = primary.database("shop")
             copied = cluster.tool("copy", "--to", self._engine)
             assert not copied.returncode, copied.stderr
-            if "minimum_version" in primary.sql(r"\d it.machine", "shop"):
-                # Like a new shop, shut out older releases, so that checkouts overlap.
-                primary.sql("UPDATE it.machine SET minimum_version = version", "shop")
+            # Like a new shop, shut out older releases, so that checkouts overlap.
+            primary.sql("UPDATE it.machine SET minimum_version = version", "shop")
             primary.sql("VACUUM ANALYZE", "shop")
 
     def describe(self) -> str:

@@ -1,4 +1,4 @@
-"""Compare with an earlier release: ``python -m tests.benchmark.targets``.
+"""Compare with the last release: ``python -m tests.benchmark.targets``.
 
 The two versions run alternately in the demo's layout: twelve replicas and the web
 server in one process. In each round, each version starts once, on fresh data, and runs
@@ -27,26 +27,25 @@ from tests.benchmark.load import Clients, Requests, Timing
 from tests.benchmark.shop import (
     HERE,
     STEPS,
+    add_against_option,
     checked_cluster,
     pids,
     port,
-    source_tree,
     wait_until_settled,
 )
 from tests.benchmark.storefront import Storefront, import_catalogue
-from tests.released import BEFORE_V8
 from tests.system.clusters import ProcessCluster
 from tests.system.customers import RetryingClient
 
 CONNECTIONS: Final = 32
 ROWS: Final = {
-    "item": ("item pages", ">= 5 x"),
-    "home": ("the home page", ">= 10 x"),
-    "category": ("category pages", ">= 10 x"),
-    "search": ("search pages", ">= 10 x"),
-    "order": ("whole orders at a balancer", ">= 1.15 x"),
+    "item": "item pages",
+    "home": "the home page",
+    "category": "category pages",
+    "search": "search pages",
+    "order": "whole orders at a balancer",
 }
-"""The title and the target of each load, by its name for ``--only``."""
+"""The title of each load, by its name for ``--only``."""
 
 NAMES: Final = (*ROWS, "idle")
 
@@ -116,7 +115,7 @@ def order_clients(cluster: ProcessCluster, items: list[str], timing: Timing) -> 
 
 
 def measure(
-    cluster: ProcessCluster, clients: Clients, timing: Timing, target: str
+    cluster: ProcessCluster, clients: Clients, timing: Timing, target: str = ""
 ) -> list[Figure]:
     measured = {"the server": pids(cluster)[0], "the clients": os.getpid()}
     with closing(clients):
@@ -137,7 +136,7 @@ def measure_loads(
     """Yield the title and the figures of each chosen load."""
     with demo(source) as cluster:
         storefront = import_catalogue(cluster, items)
-        for name, (title, target) in ROWS.items():
+        for name, title in ROWS.items():
             if name not in names:
                 continue
             processes.wait_until_calm(pids(cluster))
@@ -145,7 +144,7 @@ def measure_loads(
                 clients = order_clients(cluster, storefront.items, timing)
             else:
                 clients = page_clients(cluster, page_requests(name, storefront))
-            yield title, measure(cluster, clients, timing, target)
+            yield title, measure(cluster, clients, timing)
 
 
 def measure_idle() -> Iterator[Figure]:
@@ -160,13 +159,7 @@ def parse() -> argparse.Namespace:
     )
     option = parser.add_argument
     option("--only", nargs="+", choices=NAMES, default=NAMES, help="the rows to run")
-    option(
-        "--against",
-        type=source_tree,
-        default=BEFORE_V8,
-        metavar="SOURCE",
-        help="release %(default)s (the default), or the checkout in a folder",
-    )
+    add_against_option(parser)
     option("--items", type=int, default=997, help="the size of the catalogue")
     option("--warm-up", type=float, default=0.3, help="seconds before each load")
     option("--seconds", type=float, default=1.5, help="seconds to measure each load")
@@ -181,10 +174,7 @@ def main() -> None:
     options = parse()
     print(processes.describe_machine(), flush=True)
     timing = Timing(options.warm_up, options.seconds)
-    other = (
-        BEFORE_V8 if options.against == source_tree(BEFORE_V8) else "the other version"
-    )
-    versions = [("cartnet", HERE), (other, options.against)]
+    versions = [("cartnet", HERE), options.against]
     for _, source in versions:
         layouts.precompile(source)
     table = Table([name for name, _ in versions])

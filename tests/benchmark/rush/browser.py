@@ -102,7 +102,7 @@ class LiveUpdates:
                 cancel = {"call": "cancel", "args": {"id": before["id"]}}
                 self._send({"id": next(self._ids), **cancel})
         same = [each for each in self._watches.values() if each["args"] == arguments]
-        if same and self._site.contents.has_address_form:
+        if same:
             self._watches[name] = same[0]
         elif arguments["ids"]:
             self._watch(name, call="watch_items", args=arguments)
@@ -201,8 +201,6 @@ class Browser:
             await self._load_files(self._contents.first_files)
             await self._live.open()
             await self._call("session", "/session", backoff(0.7, 8))
-            if not self._contents.has_settings:
-                await self._load_settings()
         await self._load_pictures(pictures.items())
 
     async def add_to_cart(self, item: str) -> None:
@@ -214,8 +212,7 @@ class Browser:
         delays = itertools.chain(RETRIES, itertools.repeat(2.8))
         line = {"item": item, "quantity": 1}
         await self._call("add", "/cart/items", delays, line, key=True)
-        if self._contents.shows_added_item:
-            await self._load_pictures([(item, self._contents.thumbnails[item])])
+        await self._load_pictures([(item, self._contents.thumbnails[item])])
         if is_first:
             await self._load_files(self._contents.checkout_files)
 
@@ -224,20 +221,15 @@ class Browser:
 
         :raises SoldOut: the shop has refused the order.
         """
-        await self._enter_view([])
+        self._live.watch_items("view", [])
         thumbnails = self._contents.thumbnails
         await self._load_pictures((item, thumbnails[item]) for item in self._cart)
         await self._load_settings()
         country, delays = address["country"], itertools.repeat(2)
-        if not self._contents.has_settings:
-            await self._call("quote", "/cart/quote", delays, {})
-        if not self._contents.has_address_form:
-            await self._call("country", f"/countries/{country}", delays)
         choices = {"address": {"country": country}}
         response = await self._call("quote", "/cart/quote", delays, choices)
         quote = json.decode(response.body)
-        if self._contents.has_address_form:
-            self._live.watch_items("view", self._cart)
+        self._live.watch_items("view", self._cart)
         order = await self._check_out(
             {
                 "expected_total": quote["total"],
@@ -252,8 +244,8 @@ class Browser:
 
     async def view_order(self, order: str) -> None:
         self._live.watch_items("cart", [])
-        await self._enter_view(self._cart)
-        if not self._contents.has_address_form or self._has_retried_checkout:
+        self._live.watch_items("view", self._cart)
+        if self._has_retried_checkout:
             await self._call("order", f"/orders/{order}", itertools.repeat(5))
 
     async def _check_out(self, body: dict[str, Any]) -> dict[str, Any]:
@@ -277,12 +269,7 @@ class Browser:
         response = await self._call("guest", "/session/guest", RETRIES, {}, key=True)
         cookies = b"; ".join(COOKIE.findall(response.head)).decode()
         self._headers += f"Cookie: {cookies}\r\n"
-        if self._contents.has_settings:
-            self._live.watch_cart(session=json.decode(response.body)["session"])
-        else:
-            await self._call("session", "/session", backoff(0.7, 8))
-            await self._live.open()
-            self._live.watch_cart()
+        self._live.watch_cart(session=json.decode(response.body)["session"])
 
     async def _load_files(self, urls: Iterable[str]) -> None:
         for url in urls:
@@ -298,12 +285,6 @@ class Browser:
         new = set(pictures) - self._cached_pictures
         self._cached_pictures |= new
         await self._load_files(url for _, url in new)
-
-    async def _enter_view(self, items: list[str]) -> None:
-        """Enter a view that the scripts draw, and watch the items on the screen."""
-        self._live.watch_items("view", items)
-        if not self._contents.has_settings:
-            await self._load_settings()
 
     async def _load_settings(self) -> None:
         await self._call("settings", "/shop", itertools.repeat(5))

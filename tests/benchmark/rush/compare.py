@@ -6,7 +6,6 @@ meanwhile, so all of the server's processor time belongs to the measured guests.
 
 The first page is the home page. A short visit adds an item's page and a purchase. A
 long one has ten pages, and buys three items. Chromium measures the layout shift.
-The targets for ratios apply to a comparison with 0.9.0 (``--against 0.9.0``).
 """
 
 from __future__ import annotations
@@ -59,7 +58,7 @@ class Version:
         requests = site.tally.requests / count - pictures
         yield Figure("requests besides pictures", requests, "<= 8")
         yield Figure("kB of scripts", site.contents.script_bytes / 1e3, "<= 60")
-        yield Figure("ms of processor", spent, "<= 1.00 x")
+        yield Figure("ms of processor", spent)
 
     def measure_visits(self) -> Iterator[Figure]:
         plans = [
@@ -67,8 +66,8 @@ class Version:
             for _ in range(self._options.guests)
         ]
         short = [(["/", wanted[0]], wanted[:1]) for _, wanted in plans]
-        yield Figure("ms of processor, short", self._time_visits(short), "<= 0.80 x")
-        yield Figure("ms of processor, long", self._time_visits(plans), "<= 1.00 x")
+        yield Figure("ms of processor, short", self._time_visits(short))
+        yield Figure("ms of processor, long", self._time_visits(plans))
 
     def measure_rush(self) -> Iterator[Figure]:
         count, units = self._options.rush, self._options.units
@@ -79,7 +78,7 @@ class Version:
         arriving = self._time(rush.arrive()) / count
         buying = self._time(rush.buy(count / RUSH_RATE, orders.append)) / count
         assert len(orders) == units, f"{len(orders)} of {units} units were sold"
-        yield Figure("ms of processor for a guest", arriving + buying, "<= 1.00 x")
+        yield Figure("ms of processor for a guest", arriving + buying)
         yield Figure("of which arriving", arriving)
         yield Figure("of which buying", buying)
         yield Figure("errors retried", self._site.tally.retried.total())

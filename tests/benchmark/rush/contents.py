@@ -38,13 +38,6 @@ class Contents:
     :ivar first_files: the scripts, style sheets and icon of the first page of a visit.
     :ivar checkout_files: the scripts that follow the first addition to the cart.
     :ivar thumbnails: the URL of each item's picture in the cart.
-    :ivar has_settings: whether pages include the settings, as they do after 0.7.0. The
-        scripts of such releases also make fewer calls.
-    :ivar has_address_form: whether pages include the address form, as they do after
-        0.9.0. The scripts of such releases also share watches of the same items, and
-        show a new order without loading it.
-    :ivar shows_added_item: whether an item's page shows a thumbnail after an addition
-        to the cart, as it does after 0.12.0.
     """
 
     def __init__(self, proxy: Proxy) -> None:
@@ -52,7 +45,6 @@ class Contents:
         self.first_files: list[str] = []
         self.checkout_files: list[str] = []
         self.thumbnails: dict[str, str] = {}
-        self.has_settings = self.has_address_form = self.shows_added_item = False
         self._proxy = proxy
         self._files: dict[str, Response] = {}
 
@@ -64,11 +56,7 @@ class Contents:
 
     async def discover(self, paths: Iterable[str]) -> None:
         home = text_of(await self._get("/"))
-        self.has_settings = 'id="shop-settings"' in home
-        self.has_address_form = 'id="shop-address-form"' in home
         self.first_files = await self._fetch_new(LINKED_FILE.findall(home))
-        styles = (self._files[url] for url in self.first_files if url.endswith(".css"))
-        self.shows_added_item = any(".added-item" in text_of(each) for each in styles)
         for url in self.first_files:
             imports = self._find_imports(url, CHECKOUT_IMPORT)
             self.checkout_files += await self._fetch_new(imports)
