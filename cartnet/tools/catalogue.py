@@ -10,14 +10,12 @@ from datetime import UTC, datetime
 from os import urandom  # noqa: TID251 (commands use the real system)
 from typing import IO, TYPE_CHECKING, Final
 
-import msgspec
-
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_FILE_BYTES_MAX
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.fields.options import with_layout
-from cartnet.importer.importer import Progress, read_plan
+from cartnet.importer.importer import Progress, list_items_after, read_plan
 from cartnet.importer.plan.comparison import SIMILAR_ID
 from cartnet.importer.plan.import_plan import ImportPlan
 from cartnet.importer.plan.report import (
@@ -29,13 +27,10 @@ from cartnet.importer.plan.report import (
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.writer import CsvExport
 from cartnet.ops.errors import ToolError
-from cartnet.shop.catalogue.results import DescribedItems
 from cartnet.tools.catalogue_upload import (
-    UPGRADING_MESSAGE,
     CatalogueUpload,
     call_directly,
     fetch_currency,
-    fetch_page,
     probe_currency,
     run_blocking,
 )
@@ -238,12 +233,7 @@ def _import(parsed: Namespace, upload: CatalogueUpload) -> list[str]:
         if parsed.dry_run
         else f"imported {items} from {parsed.file}{at_revision}"
     ]
-    if upload.is_one_by_one:
-        lines.append(
-            f"{UPGRADING_MESSAGE}, so items are imported one by one, with only their"
-            " names, prices and stocks"
-        )
-    elif is_first:
+    if is_first:
         lines.append("the first catalogue replaces the demo items")
     return [*lines, *format_report(report)]
 
@@ -263,9 +253,7 @@ def export_catalogue(parsed: Namespace, configuration: Configuration) -> None:
         after, count = None, 0
         while True:
             client.check_interrupt()
-            page = msgspec.json.decode(
-                fetch_page(client, after)[0], type=DescribedItems
-            )
+            page = client.send(list_items_after(after))
             output.write(export.format(page))
             output.flush()
             after, count = page.next, count + len(page.items)

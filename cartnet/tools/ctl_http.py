@@ -23,7 +23,7 @@ from cartnet.shop.accounts.calls import RESET_OPERATOR_PASSWORD
 from cartnet.shop.accounts.totp.calls import CREATE_LOGIN_CODE, REMOVE_TOTP
 from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.sender import send, send_raw
-from cartnet.shop.catalogue.calls import CHANGE_ITEM, GET_INVENTORY, PUT_ITEM, SET_STOCK
+from cartnet.shop.catalogue.calls import CHANGE_ITEM, SET_STOCK
 from cartnet.supervisor.cluster import STATUS_SECONDS_MAX, demote_stale_leaders
 from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary, ShardVerb
 from cartnet.tools.http_client import ConsoleSession
@@ -71,29 +71,9 @@ class HttpInventory:
         if call in (REMOVE_TOTP.name, CREATE_LOGIN_CODE.name):
             raise _admin_port_error()
         if call == SET_STOCK.name:
-            return await self._set_stock(args["item"], args["stock"])
-        return await self._console.call(call, args)
-
-    async def _set_stock(self, item: str, stock: int) -> msgspec.Raw:
-        change = CHANGE_ITEM(item=item, stock=stock)
-        try:
+            change = CHANGE_ITEM(item=args["item"], stock=args["stock"])
             return await send_raw(self._console.call, change)
-        except ApiError as error:
-            if error.code not in {"not_found", "unavailable", "bad_request"}:
-                raise
-            refusal = error
-        # Release 0.1.0 can only replace a whole item. The same goes for an inventory
-        # that is still being upgraded from it.
-        try:
-            inventory = await send_raw(self._console.call, GET_INVENTORY())
-        except ApiError as second:
-            # A shop with a large catalogue must be newer than release 0.1.0. Its
-            # refusal of the first call was therefore real, so raise that error.
-            raise (refusal if second.code == "too_large" else second) from None
-        for fields in msgspec.json.decode(inventory)["items"]:
-            if fields.pop("id") == item:
-                return await self._console.call(PUT_ITEM.name, fields | change.args)
-        raise ApiError("not_found", f"no item is called {item}")
+        return await self._console.call(call, args)
 
 
 class HttpShards:

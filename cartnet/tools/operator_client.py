@@ -224,9 +224,8 @@ class OperatorClient:
 
 
 def is_upgrading(error: ApiError) -> bool:
-    """Return whether a call failed because its group has an older format version."""
-    # Servers before release 0.6.0 send no detail, so only their text can tell.
-    return "upgrading" in error.details or "still being upgraded" in error.message
+    """Return whether a call must wait for the end of a rolling upgrade."""
+    return "upgrading" in error.details
 
 
 def _is_transient(error: ApiError) -> bool:

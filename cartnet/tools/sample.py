@@ -61,11 +61,6 @@ async def run(
     finally:
         await console.close()
     status = msgspec.convert(response, SampleStatus)
-    if shop and not status.shop:
-        raise ToolError(
-            "The web server's release has no --shop, so it loaded only the products."
-            " Upgrade it, and run this command again."
-        )
     text = _describe_items(status, console.url, remove)
     if status.sale_ended:
         return f"{text} and ended their sale; the settings stay until you replace them"

@@ -66,17 +66,13 @@ class FakeShop:
 
     :ivar before: canned responses, which are returned first for item writes.
     :ivar staged: the uploaded parts of each import, by batch.
-    :param older: act as an old inventory that accepts only single items.
     """
 
-    def __init__(self, *before: dict[str, Any] | None, older: bool = False) -> None:
+    def __init__(self, *before: dict[str, Any] | None) -> None:
         self.before = list(before)
         self.items: dict[str, dict[str, Any]] = {}
-        self.keys: list[str] = []
         self.staged: dict[str, dict[int, list[dict[str, Any]]]] = {}
         self.revision = 0
-        self.knows_list_items = not older
-        self._older = older
 
     def __call__(self, request: dict[str, Any]) -> dict[str, Any] | None:
         call, args = request["call"], request["args"]
@@ -85,12 +81,10 @@ class FakeShop:
                 return error("unauthenticated")
             return {"ok": {"session": "it.x", "user": "operator"}}
         if call == "list_sales":
-            return error("bad_request") if self._older else {"ok": {"sales": []}}
+            return {"ok": {"sales": []}}
         if call == "get_shop":
             return {"ok": {"currency": None, "decimals": 2}}
-        if call in ("get_inventory", "list_items"):
-            if call == "list_items" and not self.knows_list_items:
-                return error("bad_request")
+        if call == "list_items":
             return {"ok": {"revision": 0, "items": self.listed, "next": None}}
         if self.before:
             return self.before.pop(0)
@@ -98,14 +92,8 @@ class FakeShop:
             parts = self.staged.setdefault(args["batch"], {})
             parts[args["part"]] = args["items"]
             return {"ok": {"batch": args["batch"], "part": args["part"]}}
-        if call == "import_items":
-            return {"ok": self._imported(args)}
-        assert self._older, "only an old inventory gets items one by one"
-        if call == "change_item" and args["item"] not in self.items:
-            return error("not_found")
-        self.keys.append(request["key"])
-        self._put(args)
-        return {"ok": {"revision": self.revision, "items": []}}
+        assert call == "import_items"
+        return {"ok": self._imported(args)}
 
     @property
     def listed(self) -> list[dict[str, Any]]:

@@ -29,13 +29,12 @@ def import_text(
     *,
     replace: bool = False,
     dry_run: bool = False,
-) -> tuple[ImportResult, bool]:
-    """Import a small file. Return the result, and whether the items went one by one."""
+) -> ImportResult:
+    """Import a small file."""
     file, currency = BytesIO(text.encode()), Currency(None, 2)
     with closing(
         PlanHost(file, ImportOptions(), currency, TODAY, call_directly)
     ) as plan:
         run_blocking(read_plan(plan, progress))
         upload = CatalogueUpload(client, plan, "0f", progress)
-        result = upload.import_file("items.csv", replace=replace, dry_run=dry_run)
-    return result, upload.is_one_by_one
+        return upload.import_file("items.csv", replace=replace, dry_run=dry_run)

@@ -15,9 +15,6 @@ from cartnet.importer.importer import (
 from cartnet.importer.plan.report import Report
 from cartnet.ops.errors import ToolError
 from cartnet.ops.operator_login import OperatorPassword
-from cartnet.tools.catalogue_upload import (
-    IMPORT_WINDOW_ITEMS,
-)
 from cartnet.tools.line_client import LineConnection
 from cartnet.tools.operator_client import (
     RETRY_PAUSE_SECONDS,
@@ -47,7 +44,7 @@ class UploadTests(SynchronousTestCase):
         *,
         replace: bool = False,
         check: bool = False,
-    ) -> Report | None:
+    ) -> Report:
         with FakeBalancer(shop) as self.balancer:
             client = OperatorClient(
                 addresses=[*others, self.balancer.address],
@@ -57,18 +54,14 @@ class UploadTests(SynchronousTestCase):
                 monotonic=lambda: sum(self.paused),
             )
             with closing(client):
-                result, is_one_by_one = import_text(
+                result = import_text(
                     client, text, self.progress.append, replace=replace, dry_run=check
                 )
         self.revision = result.revision
-        return None if is_one_by_one else result.report
+        return result.report
 
     def calls(self) -> list[str]:
         return [each["call"] for each in self.balancer.requests]
-
-
-class AtomicImportTests(UploadTests):
-    """Atomic imports."""
 
     def test_parts(self) -> None:
         """All parts are staged first, and ``replace`` removes the other items."""
@@ -78,7 +71,6 @@ class AtomicImportTests(UploadTests):
 
         outcome = self.upload(shop, table(count), replace=True)
 
-        assert outcome is not None
         self.assertEqual((outcome.added, outcome.changed), (count, 0))
         self.assertEqual(len(shop.items), count)
         self.assertEqual(self.revision, shop.revision)
@@ -93,26 +85,18 @@ class AtomicImportTests(UploadTests):
         """A dry run changes nothing."""
         shop = FakeShop()
         outcome = self.upload(shop, check=True)
-        assert outcome is not None
         self.assertEqual((outcome.added, shop.items), (1, {}))
 
     def test_check_stages_nothing(self) -> None:
-        """Staging a weight would shut out older releases."""
         self.upload(FakeShop(), "id,name,price,weight_grams\nA,A,1,9", check=True)
 
         self.assertEqual(self.calls(), ["login", "list_sales", "list_items"])
 
-    def test_weights_are_left_out_during_an_upgrade(self) -> None:
-        """The rest of the file is still imported atomically."""
-        shop = FakeShop(error("unavailable", upgrading=True))
-
-        outcome = self.upload(
-            shop, "id,name,price,category,weight_grams\nA,A,1,Fruit,9"
-        )
-
-        self.assertIsNotNone(outcome)
-        self.assertEqual(shop.items["A"]["category"], "Fruit")
-        self.assertNotIn("weight_grams", shop.items["A"])
+    def test_upgrade_is_not_waited_for(self) -> None:
+        """It ends only when the administrator acts."""
+        with self.assertRaisesRegex(ToolError, "nothing was imported$"):
+            self.upload(FakeShop(error("unavailable", upgrading=True)))
+        self.assertEqual(self.paused, [])
 
     def test_lost_connection(self) -> None:
         """After a lost connection, only the unacknowledged request is retried."""
@@ -204,76 +188,3 @@ class AtomicImportTests(UploadTests):
             self.assertEqual(sorted(shop.items), left)
         self.upload(shop, APPLES.replace("A,", "K,"))
         self.assertEqual(sorted(shop.items), ["A", "B", "C", "K"])
-
-
-class OlderInventoryTests(UploadTests):
-    """An inventory that is not yet upgraded receives the items one by one."""
-
-    def test_all_items_in_windows(self) -> None:
-        """Items are sent in batches, each once and with its own idempotency key."""
-        shop = FakeShop(older=True)
-        count = IMPORT_WINDOW_ITEMS + 3
-
-        self.assertIsNone(self.upload(shop, table(count)))
-
-        self.assertEqual((len(shop.items), self.revision), (count, count))
-        self.assertEqual(len(set(shop.keys)), count)
-        self.assertEqual(self.progress[-1], Progress("uploading", count, count))
-
-    def test_lost_connection(self) -> None:
-        """After a lost connection, an item is resent with the same idempotency key."""
-        self.upload(FakeShop(None, older=True))
-        puts = [each for each in self.balancer.requests if each["call"] == "put_item"]
-        self.assertEqual([put["key"] for put in puts], 2 * ["import-0f-0"])
-
-    def test_many_refusals(self) -> None:
-        """Several rate-limited items in one batch cause only one wait."""
-        late = [error("rate_limited", retry_after=7)] * 5
-        shop = FakeShop(older=True)
-        self.upload(shop)
-        shop.before = [{"ok": {"revision": 1}}, *late]
-        self.upload(shop, table(9))
-        self.assertEqual(self.paused, [7.0, RETRY_PAUSE_SECONDS])
-
-    def test_stock_that_is_left_alone(self) -> None:
-        """An empty stock cell keeps the old stock, or means 0 for a new item."""
-        shop = FakeShop(older=True)
-        self.upload(shop)
-
-        self.upload(shop, "id,name,price,category\nA,Dear,7.00,Fruit\nB,Birds,5.00,\n")
-
-        dear = {"item": "A", "name": "Dear", "price": 700, "stock": 5}
-        birds = {"item": "B", "name": "Birds", "price": 500, "stock": 0}
-        self.assertEqual(shop.items, {"A": dear, "B": birds})
-
-    def test_unknown_call(self) -> None:
-        """A partial update, which 0.1.0 lacks, fails before anything changes."""
-        shop = FakeShop(error("bad_request"), older=True)
-        shop.items["A"] = {"name": "Apples", "price": 1, "stock": 5}
-        message = "item A: .* still being upgraded: .*; 0 of 10 items were imported"
-        with self.assertRaisesRegex(ToolError, message):
-            self.upload(shop, table(9) + "A,,2.00,\n")
-
-    def test_upgrade_is_recognised_by_detail_or_old_message(self) -> None:
-        """If staging is rejected during an upgrade, the items go one by one."""
-        by_message = error("unavailable")
-        by_message["error"]["message"] = "it is still being upgraded"
-        for rejection in (error("unavailable", upgrading=True), by_message):
-            shop = FakeShop(rejection, older=True)
-            shop.knows_list_items = True
-
-            self.assertIsNone(self.upload(shop))
-
-            self.assertEqual((list(shop.items), self.paused), (["A"], []))
-
-    def test_hidden_items(self) -> None:
-        """Hidden items fail the import, because an old inventory would sell them."""
-        shop = FakeShop(older=True)
-        with self.assertRaisesRegex(ToolError, "hidden items; nothing was imported"):
-            self.upload(shop, "id,name,price,hidden\nA,Apples,1.00,yes\n")
-        self.assertEqual(shop.items, {})
-
-    def test_replace(self) -> None:
-        """``--replace`` is rejected, because an old inventory does not support it."""
-        with self.assertRaisesRegex(ToolError, "--replace .*; nothing was imported"):
-            self.upload(FakeShop(older=True), replace=True)

@@ -189,9 +189,8 @@ class _Inventory(Resource):
         request.setHeader("Content-Type", "application/json")
         if request.path == b"/api/v1/session":
             return b'{"session":"s"}'
-        if request.path == b"/api/v1/sales":  # Release 0.7.0 has no such route.
-            request.setResponseCode(404)
-            return b'{"error":{"code":"not_found","message":"no route","details":{}}}'
+        if request.path == b"/api/v1/sales":
+            return b'{"sales":[]}'
         if request.path == b"/api/v1/items":
             # There are two pages. The second is requested with the first one's cursor.
             after = request.args.get(b"after")
@@ -231,7 +230,7 @@ class ImportTests(TestCase):
             monotonic=lambda: sum(self.paused),
         )
         with closing(client):
-            return import_text(client, text)[0]
+            return import_text(client, text)
 
     def pause(self, seconds: float) -> None:
         self.paused.append(seconds)

@@ -63,11 +63,6 @@ class ShopClient:
         try:
             return await self._retry(lambda: self._console.call(name, args))
         except ApiError as error:
-            if error.may_be_unknown_call:
-                raise ToolError(
-                    f"the shop does not accept {name} ({one_line(error.message)}); "
-                    "check that every host runs this release of cartnet"
-                ) from None
             raise ToolError(one_line(error.message)) from None
 
     async def upload(self, data: bytes) -> str:

@@ -8,7 +8,6 @@ import ssl
 import time  # noqa: TID251 (commands use the real system)
 from datetime import UTC, datetime
 from functools import partial
-from http import HTTPStatus
 from ipaddress import ip_address
 from typing import TYPE_CHECKING, Final, NamedTuple
 from urllib.parse import urlsplit
@@ -20,7 +19,7 @@ from cartnet.supervisor.certificate_expiry import DAY_SECONDS, WARNING_DAYS
 from cartnet.tools.doctor.findings import Finding, failed, ok, warning
 from cartnet.tools.doctor.http import Response, WebServer, connect_tcp, describe
 from cartnet.tools.doctor.proxy import check_headers, check_metrics, check_websocket
-from cartnet.tools.doctor.shop import ErrorResponse, identify, local_server
+from cartnet.tools.doctor.shop import identify, local_server
 from cartnet.web.http.connection_info import CONNECTION, ConnectionInfo
 
 if TYPE_CHECKING:
@@ -207,12 +206,6 @@ def _explain_response(
 ) -> Finding:
     """Explain why a server did not respond with the expected ``ConnectionInfo``."""
     status = response.status
-    if status == HTTPStatus.NOT_FOUND and response.decode(ErrorResponse) is not None:
-        return warning(
-            "address",
-            f"{where} reaches an older release of cartnet, which cannot be checked."
-            " Restart the shop with this release.",
-        )
     if status in _GATEWAY_ERRORS:
         local = local_server(configuration)
         advice = (
