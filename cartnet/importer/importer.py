@@ -26,7 +26,6 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.importer.plan.comparison import Query, Summary
 from cartnet.importer.plan.import_plan import ImportPlan
-from cartnet.importer.plan.newer_fields import FIELD_VERSIONS
 from cartnet.shop.assembly.shop_info import GET_SHOP
 from cartnet.shop.catalogue.calls import (
     ADD_IMPORT_ITEMS,
@@ -37,7 +36,6 @@ from cartnet.shop.catalogue.calls import (
     GET_ITEM,
     IMPORT_ITEMS,
     LIST_ITEMS,
-    LIST_SHIPPING_CLASSES,
     STAGE_ITEMS,
 )
 from cartnet.shop.catalogue.results import DescribedItems, Imported
@@ -80,12 +78,9 @@ class Shop(Protocol):
     """Calls the shop as a member of staff, and retries transient errors."""
 
     async def call_all(
-        self, calls: Sequence[BoundCall[object]], *, waits: bool = True
+        self, calls: Sequence[BoundCall[object]]
     ) -> list[bytes | ApiError]:
-        """Make several calls at once; return the responses in any order.
-
-        :param waits: whether to wait and retry if the shop is still being upgraded.
-        """
+        """Make several calls at once; return the responses in any order."""
 
     async def pause(self, seconds: float) -> None: ...
 
@@ -162,8 +157,6 @@ class Importer:
                     raise
             # The other job may change the catalogue, so compare again afterwards.
             await self._wait_for_other_job()
-        if dry_run:
-            await self._predict_left_out_fields(summary)
         expected = summary.counts
         item_count = expected.added + expected.changed + expected.unchanged
         report = msgspec.structs.replace(
@@ -183,17 +176,13 @@ class Importer:
         copies: dict[str, str] = {}
         while urls := await self._plan.run(ImportPlan.next_links, copies):
             self._progress(Progress("comparing"))
-            found = await self._send_if_known(FIND_PICTURE_COPIES(urls=tuple(urls)))
-            if found is None:
-                return
-            copies = found.copies
+            copies = (await self._send(FIND_PICTURE_COPIES(urls=tuple(urls)))).copies
 
     async def _compare(self, replace: bool, dry_run: bool) -> None:
         plan = self._plan
         query: Query | None
         tax_classes, shipping_classes = await self._fetch_classes()
-        listed = await self._send_if_known(LIST_SALES())
-        has_sales = bool(listed and listed.sales)
+        has_sales = bool((await self._send(LIST_SALES())).sales)
         query, total = await plan.run(
             ImportPlan.begin_comparison,
             replace,
@@ -209,7 +198,7 @@ class Importer:
             elif query.ids and (found := await self._look_up(query.ids)) is not None:
                 query = await plan.run(ImportPlan.compare_items, found)
             else:
-                page = await self._list_items(query.after)
+                page = await self._send_raw(list_items_after(query.after))
                 query = await plan.run(ImportPlan.compare_page, page)
 
     async def _fetch_classes(self) -> tuple[list[str], list[str]]:
@@ -219,12 +208,7 @@ class Importer:
         """
         if not await self._plan.run(ImportPlan.has_classes):
             return [], []
-        try:
-            shop = msgspec.json.decode(await self._send_raw(GET_SHOP()))
-        except ApiError as error:
-            if not error.may_be_unknown_call:
-                raise
-            return [], []  # Release 0.1.0 lacks this call.
+        shop = msgspec.json.decode(await self._send_raw(GET_SHOP()))
         methods = msgspec.convert(
             shop.get("shipping_methods", ()), list[ShippingMethod]
         )
@@ -232,18 +216,6 @@ class Importer:
             [rate["class"] for rate in shop.get("tax_rates", ())],
             [name for method in methods for name in method.named_classes],
         )
-
-    async def _predict_left_out_fields(self, summary: Summary) -> None:
-        """Warn in a dry run if the shop cannot store the file's newest fields yet."""
-        version = FIELD_VERSIONS["shipping_class"]
-        if version not in summary.field_versions:
-            return
-        # A shop knows this call exactly if it can store those fields.
-        if await self._send_if_known(LIST_SHIPPING_CLASSES()) is None:
-            await self._plan.run(ImportPlan.drop_fields, version)
-
-    async def _list_items(self, after: str | None) -> bytes:
-        return await self._send_raw(list_items_after(after))
 
     async def _look_up(self, ids: Sequence[str]) -> list[bytes] | None:
         """Fetch items from the shop by id, and return those that exist.
@@ -274,18 +246,6 @@ class Importer:
     # --- Uploading ---
 
     async def _upload(self, summary: Summary) -> Imported:
-        """Upload the changes, without the fields that the shop cannot store yet."""
-        while True:
-            try:
-                return await self._upload_once(summary)
-            except ApiError as error:
-                if not (summary.field_versions and _is_too_new(error)):
-                    raise
-            *older, newest = summary.field_versions
-            await self._plan.run(ImportPlan.drop_fields, newest)
-            summary = summary._replace(field_versions=tuple(older))
-
-    async def _upload_once(self, summary: Summary) -> Imported:
         if summary.to_send > SMALL_CATALOGUE_ITEMS_MAX:
             return await self._run_job(summary)
         try:
@@ -293,12 +253,8 @@ class Importer:
         except ApiError as error:
             if error.code != "too_large" or not summary.replaces:
                 raise
-            too_large = error
         # Only a job can replace a large catalogue.
-        try:
-            return await self._run_job(summary)
-        except ApiError as rejection:
-            raise too_large if rejection.is_from_older_release else rejection from None
+        return await self._run_job(summary)
 
     async def _import_small(self, summary: Summary) -> Imported:
         batch = next(self._batches)
@@ -311,7 +267,7 @@ class Importer:
     async def _run_job(self, summary: Summary) -> Imported:
         batch, total = next(self._batches), summary.to_send
         begin = BEGIN_IMPORT(batch=batch, replace=summary.replaces, total=total)
-        await self._send_raw(begin, waits=False)
+        await self._send_raw(begin)
         try:
             await self._send_parts(batch, summary, for_job=True)
             job = await self._commit(COMMIT_IMPORT(batch=batch, count=total))
@@ -336,8 +292,7 @@ class Importer:
             uploads = [
                 call(batch=batch, part=next(numbers), items=items) for items in encoded
             ]
-            waits = not summary.field_versions
-            for response in await self._shop.call_all(uploads, waits=waits):
+            for response in await self._shop.call_all(uploads):
                 if isinstance(response, ApiError):
                     raise response
             sent += sum(part.size for part in parts)
@@ -352,32 +307,14 @@ class Importer:
             self.is_committing = False
             raise
 
-    async def _send(self, call: BoundCall[T], *, waits: bool = True) -> T:
-        return call.decode_response(await self._send_raw(call, waits=waits))
+    async def _send(self, call: BoundCall[T]) -> T:
+        return call.decode_response(await self._send_raw(call))
 
-    async def _send_if_known(self, call: BoundCall[T]) -> T | None:
-        """Make a call, or return None if the shop has a process too old for it."""
-        try:
-            return await self._send(call, waits=False)
-        except ApiError as error:
-            if error.may_be_unknown_call or error.needs_upgrade:
-                return None
-            raise
-
-    async def _send_raw(self, call: BoundCall[object], *, waits: bool = True) -> bytes:
-        (response,) = await self._shop.call_all([call], waits=waits)
+    async def _send_raw(self, call: BoundCall[object]) -> bytes:
+        (response,) = await self._shop.call_all([call])
         if isinstance(response, ApiError):
             raise response
         return response
-
-
-def _is_too_new(error: ApiError) -> bool:
-    """Return whether an upload failed because a process has an older release."""
-    # An older process does not set "upgrading" in its error, so its refusal can only be
-    # recognised by the message.
-    return "upgrading" in error.details or (
-        error.is_from_older_release and "has no field" in error.message
-    )
 
 
 def list_items_after(after: str | None) -> BoundCall[DescribedItems]:

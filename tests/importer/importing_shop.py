@@ -49,7 +49,7 @@ class ImportingShop(Market):
         self.ask("stage_items", self.operator, batch=batch, part=0, items=staged)
         self.ask("import_items", self.operator, batch=batch, parts=1)
 
-    async def call_all(self, calls, *, waits=True):
+    async def call_all(self, calls):
         responses = []
         for each in calls:
             args = msgspec.json.decode(msgspec.json.encode(each.args))

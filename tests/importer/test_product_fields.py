@@ -9,11 +9,11 @@ from msgspec.structs import asdict, replace
 
 from cartnet.base import versions
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
-from cartnet.importer.plan.newer_fields import fields_since
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.writer import CsvExport
 from cartnet.shop.catalogue import fields
 from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.details import DETAILS, SEO_FIELDS
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
 from cartnet.shop.catalogue.rules import to_response
 from tests.importer.files import (
@@ -67,7 +67,8 @@ def test_renamed_product_loses_its_old_title() -> None:
 
 
 def test_shop_of_an_earlier_release_only_gains_the_new_fields() -> None:
-    new = dict.fromkeys(fields_since(versions.V8))
+    names = [each.name for each in DETAILS if each.since >= versions.V8]
+    new = dict.fromkeys((*names, "description_markdown", *SEO_FIELDS))
     shop = shop_after(PRODUCTS)
 
     sent = changes(PRODUCTS, [replace(item, **new) for item in shop])
@@ -75,12 +76,6 @@ def test_shop_of_an_earlier_release_only_gains_the_new_fields() -> None:
     unchanged = [StagedItem(item.id) for item in shop]
     assert [replace(item, description=None, **new) for item in sent] == unchanged
     assert changes(PRODUCTS, shop) == unchanged
-
-
-def test_import_without_new_fields_needs_no_new_version() -> None:
-    text = "SKU,Name,Option1 Value,Price,Brand\n"
-    plan = compare(read(f"{text}a,Cap,S,1.00,\nb,Cap,M,1.00,\n"))
-    assert plan.summary().field_versions == ()
 
 
 def test_unit_pricing_of_shopify() -> None:

@@ -17,6 +17,5 @@ Read in this order::
     findings.py         collects the rows that each warning lists
     changes.py          finds the fields of an item that differ from the shop's
     slugs.py            sets the items' handles from WordPress's own export
-    newer_fields.py     the fields that an import leaves out during an upgrade
     report.py           the import report, for the terminal and the operator's page
 """

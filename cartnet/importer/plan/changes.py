@@ -1,9 +1,7 @@
 """Reduces an item from a file to the fields that differ from the shop's item.
 
 The import must not send the unchanged fields. One of them, such as the stock, may
-change in the shop before the import is applied, and would then be overwritten. Leaving
-them out also means that most imports use no field of a newer format version. That
-matters because older releases can no longer run once such a field has been used.
+change in the shop before the import is applied, and would then be overwritten.
 """
 
 from __future__ import annotations

@@ -13,7 +13,6 @@ from cartnet.base.limits import (
     CATALOGUE_ITEMS_MAX,
     IMPORT_SHOWN_ITEMS_MAX,
     ITEM_ID_CHARACTERS_MAX,
-    SMALL_CATALOGUE_ITEMS_MAX,
     STOCK_MAX,
 )
 from cartnet.importer.fields.notices import Notice, Remark, Sample, abbreviate
@@ -25,7 +24,6 @@ from cartnet.importer.plan.changes import (
 )
 from cartnet.importer.plan.damage import SimilarIds
 from cartnet.importer.plan.items import ItemChecker
-from cartnet.importer.plan.newer_fields import FIELD_VERSIONS
 from cartnet.importer.plan.option_items import RETIRED, OptionItems, RetiredItem
 from cartnet.importer.plan.option_spellings import OptionSpellings
 from cartnet.importer.plan.price_changes import PriceChanges
@@ -39,7 +37,6 @@ from cartnet.importer.products.scratch import DiskMap
 from cartnet.importer.products.values.stock import infers_tracking
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.shop.catalogue.commands import StagedItem
-from cartnet.shop.catalogue.details import exceeds_v6_limits
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Imported
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS, is_demo_item
 
@@ -97,18 +94,12 @@ class Summary(NamedTuple):
     :ivar replaces: whether the import removes the items that are not in the file.
     :ivar is_first: whether it replaces the catalogue because the shop holds only the
         demo items.
-    :ivar field_versions: the format versions that the imported fields require, sorted.
-        See ``newer_fields.py``.
-    :ivar exceeds_old_limits: whether the import needs format version 7 for its large
-        values or its number of items, even if it sets no newer field.
     """
 
     counts: Imported
     to_send: int
     replaces: bool
     is_first: bool
-    field_versions: tuple[int, ...]
-    exceeds_old_limits: bool
 
 
 class Comparison:
@@ -166,8 +157,7 @@ class Comparison:
         self._spellings = OptionSpellings()
         self._ahead: list[tuple[int, StagedItem]] = []
         self._after = ""
-        self._is_demo = self._has_large_values = self._refuses_positions = False
-        self._changed_fields: set[str] = set()
+        self._is_demo = False
         self._compared = self._listed = self._lookups_left = 0
         self._added = self._changed = self._unchanged = 0
         self._unstocked = Sample[int]()
@@ -198,7 +188,6 @@ class Comparison:
 
     def add_page(self, page: DescribedItems) -> Query | None:
         existing = {item.id: item for item in page.items}
-        self._refuses_positions |= page.refuses_variant_positions
         if not self._after and page.next is None:
             has_demo_size = len(page.items) == len(INITIAL_ITEMS)
             self._is_demo = has_demo_size and all(map(is_demo_item, page.items))
@@ -248,8 +237,8 @@ class Comparison:
             return Query(after, compared=self._compared)
         for row, old_id in () if self._is_first else self._similar_ids.pairs():
             self._checker.findings.add(SIMILAR_ID, row, f"like {old_id}")
-        if self._added and number_variants(self._scratch):
-            self._changed_fields.add("variant_position")
+        if self._added:
+            number_variants(self._scratch)
         return None
 
     def _next_unread_page(self) -> str | None:
@@ -424,18 +413,11 @@ class Comparison:
             return
         self._added += old is None
         self._changed += old is not None
-        self._changed_fields.update(changes)
         if self.outcomes.has_room_for(row):
             self.outcomes.add(row, _outcome(item, old, changes, self._decimals))
-        self._has_large_values = self._has_large_values or exceeds_v6_limits(change)
         for picture in changes.get("pictures") or (changes.get("picture", ""),):
             if "//" in picture and len(self._picture_hosts) < IMPORT_SHOWN_ITEMS_MAX:
                 self._picture_hosts.add(_URL_SEPARATOR.split(picture, 3)[2])
-
-    @property
-    def loses_variant_order(self) -> bool:
-        """True if the file changes variant positions that the shop cannot store yet."""
-        return self._refuses_positions and "variant_position" in self._changed_fields
 
     @property
     def _is_first(self) -> bool:
@@ -453,14 +435,11 @@ class Comparison:
         if size > CATALOGUE_ITEMS_MAX:
             raise UnreadableFile(TOO_MANY_ITEMS)
         removed = self._listed - matched if self._reads_all or self._is_first else 0
-        newer = FIELD_VERSIONS.keys() & self._changed_fields
         return Summary(
             Imported(0, self._added, self._changed, self._unchanged, removed),
             self._added + (matched if replaces else self._changed) or 1,
             replaces,
             self._is_first,
-            tuple(sorted({FIELD_VERSIONS[name] for name in newer})),
-            self._has_large_values or size > SMALL_CATALOGUE_ITEMS_MAX,
         )
 
     def changes(self) -> Iterator[bytes]:

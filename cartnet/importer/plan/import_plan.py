@@ -25,11 +25,6 @@ from cartnet.importer.fields.preview import (
 )
 from cartnet.importer.plan.comparison import Comparison, Query, Summary
 from cartnet.importer.plan.copied_pictures import CopiedPictures
-from cartnet.importer.plan.newer_fields import (
-    ORDER_NOT_SAVED,
-    fields_since,
-    left_out_notice,
-)
 from cartnet.importer.plan.option_survey import OptionSurvey
 from cartnet.importer.plan.report import Outcome, Report
 from cartnet.importer.plan.slugs import NO_SLUGS, SlugImport
@@ -38,7 +33,6 @@ from cartnet.importer.products.reader import FileReader
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import quoted
 from cartnet.importer.rows.wxr import HEAD_BYTES, is_wxr
-from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
 
 if TYPE_CHECKING:
@@ -100,7 +94,6 @@ class ImportPlan:
         self._has_compared = False
         self._unused_classes: set[str] = set()
         self._parts: Iterator[Part] = iter(())
-        self._dropped_fields: dict[str, None] = {}
 
     def read(self) -> float | None:
         """Read the next rows. Return the fraction done, or None at the file's end.
@@ -229,24 +222,12 @@ class ImportPlan:
         """
         return (self._slugs or self._comparison).summary()
 
-    def drop_fields(self, version: int) -> None:
-        """Leave out the fields of a format version that the shop does not have yet."""
-        self._dropped_fields |= dict.fromkeys(fields_since(version))
-        if (notice := left_out_notice(version)) not in self._notices:
-            self._notices.insert(0, notice)
-
     def begin_parts(self, for_job: bool) -> None:
         """Start splitting the changed items into parts, one for each upload request.
 
         :param for_job: whether the parts are for an import job, not a small import.
         """
         changes = iter(self._slugs.items) if self._slugs else self._comparison.changes()
-        if self._dropped_fields:
-            items = (msgspec.json.decode(each, type=StagedItem) for each in changes)
-            changes = (
-                _encode(msgspec.structs.replace(item, **self._dropped_fields))
-                for item in items
-            )
         self._parts = (
             _split(changes, IMPORT_JOB_PART_ITEMS_MAX, _JOB_PART_DELIMITERS_MAX)
             if for_job
@@ -290,8 +271,6 @@ class ImportPlan:
             notices.append(Notice(text, {"keep_repeats": "true"}))
         outcomes: Sequence[Outcome] = ()
         if self._has_compared:
-            if self._comparison.loses_variant_order and ORDER_NOT_SAVED not in notices:
-                notices.append(ORDER_NOT_SAVED)
             notices += self._copies.notices()
             notices += self._shipping_notices()
             notices[:0] = self._removal_notices()
@@ -343,7 +322,7 @@ class ImportPlan:
             )
 
     def _shipping_notices(self) -> Iterator[Notice]:
-        if not self._unused_classes or "shipping_class" in self._dropped_fields:
+        if not self._unused_classes:
             return
         names = [quoted(each) for each in sorted(self._unused_classes)]
         listed = abbreviate(names, len(names), _CLASSES_SHOWN)

@@ -16,7 +16,6 @@ from msgspec.json import encode
 from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.fields.notices import Column, Notice, Sample, abbreviate
 from cartnet.importer.plan.comparison import Query, Summary
-from cartnet.importer.plan.newer_fields import FIELD_VERSIONS
 from cartnet.importer.plan.report import Report
 from cartnet.importer.products.choices import stem_of_variant
 from cartnet.importer.products.completion import derive_id
@@ -100,8 +99,7 @@ class SlugImport:
                 " WooCommerce's CSV file of products, and then an export of All content"
             )
         counts = Imported(0, 0, self._changed, self._unchanged, 0)
-        versions = (FIELD_VERSIONS["handle"],)
-        return Summary(counts, len(self.items), False, False, versions, False)
+        return Summary(counts, len(self.items), False, False)
 
     def report(self, name: str, notices: list[Notice]) -> Report:
         unused = Sample[str]()

@@ -26,15 +26,15 @@ _SET_POSITION: Final = (
 )
 
 
-def number_variants(scratch: Connection) -> bool:
-    """Add positions to a comparison's table of changes. Return whether any were added.
+def number_variants(scratch: Connection) -> None:
+    """Add positions to a comparison's table of changes.
 
     A product gets none if one of its rows has no label there, or if the shop would sort
     it in the same way. Nor does one in alphabetical order, such as L, M, S, because
     nobody has chosen that order. Nor has anybody chosen jumbled sizes, such as XL, S,
     M, so such a product keeps only the order of its other options.
     """
-    has_positions, sort_key = False, lru_cache(maxsize=1024)(variant_key)
+    sort_key = lru_cache(maxsize=1024)(variant_key)
     for _, rows in groupby(scratch.execute(_VARIANTS), itemgetter(0)):
         labels = {rowid: label for _, rowid, label in rows}
         listed = list(labels.values())
@@ -50,8 +50,6 @@ def number_variants(scratch: Connection) -> bool:
                 continue
             order = _sort_sizes(labels, others, jumbled)
         scratch.executemany(_SET_POSITION, enumerate(order, 1))
-        has_positions = True
-    return has_positions
 
 
 def _split(label: str) -> list[str]:

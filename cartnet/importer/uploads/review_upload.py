@@ -46,7 +46,7 @@ T = TypeVar("T")
 class Shop(Protocol):
     """Sends calls with the session of the user who uploads the file."""
 
-    def send(self, call: BoundCall[T], *, waits: bool) -> Awaitable[T]: ...
+    def send(self, call: BoundCall[T]) -> Awaitable[T]: ...
 
 
 async def select_new(shop: Shop, plan: ReviewPlan) -> list[UploadedReviewArgs]:
@@ -57,7 +57,7 @@ async def select_new(shop: Shop, plan: ReviewPlan) -> list[UploadedReviewArgs]:
     for start in range(0, len(plan.reviews), REVIEWS_PER_CALL_MAX):
         part = plan.reviews[start : start + REVIEWS_PER_CALL_MAX]
         check = CHECK_UPLOADED_REVIEWS(tuple(each.fingerprint for each in part))
-        stored = await shop.send(check, waits=False)
+        stored = await shop.send(check)
         known = set(stored.fingerprints)
         for review in part:
             product = products.get(review.product)
@@ -81,7 +81,7 @@ async def store(shop: Shop, reviews: list[UploadedReviewArgs]) -> None:
     """Publish reviews, with as many calls as they need."""
     for number, part in enumerate(_split(reviews)):
         try:
-            await shop.send(ADD_UPLOADED_REVIEWS(part), waits=False)
+            await shop.send(ADD_UPLOADED_REVIEWS(part))
         except ApiError as error:
             if not number:
                 raise
@@ -96,7 +96,7 @@ async def _find_misread(shop: Shop, reviews: list[PlannedReview]) -> set[str]:
     old.difference_update(each.fingerprint for each in reviews)
     found: set[str] = set()
     for part in _split(sorted(old)):
-        stored = await shop.send(CHECK_UPLOADED_REVIEWS(part), waits=False)
+        stored = await shop.send(CHECK_UPLOADED_REVIEWS(part))
         found.update(stored.fingerprints)
     return found
 
@@ -106,7 +106,7 @@ async def _match_products(
 ) -> dict[OldProduct, MatchedProduct]:
     found: dict[ProductKey, MatchedProduct | None] = {}
     for keys in _split(dict.fromkeys(chain.from_iterable(plan.keys.values()))):
-        response = await shop.send(MATCH_REVIEWED_PRODUCTS(keys), waits=False)
+        response = await shop.send(MATCH_REVIEWED_PRODUCTS(keys))
         found.update(zip(keys, response.products, strict=True))
     products = {}
     for product, own_keys in plan.keys.items():

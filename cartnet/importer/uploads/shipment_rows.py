@@ -113,7 +113,7 @@ class Parcel(msgspec.Struct):
     :ivar original_id: The id of the order that the matched one replaces, or is an
         exchange for.
     :ivar shipping_holds: The holds of the matched order. It is null if there is no such
-        order, or if its shard runs an older release.
+        order.
     """
 
     row: int

@@ -102,7 +102,6 @@ class CatalogueFileTests(SynchronousTestCase):
         self.assertEqual((again["unchanged"], again["items"]), (2, []))
 
     def test_check_counts_weights_without_staging_them(self) -> None:
-        """Staging a weight would shut out older releases."""
         header = "id,name,price,weight_grams\n"
         self.send(f"{header}a,A,1,\nb,B,1,\nc,C,1,\n")
         file = f"{header}a,A,1,5\nb,B,2,5\nc,C,1,\nd,D,1,5\n"
@@ -114,20 +113,6 @@ class CatalogueFileTests(SynchronousTestCase):
         counts = [checked[name] for name in ("added", "changed", "unchanged")]
         self.assertEqual(counts, [1, 2, 1])
         self.assertEqual(self.send(file).json, checked | {"imported": True})
-
-    def test_weights_are_left_out_during_an_upgrade(self) -> None:
-        """A file that release 0.5.0 imported does not have to wait for the upgrade."""
-        shopify = "Handle,Title,Variant Price,Variant Grams\nmug,Mug,8.59,300\n"
-        inventory = self.console.shop.inventory
-        inventory.version = versions.V6_MEMBERSHIP
-
-        report = self.send(shopify, "stock=1").json
-
-        self.assertIn("still being upgraded", report["notices"][0]["text"])
-        self.assertNotIn("weight_grams", self.items()["mug"])
-        inventory.version = versions.V8
-        self.assertEqual(self.send(shopify).json["notices"], [])
-        self.assertEqual(self.items()["mug"]["weight_grams"], 300)
 
     def start_sale(self) -> None:
         """Take 50 % off everything."""
@@ -165,16 +150,6 @@ class CatalogueFileTests(SynchronousTestCase):
         self.assertEqual(
             self.send("id,price\ni8,8.00\n", "check=true").json["unchanged"], 1
         )
-
-    def test_further_categories_are_left_out_during_an_upgrade(self) -> None:
-        self.console.shop.inventory.version = versions.V8
-
-        report = self.send(
-            "id,name,price,stock,extra_categories\nx,X,1.00,1,Men\n"
-        ).json
-
-        self.assertIn("Further categories were left out", report["notices"][0]["text"])
-        self.assertNotIn("extra_categories", self.items()["x"])
 
     def test_currency(self) -> None:
         """The shop's currency selects the price column, in a workbook too."""
