@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import os
 from contextlib import suppress
-from tempfile import mkstemp
 from typing import TYPE_CHECKING
 
-from cartnet.replication.storage.folders import sync_folder
 from cartnet.shop.pictures.names import NAME, is_intact
 
 if TYPE_CHECKING:
@@ -24,10 +22,6 @@ class LegacyFolder:
     def __init__(self, path: Path, *, is_configured: bool = False) -> None:
         self.path = path
         self._is_configured = is_configured
-
-    def is_in_use(self) -> bool:
-        """Return whether an older release might be serving pictures from the folder."""
-        return self._is_configured or os.path.isdir(self.path)
 
     def modified_at(self) -> int | None:
         """Return when a file was last added, or None if there is no folder."""
@@ -51,22 +45,3 @@ class LegacyFolder:
         except OSError:
             return None
         return data if is_intact(name, data) else None
-
-    def write(self, name: str, data: bytes) -> None:
-        """Store a picture durably.
-
-        :raises OSError: if it cannot be written.
-        """
-        self.path.mkdir(parents=True, exist_ok=True)
-        descriptor, part = mkstemp(dir=self.path)
-        try:
-            with open(descriptor, "wb") as file:
-                file.write(data)
-                file.flush()
-                os.fchmod(descriptor, 0o644)  # Other hosts may share the folder.
-                os.fsync(descriptor)
-            os.replace(part, self.path / name)
-        except OSError:
-            os.unlink(part)
-            raise
-        sync_folder(self.path)

@@ -15,7 +15,6 @@ from cartnet.base.timeouts import IterativeSemaphore, pause
 from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX
 from cartnet.shop.pictures.image_process import ImageProcess, RefusedPicture
 from cartnet.shop.pictures.names import Size, extension_of, stem_of
-from cartnet.shop.pictures.store import StoreNotUpgraded
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -125,24 +124,8 @@ class PictureLibrary:
         except RefusedPicture as error:
             raise ApiError("bad_request", str(error)) from None
         name = f"{await self._in_thread(stem_of, data)}.{extension_of(upload)}"
-        try:
-            await self.store.put(name, data)
-        except StoreNotUpgraded:
-            await self._write_legacy(name, data)
-        else:
-            if await self._in_thread(self._legacy.is_in_use):
-                with suppress(ApiError):
-                    await self._write_legacy(name, data)
+        await self.store.put(name, data)
         return Uploaded(name, warning)
-
-    async def _write_legacy(self, name: str, data: bytes) -> None:
-        try:
-            await self._in_thread(self._legacy.write, name, data)
-        except OSError as error:
-            raise ApiError(
-                "unavailable",
-                f"the picture cannot be stored: {error.strerror or 'disk error'}",
-            ) from None
 
     # --- Downloads -------------------------------------------------------------------
 
@@ -222,7 +205,7 @@ class PictureLibrary:
                         # second write soon after the first may not change that time.
                         adopted_at, previous = previous, modified_at
                 except ApiError:
-                    pass  # The store is down or not upgraded yet.
+                    pass  # The store is down.
                 except OSError as error:
                     if (why := error.strerror) != last_error:
                         last_error, path = why, str(self._legacy.path)

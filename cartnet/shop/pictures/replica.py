@@ -172,7 +172,7 @@ class PictureReplica(Listener):
                 except _DiskError:
                     raise
                 except ApiError:
-                    continue  # The peer is down or not upgraded yet.
+                    continue  # The peer is down.
         if self._fetched_count:
             self._logger.info(
                 "pictures fetched from other replicas: {count}",

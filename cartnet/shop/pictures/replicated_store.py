@@ -23,7 +23,7 @@ from cartnet.shop.api.sender import send
 from cartnet.shop.pictures import calls
 from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX
 from cartnet.shop.pictures.names import is_intact
-from cartnet.shop.pictures.store import CHUNK_BYTES, StoreNotUpgraded
+from cartnet.shop.pictures.store import CHUNK_BYTES
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable, Sequence
@@ -90,8 +90,6 @@ class ReplicatedStore:
             )
         if len(stored) >= needed:
             return
-        if any(isinstance(error, StoreNotUpgraded) for error in errors):
-            raise StoreNotUpgraded
         raise ApiError(
             "unavailable", f"the picture cannot be stored: {errors[0].message}"
         )
@@ -184,7 +182,6 @@ class ReplicatedStore:
         Every picture is stored on a majority, so with fewer failures at least one
         replica that has it has answered.
         """
-        errors = [each for each in errors if not isinstance(each, StoreNotUpgraded)]
         return errors[0] if len(errors) >= majority(len(self._voters)) else None
 
     # --- One member ------------------------------------------------------------------
@@ -240,12 +237,7 @@ class ReplicatedStore:
         self, member: str, call: BoundCall[T], timeout: float = CHUNK_SECONDS_MAX
     ) -> T:
         transport = partial(self._client.call_member, member)
-        try:
-            return await send(transport, call, timeout=timeout)
-        except ApiError as error:
-            if error.is_from_older_release:
-                raise StoreNotUpgraded from None
-            raise
+        return await send(transport, call, timeout=timeout)
 
 
 def _unreadable(cause: ApiError) -> ApiError:

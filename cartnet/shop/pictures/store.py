@@ -4,21 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, Protocol
 
-from cartnet.base.errors import ApiError
-
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
 CHUNK_BYTES: Final = 128 * 1024
 """Pictures are transferred in chunks of this size, to avoid blocking the reactor.
 """
-
-
-class StoreNotUpgraded(ApiError):
-    """Too many replicas run a release that does not store pictures."""
-
-    def __init__(self) -> None:
-        super().__init__("unavailable", "the inventory's replicas are being upgraded")
 
 
 class PictureStore(Protocol):

@@ -82,6 +82,11 @@ class PictureGroup:
         """Let the background tasks run for some rounds of repair."""
         self.clock.pump([PICTURE_REPAIR_SECONDS / 20] * 20 * rounds)
 
+    def write_legacy(self, name: str, data: bytes) -> None:
+        """Put a picture into the folder of an earlier release."""
+        self.legacy.path.mkdir(parents=True, exist_ok=True)
+        (self.legacy.path / name).write_bytes(data)
+
     def holders(self, name: str) -> list[str]:
         """Return the replicas that have an intact copy."""
         return [each for each, folder in self.folders.items() if folder.read(name)]

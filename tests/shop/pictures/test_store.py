@@ -142,23 +142,21 @@ def test_last_copy(group: PictureGroup) -> None:
     assert not result_of(group.store.holds_last_copy("it0"))
 
 
-def test_upload_during_an_upgrade(group: PictureGroup) -> None:
-    """Pictures wait in the console's folder until the replicas can take them."""
-    group.faults = {"it0": "bad_request", "it1": "bad_request"}
-    group.legacy.write(NAME, DATA)
+def test_pictures_of_an_earlier_release_are_adopted(group: PictureGroup) -> None:
+    """They are served from their folder until the replicas can take them."""
+    group.faults = {"it0": "unavailable", "it1": "unavailable"}
+    group.write_legacy(NAME, DATA)
     group.start()
-    name = result_of(group.library.add(small(1))).picture
     group.run()
-    assert (group.legacy.read(name), served(group, NAME)) == (small(1), DATA)
-    assert served(group, name_of(small(2))) is None
+    assert served(group, NAME) == DATA
     assert not any("replicated" in line for line in group.log)
 
     group.faults = {}
     group.run()
-    group.legacy.write(name_of(small(2)), small(2))  # As an older console would.
+    group.write_legacy(name_of(small(2)), small(2))
     group.run()
 
-    for each in (NAME, name, name_of(small(2))):
+    for each in (NAME, name_of(small(2))):
         assert group.holders(each) == ALL
     group.run()
     group.calls.clear()

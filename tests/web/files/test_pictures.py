@@ -69,7 +69,7 @@ class PictureTests(SynchronousTestCase):
         self.assertEqual(thumbnail.headers["content-type"], "image/webp")
         self.assertEqual(self.get(f"{name}?width=480").body, data)
         self.assertEqual(self.get(f"{name}?width=161").status, 400)
-        self.assertFalse(self.group.legacy.is_in_use())
+        self.assertFalse(self.group.legacy.path.exists())
 
     def test_picture_for_mails(self) -> None:
         """It is a square JPEG on white, which mail clients of any origin may load."""
@@ -106,8 +106,8 @@ class PictureTests(SynchronousTestCase):
     def test_unreadable_old_picture(self) -> None:
         """The log calls the old folder replicated only once every file is."""
         group, names = self.group, [name_of(small(0)), name_of(small(1))]
-        group.legacy.write(names[0], small(0))
-        group.legacy.write(names[1], b"damaged")
+        group.write_legacy(names[0], small(0))
+        group.write_legacy(names[1], b"damaged")
         group.start()
         group.run()
 
@@ -122,7 +122,7 @@ class PictureTests(SynchronousTestCase):
 
     def test_old_pictures_that_need_no_copy(self) -> None:
         self.send(small(0))
-        self.group.legacy.write(name_of(small(0)), small(0))
+        self.group.write_legacy(name_of(small(0)), small(0))
         self.group.start()
         self.group.run()
 
