@@ -77,7 +77,7 @@ async def generate_tax_report(
     """Yield the tax report. With ``by_place``, its last column names the place."""
     by_place = parse_flag(query, "by_place")
     call = GET_TAX_REPORT(query.get("since"), query.get("until"), by_place)
-    report = await shop.send(call, first=True, waits=False)
+    report = await shop.send(call, first=True)
     if report.awaits_older_orders:
         raise ApiError(
             "unavailable",
@@ -99,7 +99,7 @@ async def read_ledger(
     """Return a page of a period's invoices and credit notes, oldest first."""
     position = {} if cursor is None else {"before": cursor}
     call = LIST_DOCUMENTS(**period, limit=limit, oldest_first=True, **position)
-    return await shop.send(call, first=cursor is None, waits=False)
+    return await shop.send(call, first=cursor is None)
 
 
 def _journal_rows(page: LedgerPage, csv_format: CsvFormat) -> Iterator[list[str]]:

@@ -31,7 +31,7 @@ async def upload_discounts(
     assert request.content is not None, "the body has been received"
     data = request.content.read()  # Twisted closes it if the client disconnects.
     shop = ShopClient(calls, environment.clock, request)
-    settings = await shop.send(GET_SETTINGS(), first=True, waits=False)
+    settings = await shop.send(GET_SETTINGS(), first=True)
     stored = {each.code for each in (await shop.send(LIST_DISCOUNTS())).discounts}
     dearest = None
     with suppress(ApiError):  # The search index may not be ready.
@@ -52,7 +52,7 @@ async def upload_discounts(
         for discount in planned:
             call = PUT_DISCOUNT(**to_arguments(discount))
             try:
-                report.discounts.append(await shop.send(call, waits=False))
+                report.discounts.append(await shop.send(call))
             except ApiError as error:
                 if error.code not in ("conflict", "too_large"):
                     message = f"the upload is incomplete: {error.message}"

@@ -79,7 +79,7 @@ class ZipDownload:
         )
 
     async def _require_orders_right(self, shop: ShopClient) -> None:
-        caller = await shop.send(GET_RIGHTS(), waits=False)
+        caller = await shop.send(GET_RIGHTS())
         if "orders" not in caller.rights:
             raise ApiError(
                 "forbidden",
@@ -131,7 +131,7 @@ class ZipDownload:
         """
         call = GET_DOCUMENT(order=entry.order, document=entry.id)
         try:
-            document = await shop.send(call, waits=False)
+            document = await shop.send(call)
         except ApiError as error:
             if error.code != "not_found":
                 raise

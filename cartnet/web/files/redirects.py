@@ -66,7 +66,7 @@ class RedirectFileHandlers:
         for number, part in enumerate(_split(plan.changes)):
             redirects = tuple(RedirectArgs(each.source, each.target) for each in part)
             try:
-                await shop.send_raw(PUT_REDIRECTS(redirects=redirects), waits=False)
+                await shop.send_raw(PUT_REDIRECTS(redirects=redirects))
             except ApiError as error:
                 if not number:
                     raise
@@ -111,21 +111,21 @@ class RedirectFileHandlers:
         """Return the targets whose product, page or category does not exist."""
         missing: set[str] = set()
         # The redirects are stored, so the upload succeeds even if the inventory cannot
-        # check them, for example during an upgrade.
+        # check them.
         with suppress(ApiError):
             for part in _split(targets):
                 check = CHECK_REDIRECT_TARGETS(targets=tuple(part))
-                missing.update((await shop.send(check, waits=False)).missing)
-            known = await list_categories(lambda call: shop.send(call, waits=False))
+                missing.update((await shop.send(check)).missing)
+            known = await list_categories(shop.send)
             lists = _missing_lists(targets, set(known))
             await self._environment.in_thread(missing.update, lists)
         return missing
 
     async def _list(self, shop: ShopClient) -> list[Redirect]:
-        page = await shop.send(LIST_REDIRECTS(), first=True, waits=False)
+        page = await shop.send(LIST_REDIRECTS(), first=True)
         redirects = list(page.redirects)
         while page.next is not None:
-            page = await shop.send(LIST_REDIRECTS(after=page.next), waits=False)
+            page = await shop.send(LIST_REDIRECTS(after=page.next))
             redirects += page.redirects
         return redirects
 

@@ -41,7 +41,7 @@ _REASONS: Final = {
 async def search(shop: ShopClient, **filters: Any) -> AsyncIterator[Sequence[Order]]:
     """Yield each page of the orders that match the filters of ``find_orders``."""
     while True:
-        page = await shop.send(FIND_ORDERS(**filters), waits=False)
+        page = await shop.send(FIND_ORDERS(**filters))
         yield page.orders
         if page.next is None:
             return

@@ -188,7 +188,7 @@ async def _ship(shop: ShopClient, order: Order, parcels: list[Parcel]) -> None:
         is_last = parcel is parcels[-1]
         call = SHIP_ORDER(order=order.id, tracking=parcel.tracking, complete=is_last)
         try:
-            await shop.send_raw(call, waits=False)
+            await shop.send_raw(call)
         except ApiError as error:
             if error.code not in ("conflict", "too_large"):
                 raise

@@ -62,20 +62,15 @@ class ShopClient:
         self._caller = _LocalCaller() if request is None else HttpCaller(request)
         self._session = session or (None if request is None else session_of(request))
 
-    async def send(
-        self, call: BoundCall[T], *, first: bool = False, waits: bool = True
-    ) -> T:
+    async def send(self, call: BoundCall[T], *, first: bool = False) -> T:
         """Send a call as :meth:`send_raw` does, and decode its response."""
-        return call.decode_response(await self.send_raw(call, first=first, waits=waits))
+        return call.decode_response(await self.send_raw(call, first=first))
 
-    async def send_raw(
-        self, call: BoundCall[object], *, first: bool = False, waits: bool = True
-    ) -> bytes:
+    async def send_raw(self, call: BoundCall[object], *, first: bool = False) -> bytes:
         """Send a call, and return its encoded response.
 
         :param first: must be true until this HTTP request has made a call as staff.
             Only such a call counts against the rate limit.
-        :param waits: whether to retry while the shop is being upgraded.
         :raises ApiError: the error is permanent, or persists after
             ``EXPORT_TIMEOUT_SECONDS``.
         """
@@ -87,7 +82,8 @@ class ShopClient:
                 is_late = self._clock.seconds() > deadline
                 if error.code not in _TRANSIENT_CODES or is_late:
                     raise
-                if error.details.get("upgrading") and not waits:
+                # An upgrade ends only when the administrator acts.
+                if error.details.get("upgrading"):
                     raise
             await self.pause(EXPORT_RETRY_SECONDS)
 
@@ -95,12 +91,18 @@ class ShopClient:
         """Send a call without retrying it, and return its decoded response."""
         return call.decode_response(await self._attempt(call, first))
 
+    async def send_all(self, calls: Sequence[BoundCall[object]]) -> None:
+        """Send several calls at once, and raise the first error."""
+        for response in await self.call_all(calls):
+            if isinstance(response, ApiError):
+                raise response
+
     async def call_all(
-        self, calls: Sequence[BoundCall[object]], *, waits: bool = True
+        self, calls: Sequence[BoundCall[object]]
     ) -> list[bytes | ApiError]:
         async def result(call: BoundCall[object]) -> bytes | ApiError:
             try:
-                return await self.send_raw(call, waits=waits)
+                return await self.send_raw(call)
             except ApiError as error:
                 return error
 

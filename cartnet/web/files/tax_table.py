@@ -41,7 +41,7 @@ class TaxTableUpload:
         assert request.content is not None, "the body has been received"
         data = request.content.read()  # Twisted closes it if the client disconnects.
         shop = ShopClient(self._calls, self._environment.clock, request)
-        settings = await shop.send(GET_SETTINGS(), first=True, waits=False)
+        settings = await shop.send(GET_SETTINGS(), first=True)
         # Even a tiny file is costly, because one range can have 100,000 postcodes.
         plan = await read_upload(
             self._environment, plan_upload, data, settings, is_costly=True
@@ -58,7 +58,7 @@ class TaxTableUpload:
         if not only_checks:
             batch = self._environment.token_bytes(8).hex()
             for part in plan.parts:
-                await shop.send_raw(STAGE_TAX_RATES(batch, part), waits=False)
-            await shop.send_raw(SWITCH_TAX_TABLE(batch, report.rows), waits=False)
+                await shop.send_raw(STAGE_TAX_RATES(batch, part))
+            await shop.send_raw(SWITCH_TAX_TABLE(batch, report.rows))
             report = replace(report, imported=True)
         return respond(request, msgspec.json.encode(report))

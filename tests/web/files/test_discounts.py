@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.discounts.calls import PUT_DISCOUNT
 from cartnet.shop.discounts.rules import EXISTS
@@ -85,13 +84,6 @@ def test_an_upload_does_not_need_the_search_index(console, send, monkeypatch):
     assert response.json["imported"]
     assert b"could not be compared" in response.body
     assert b"could not be compared" not in send("POST", "discounts.csv", FILE).body
-
-
-def test_only_a_preview_works_during_an_upgrade(console, send):
-    console.shop.inventory.version = versions.V10
-    assert len(percentages(send("POST", "discounts.csv?check=true", FILE))) == 2
-    assert send("POST", "discounts.csv", FILE).json["error"]["details"]["upgrading"]
-    assert not percentages(send("GET", "discounts"))
 
 
 @pytest.mark.parametrize(("right", "status"), [("catalogue", 403), ("settings", 200)])

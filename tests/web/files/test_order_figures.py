@@ -10,6 +10,7 @@ import msgspec
 import pytest
 
 from cartnet.base import versions
+from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.results import Orders
 from cartnet.web.files.order_rows import OrderCsvFormat
 from tests.shop.market import Market
@@ -110,16 +111,15 @@ def test_deleted_account_leaves_only_the_place_of_taxation(market, place, kept):
     assert exported(market, ["Name", "Address", "Country", "Region"]) == ["", "", *kept]
 
 
-def test_deletion_at_version_7_stores_the_same_row_as_release_0_6_0():
-    market = Market(version=versions.V7)
-    market.session = market.log_in("s1", "ada")
+def test_deletion_under_the_old_rule_keeps_no_place(market, monkeypatch):
+    never = versions.Capability(versions.NEWEST + 1)
+    monkeypatch.setattr(old_rules, "ANONYMISED_COUNTRY", never)
 
     delete_after_order(market, country="DE", postcode="10115")
 
     cursor = market.groups["s1"].members["s1r0"].cursor
     rows = cursor.execute("SELECT contact, choice FROM orders").fetchall()
     country = exported(market, ["Country"])
-    market.stop()
     assert (rows, country) == ([(None, None)], [""])
 
 

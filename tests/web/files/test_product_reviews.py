@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.importer.uploads import review_upload
 from cartnet.shop.product_reviews import upload_rules
@@ -158,11 +157,6 @@ def test_report_says_if_reviews_are_turned_off(send):
     assert not send("POST", PATH, make_file("a"))["notices"]
     change_settings(send, product_reviews=False)
     assert "turned off" in send("POST", PATH, make_file("a"))["notices"][0]
-
-
-def test_nothing_is_stored_during_an_upgrade(console, send):
-    console.shop.inventory.version = versions.V12
-    assert send("POST", PATH, make_file("a"), 503)["error"]["details"]["upgrading"]
 
 
 def test_log_has_no_content(console, send):

@@ -6,11 +6,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from twisted.internet.defer import fail
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.resources import resource
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.web.files.sample.handlers import SAMPLE
 from cartnet.web.files.sample.items import sample_items
 from tests.shop.pictures.replicas import PictureGroup
@@ -93,22 +91,6 @@ class SampleTests(SynchronousTestCase):
 
         teapot = self.items()["sample-teapot"]
         self.assertEqual((teapot["name"], teapot["price"]), ("Teekanne", 5800))
-
-    @pytest.mark.full
-    def test_during_an_upgrade(self) -> None:
-        """A shop that refuses the newest fields still gets everything else."""
-        call = self.console.calls.call
-
-        def refuse_new_fields(request: Any, *rest: Any) -> Any:
-            if b"brand" not in bytes(request.args):
-                return call(request, *rest)
-            return fail(still_upgrading("the shop", "this needs a newer release"))
-
-        self.patch(self.console.calls, "call", refuse_new_fields)
-
-        self.assertEqual(self.api("POST")["added"], COUNT)
-        mug = self.items()["sample-mug-ink"]
-        self.assertEqual((mug.get("brand"), mug["weight_grams"]), (None, 380))
 
     def test_only_staff_on_this_site(self) -> None:
         customer = {"Authorization": f"Bearer {self.console.token()}"}

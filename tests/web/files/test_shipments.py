@@ -3,7 +3,6 @@
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.contact import Contact
 from cartnet.base.currencies import Currency
 from cartnet.shop.addresses.countries import country_codes
@@ -236,13 +235,6 @@ def test_order_that_is_cancelled_during_the_upload(shop):
 def test_unclear_columns_are_listed(shop, query):
     details = shop.upload("1,A1", query).json["error"]["details"]
     assert details["columns"] == {"A": "Order ID", "B": "Tracking Number"}
-
-
-def test_only_the_download_works_during_an_upgrade(shop):
-    shop.buy()
-    shop.shop.shard.version = versions.V8
-    assert len(shop.download()) == 1
-    assert shop.upload("1,A1").json["error"]["details"]["upgrading"]
 
 
 @pytest.mark.parametrize("right", ["payments", "catalogue"])

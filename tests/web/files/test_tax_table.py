@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.importer.uploads import tax_plan
 from tests.shop.tax_table.ohio import SETTINGS
 from tests.web.http_harness import ConsoleHarness, asset_folder
@@ -44,14 +43,6 @@ def test_only_a_good_upload_changes_the_table(send):
     assert len(refused.json["error"]["details"]["errors"]) == 100
     assert send("GET", PATH).json == {"rows": 300}
     assert send("DELETE", PATH).json == {"rows": 0}
-
-
-@pytest.mark.full
-def test_only_a_preview_works_during_an_upgrade(console, send):
-    console.shop.inventory.version = versions.V8
-    file = f"{WOO}US,OH,,,7,,1,0,1,".encode()
-    assert send("POST", f"{PATH}?check=true", file).json["rows"] == 1
-    assert send("POST", PATH, file).json["error"]["details"]["upgrading"]
 
 
 @pytest.mark.full

@@ -118,12 +118,12 @@ def test_removal_clears_the_menu_and_filters_unless_they_were_edited(shop, edite
         assert settings.get(name, []) == own.get(name, [])
 
 
-def test_an_upgrade_leaves_out_only_the_newest_settings(shop):
+def test_setup_that_must_wait_for_an_upgrade_fails_at_once(shop):
     shop.intercept("change_settings", lambda _: fail(still_upgrading("it", "wait")))
-    shop.ask("POST", SET_UP)
-    settings = shop.ask("GET", "/settings")
-    assert settings.get("menu")
-    assert not settings.get("filter_options")
+
+    assert shop.send("POST", SET_UP).status == 503
+
+    assert shop.ask("GET", "/settings")["version"] == 0
 
 
 def test_removal_needs_no_right_to_the_settings(shop):
@@ -134,7 +134,7 @@ def test_removal_needs_no_right_to_the_settings(shop):
 
 def test_without_the_flag(shop):
     assert shop.send("POST", f"{SAMPLE}?shop=maybe").status == 400
-    assert "shop" not in shop.ask("POST", f"{SAMPLE}?unknown=1")
+    assert "shop" not in shop.ask("POST", SAMPLE)
     assert (shop.ask("GET", "/settings")["version"], shop.sales()) == (0, {})
     assert shop.ask("DELETE", SAMPLE) == {"items": 0, "added": 0, "removed": 20}
 
@@ -173,18 +173,6 @@ def test_refuses_staff_without_a_right(shop, missing):
     rights = sorted({"catalogue", "settings", "orders"} - {missing})
     token = shop.ask("POST", "/tokens", name="script", rights=rights)["token"]
     shop.assert_refused(403, "permission", token)
-
-
-@pytest.mark.parametrize(
-    ("error", "refusal"),
-    [(still_upgrading("it", "wait"), 503), (ApiError("bad_request", "unknown"), 400)],
-)
-def test_an_upgrade_prevents_the_setup_but_not_the_removal(shop, error, refusal):
-    before = shop.contents()
-    for method, path, status in (("POST", SET_UP, refusal), ("DELETE", SAMPLE, 200)):
-        shop.intercept("list_sales", lambda _: fail(error))
-        assert shop.send(method, path).status == status
-        assert shop.contents() == before
 
 
 @pytest.mark.parametrize("call", ["change_settings", "put_sale"])

@@ -18,7 +18,6 @@ from cartnet.shop.api.sender import send
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import CHANGE_ITEM, LIST_ITEMS
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS, is_demo_item
-from cartnet.shop.sales.calls import LIST_SALES
 from cartnet.shop.settings.calls import GET_SETTINGS
 from cartnet.web.files.sample import trial_shop
 from cartnet.web.files.sample.items import sample_extras, sample_items
@@ -73,7 +72,6 @@ async def fill_new_shop(
         if page.next is not None or not (has_samples or _are_demo_items(page.items)):
             return "a changed catalogue"
         on_begin()
-        await shop.send(LIST_SALES())  # Waits until an upgrade is complete.
         if has_samples:
             await _add_missing_extras(shop, page.items, extras)
         _status, loaded = await sample.add_items(shop)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from io import BytesIO
 from typing import TYPE_CHECKING, Final
-from urllib.parse import parse_qsl
 
 import msgspec
 from msgspec import UNSET, UnsetType
@@ -21,7 +20,7 @@ from cartnet.web.files.csv_format import parse_flag
 from cartnet.web.files.sample import trial_shop
 from cartnet.web.files.sample.items import sample_extras, sample_home_page, sample_items
 from cartnet.web.files.shop_client import ShopClient
-from cartnet.web.http.requests import reject_cross_origin
+from cartnet.web.http.requests import read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
 
 if TYPE_CHECKING:
@@ -83,10 +82,7 @@ class SampleHandlers:
         that was interrupted can be repeated.
         """
         shop = await self._authorize(request)
-        # Older clients may send unknown parameters, which read_query would reject.
-        text = request.uri.decode("latin-1").partition("?")[2]
-        query = parse_qsl(text, keep_blank_values=True)
-        if sets_up_shop := parse_flag(dict(query), "shop"):
+        if sets_up_shop := parse_flag(read_query(request, ("shop",)), "shop"):
             await trial_shop.require_new_shop(shop)
         status, loaded = await self.add_items(shop)
         if sets_up_shop:
@@ -114,9 +110,7 @@ class SampleHandlers:
             file = CsvExport(info.decimals).format(DescribedItems(tuple(items), None))
             report = await self._catalogue.import_own_file(shop, BytesIO(file))
             added, removed = report.added, report.removed
-            # A shop that is being upgraded refuses the fields of format version 8. Its
-            # sample items then go without those fields.
-            await shop.call_all([CHANGE_ITEM(**each) for each in extras], waits=False)
+            await shop.send_all([CHANGE_ITEM(**each) for each in extras])
         loaded = samples + [item.id for item in missing]
         return SampleStatus(len(samples) + added, added, removed), loaded
 

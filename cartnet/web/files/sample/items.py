@@ -150,7 +150,7 @@ def sample_home_page() -> dict[str, Any]:
 
 
 def sample_extras(items: Iterable[DescribedItem]) -> list[dict[str, Any]]:
-    """Return the arguments of ``change_item`` that add the fields of format version 8.
+    """Return the arguments of ``change_item`` that complete the imported items.
 
     The texts are in the current language.
     """

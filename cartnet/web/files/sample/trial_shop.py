@@ -18,7 +18,6 @@ from cartnet.shop.sales.calls import LIST_SALES, PUT_SALE, REMOVE_SALE
 from cartnet.shop.settings.calls import CHANGE_SETTINGS, GET_SETTINGS
 from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.sample import SAMPLE_BRAND, SAMPLE_CURRENCY, SAMPLE_SETTINGS
-from cartnet.shop.settings.upgrade import NEWER_SETTINGS
 from cartnet.web.files.sample.items import sample_home_page
 
 if TYPE_CHECKING:
@@ -48,7 +47,6 @@ async def require_new_shop(shop: ShopClient) -> None:
             " Nothing was changed. To load only the products, run cartnet sample"
             " without --shop.",
         )
-    await shop.send(LIST_SALES(), waits=False)  # Fails until an upgrade is complete.
 
 
 async def find_sign_of_use(shop: ShopClient) -> str | None:
@@ -89,28 +87,18 @@ async def save_settings(shop: ShopClient, look: dict[str, Any]) -> None:
     }
     if settings.name != Settings().name:
         del changes["name"]
-    await _save(shop, changes)
-
-
-async def _save(shop: ShopClient, changes: dict[str, Any]) -> None:
     try:
-        await shop.send_raw(CHANGE_SETTINGS(expected_version=0, **changes), waits=False)
-    except ApiError as error:
-        newest = max((NEWER_SETTINGS.get(name, 0) for name in changes), default=0)
-        if error.details.get("upgrading") and newest:
-            older = {
-                k: v for k, v in changes.items() if NEWER_SETTINGS.get(k) != newest
-            }
-            await _save(shop, older)
+        await shop.send_raw(CHANGE_SETTINGS(expected_version=0, **changes))
+    except ApiError:
         # If an earlier attempt has saved the samples, this save fails harmlessly.
-        elif not _are_samples(await shop.send(GET_SETTINGS())):
+        if not _are_samples(await shop.send(GET_SETTINGS())):
             raise
 
 
 async def clear_navigation(shop: ShopClient) -> None:
     """Remove the sample's unedited menu, filters and swatches, if the user may."""
     with suppress(ApiError):
-        settings = await shop.send(GET_SETTINGS(), waits=False)
+        settings = await shop.send(GET_SETTINGS())
         with use_language(settings.language):
             sample = sample_home_page()
         changes: dict[str, Any] = {
@@ -124,10 +112,10 @@ async def clear_navigation(shop: ShopClient) -> None:
 
 
 async def arrange(shop: ShopClient, samples: list[str]) -> None:
-    """Put some of these sample items first, unless an upgrade prevents it."""
+    """Put some of these sample items first."""
     ids = [item for key in _FIRST_ITEMS if (item := f"sample-{key}") in samples]
     changes = [CHANGE_ITEM(item=item, position=n) for n, item in enumerate(ids, 1)]
-    await shop.call_all(changes, waits=False)
+    await shop.send_all(changes)
 
 
 async def start_sale(shop: ShopClient, samples: Iterable[str]) -> None:
@@ -139,19 +127,18 @@ async def start_sale(shop: ShopClient, samples: Iterable[str]) -> None:
         taken = {each.sale for each in sales}  # Ended sales keep their names.
         name = next(name for n in count(1) if (name := f"sample-{n}") not in taken)
         sale = PUT_SALE(sale=name, percent=_SALE_PERCENT, items=tuple(items))
-        await shop.send_raw(sale, waits=False)
+        await shop.send_raw(sale)
 
 
 async def end_sale(shop: ShopClient) -> bool:
     """End the sample sale, and return whether it was running."""
     sale = None
     try:
-        sales = (await shop.send(LIST_SALES(), waits=False)).sales
+        sales = (await shop.send(LIST_SALES())).sales
         if sale := next(filter(_is_running_sample, sales), None):
             await shop.send_raw(REMOVE_SALE(sale=sale.sale))
     except ApiError as error:
-        has_ended = error.code == "conflict"  # A retry finds it ended.
-        if not error.needs_upgrade and not has_ended:
+        if error.code != "conflict":  # A retry finds it ended.
             raise
     return sale is not None
 
