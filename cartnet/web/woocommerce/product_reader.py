@@ -21,13 +21,11 @@ class Entry(NamedTuple):
     """A product or category, as it is stored and as an app sees it.
 
     :ivar product: None for a category.
-    :ivar version: The inventory's format version.
     """
 
     row: ProductIdRow
     product: Product | None
     body: dict[str, Any]
-    version: int
 
 
 async def read_entries(
@@ -44,7 +42,7 @@ async def read_entries(
                 body = product_body(dated, product, request.site)
             else:
                 body = category_body(row, request.site)
-            entries.append(Entry(row, product, body, page.version))
+            entries.append(Entry(row, product, body))
 
     while True:
         page = await request.ask_inventory(PAGE_PRODUCTS.bind(args))

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, Final
 
-from cartnet.base import versions
 from cartnet.base.limits import ITEM_IDS_MAX, ITEM_PICTURES_MAX
 from cartnet.shop.catalogue.calls import CHANGE_ITEMS
 from cartnet.shop.product_ids.calls import MARK_HIDDEN, PageProductsArgs
@@ -104,10 +103,9 @@ async def _publish(request: AppRequest, variations: Sequence[Entry]) -> None:
 async def mark_hidden(
     request: AppRequest, variations: Sequence[Entry], how: int
 ) -> None:
-    """Record why variations are hidden, unless the inventory awaits its upgrade."""
-    if variations and versions.PRODUCT_MEMORY.is_available(variations[0].version):
-        for skus in _in_batches(variations):
-            await request.ask_inventory(MARK_HIDDEN(items=skus, hidden_as=how))
+    """Record why variations are hidden."""
+    for skus in _in_batches(variations):
+        await request.ask_inventory(MARK_HIDDEN(items=skus, hidden_as=how))
 
 
 async def _send(request: AppRequest, variations: Sequence[Entry], change: Any) -> None:

@@ -6,7 +6,6 @@ import re
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
-from msgspec.structs import replace
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
@@ -74,9 +73,6 @@ class UsageRecorder:
     async def _save(self, use: RecordAppUseArgs) -> None:
         with suppress(ApiError):  # The record is only informative.
             await send(self._inventory.call, RECORD_APP_USE.bind(use), resend=True)
-            return
-        if use.ignored:  # The inventory refuses these until it has been upgraded.
-            await self._save(replace(use, ignored=None))
 
 
 def _cut(text: str, size: int) -> str:
