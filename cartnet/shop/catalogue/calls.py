@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Annotated, Any, Final, Protocol, cast
+from typing import Annotated, Final, Protocol
 
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.base.categories import category_path
 from cartnet.base.limits import (
     IMPORT_JOB_PART_ITEMS_MAX,
@@ -15,7 +13,7 @@ from cartnet.base.limits import (
     STAGED_ITEMS_MAX,
 )
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Logged, Omittable, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import AnyCall, Call
 from cartnet.shop.api.field_types import (
@@ -59,8 +57,6 @@ from cartnet.shop.catalogue.details import (
     PreorderDate,
     SeoDescription,
     SeoTitle,
-    expected_price_version,
-    required_version,
 )
 from cartnet.shop.catalogue.page_revision import PageRevision
 from cartnet.shop.catalogue.renaming.renames import is_within
@@ -97,7 +93,7 @@ class GetInventoryArgs(Arguments, frozen=True):
     :ivar all: Includes hidden items. It needs the right ``catalogue``.
     """
 
-    all: Annotated[Flag, Omittable(versions.V5)] = False
+    all: Flag = False
 
 
 class GetItemArgs(Arguments, frozen=True):
@@ -107,8 +103,8 @@ class GetItemArgs(Arguments, frozen=True):
     """
 
     item: ItemId
-    all: Annotated[Flag, Omittable(versions.V5)] = False
-    with_revision: Annotated[Trusted[Flag], Omittable(versions.V8)] = False
+    all: Flag = False
+    with_revision: Trusted[Flag] = False
 
 
 class GetPageRevisionArgs(Arguments, frozen=True):
@@ -122,7 +118,7 @@ class ItemIdsArgs(Arguments, frozen=True):
     """
 
     ids: ItemIds
-    all: Annotated[Flag, Omittable(versions.V5)] = False
+    all: Flag = False
 
 
 class WatchInventoryArgs(Arguments, frozen=True):
@@ -139,8 +135,8 @@ class WatchInventoryArgs(Arguments, frozen=True):
     """
 
     from_revision: Revision | None = None
-    all: Annotated[Flag, Omittable(versions.V5)] = False
-    reloads: Annotated[Trusted[Flag], Omittable(versions.V7)] = False
+    all: Flag = False
+    reloads: Trusted[Flag] = False
 
 
 class GetImportArgs(Arguments, frozen=True):
@@ -294,22 +290,6 @@ class CancelImportArgs(Arguments, frozen=True):
     by: Trusted[SingleLine] | None = None
 
 
-def _version_for(*changes: ItemChange) -> int:
-    """Return the format version that every process needs for these changes, or 0."""
-    return required_version(changes, above=versions.V6, as_rows=True)
-
-
-def _version_for_item(change: ItemChange) -> int:
-    """Return the same for a single item, whose variant position is never inferred."""
-    return max(_version_for(change), versions.V11 if change.variant_position else 0)
-
-
-def _version_for_staging(changes: Sequence[ItemChange], above: int) -> int:
-    """Return the same for an import, whose stored changes include expected prices."""
-    for_fields = required_version(changes, above=above, as_rows=True)
-    return max(for_fields, expected_price_version(changes))
-
-
 GET_INVENTORY: Final = Call(
     "get_inventory",
     GetInventoryArgs,
@@ -390,7 +370,6 @@ PUT_ITEM: Final = Call(
     is_large=True,
     group="inventory",
     command=PutItem,
-    shuts_out_older=_version_for_item,
 )
 
 CHANGE_ITEM: Final = Call(
@@ -406,7 +385,6 @@ CHANGE_ITEM: Final = Call(
     is_large=True,
     group="inventory",
     command=ChangeItem,
-    shuts_out_older=_version_for_item,
 )
 
 CHANGE_ITEMS: Final = Call(
@@ -421,7 +399,6 @@ CHANGE_ITEMS: Final = Call(
     right="catalogue",
     group="inventory",
     command=ChangeItems,
-    shuts_out_older=lambda args: _version_for(*cast("Any", args.items)),
 )
 
 REMOVE_ITEM: Final = Call(
@@ -492,7 +469,6 @@ LIST_SHIPPING_CLASSES: Final = Call(
     is_large=True,
     group="inventory",
     query=lambda tables, _: ShippingClasses(shipping_classes(tables)),
-    since=versions.V14,
 )
 
 STAGE_ITEMS: Final = Call(
@@ -506,7 +482,6 @@ STAGE_ITEMS: Final = Call(
     right="catalogue",
     group="inventory",
     command=StageItems,
-    shuts_out_older=lambda args: _version_for_staging(args.items, versions.V6),
 )
 
 IMPORT_ITEMS: Final = Call(
@@ -521,7 +496,6 @@ IMPORT_ITEMS: Final = Call(
     right="catalogue",
     group="inventory",
     command=ImportItems,
-    shuts_out_older=lambda _: 0,
 )
 
 BEGIN_IMPORT: Final = Call(
@@ -538,7 +512,6 @@ BEGIN_IMPORT: Final = Call(
     right="catalogue",
     group="inventory",
     command=BeginImport,
-    shuts_out_older=True,
 )
 
 ADD_IMPORT_ITEMS: Final = Call(
@@ -553,9 +526,6 @@ ADD_IMPORT_ITEMS: Final = Call(
     right="catalogue",
     group="inventory",
     command=AddImportItems,
-    # begin_import has already shut out the releases that lack import jobs, so only
-    # fields that are newer than import jobs matter here.
-    shuts_out_older=lambda args: _version_for_staging(args.items, BeginImport.since),
 )
 
 COMMIT_IMPORT: Final = Call(
@@ -615,7 +585,6 @@ RENAME_CATEGORY: Final = Call(
     right="catalogue",
     group="inventory",
     command=RenameCategory,
-    shuts_out_older=True,
 )
 
 
@@ -639,7 +608,6 @@ SCAN_ITEMS: Final = Call(
     response=DescribedItems,
     is_large=True,
     group="inventory",
-    since=versions.V9,
 )
 
 SET_STOCK: Final = Call(

@@ -73,13 +73,13 @@ class PutItem(_ItemCommand, frozen=True, tag="put_item"):
 class ChangeItem(_ItemCommand, frozen=True, tag="change_item"):
     """Apply an ``ItemChange`` to an existing item. Null fields keep their value."""
 
-    since = 3
     call = "change_item"
     key_fields = ("item", "name", "price", "stock")
     optional_key_fields = _OPTIONAL_FIELDS
     locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, Lock.CATALOGUE, Lock.ITEM)
 
-    # Older releases need these in the log even if null, so they have no defaults.
+    # The previous release needs these in the log even if null, so they have no
+    # defaults.
     name: str | None
     price: int | None
     stock: int | None
@@ -127,7 +127,6 @@ class ChangeItems(StaffCommand, frozen=True, tag="change_items"):
     :ivar add: The ids in ``items`` that must be new. All others must exist.
     """
 
-    since = versions.V8
     call = "change_items"
     key_fields = ("items", "add", "remove")
     locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *CHANGES_ANY_ITEM, Lock.ALL_ITEMS)
@@ -153,7 +152,6 @@ class StagedItem(
 class StageItems(StaffCommand, frozen=True, tag="stage_items"):
     """Store one part of a catalogue import, replacing an earlier copy of it."""
 
-    since = versions.V5
     call = "stage_items"
     locks = ()  # Each part is a single row, which no other command writes.
 
@@ -171,7 +169,6 @@ class ImportItems(StaffCommand, frozen=True, tag="import_items"):
     :ivar check: Whether this is a dry run, which only reports the result.
     """
 
-    since = versions.V5
     call = "import_items"
     key_fields = ("batch", "parts", "replace", "check")
     locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *CHANGES_ANY_ITEM, Lock.ALL_ITEMS)
@@ -190,7 +187,6 @@ class BeginImport(StaffCommand, frozen=True, tag="begin_import"):
     :ivar total: The number of items that will follow, if it is known.
     """
 
-    since = versions.V7
     call = "begin_import"
     locks = (Lock.CATALOGUE,)
 
@@ -203,7 +199,6 @@ class BeginImport(StaffCommand, frozen=True, tag="begin_import"):
 class AddImportItems(StaffCommand, frozen=True, tag="add_import_items"):
     """Validate and stage one part of an import job."""
 
-    since = versions.V7
     call = "add_import_items"
     locks = (Lock.CATALOGUE,)
 
@@ -216,7 +211,6 @@ class AddImportItems(StaffCommand, frozen=True, tag="add_import_items"):
 class CommitImport(StaffCommand, frozen=True, tag="commit_import"):
     """Make an import job take effect, provided that it has ``count`` items."""
 
-    since = versions.V7
     call = "commit_import"
     locks = CHANGES_ANY_ITEM
 
@@ -228,7 +222,6 @@ class CommitImport(StaffCommand, frozen=True, tag="commit_import"):
 class CancelImport(StaffCommand, frozen=True, tag="cancel_import"):
     """Discard an import job that has not been committed."""
 
-    since = versions.V7
     call = "cancel_import"
     locks = (Lock.CATALOGUE,)
 
@@ -239,7 +232,6 @@ class CancelImport(StaffCommand, frozen=True, tag="cancel_import"):
 class RenameCategory(StaffCommand, frozen=True, tag="rename_category"):
     """Start an import job that renames a category, and take its first step."""
 
-    since = versions.V10
     call = "rename_category"
     key_fields = ("category", "to")
     locks = (*CHANGES_ANY_ITEM, Lock.ALL_DISCOUNTS)
@@ -257,7 +249,6 @@ class ContinueImport(Command, frozen=True, tag="continue_import"):
     may also scan some items, and commit the job after the last.
     """
 
-    since = versions.V7
     locks = (*CHANGES_ANY_ITEM, Lock.ALL_DISCOUNTS)
 
 

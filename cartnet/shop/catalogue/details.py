@@ -1,13 +1,13 @@
 """The fields of an item, from which its calls, commands and responses are built.
 
 To add an optional field, declare it with its limits in :class:`ItemDetails`, and add a
-column with its format version to :class:`~cartnet.shop.catalogue.tables.ItemRow`. A
-text, integer or boolean field needs no other code.
+column with its format version to :class:`~cartnet.shop.catalogue.tables.ItemRow`. Until
+the next release begins, the declaration needs the same ``Since`` as the column, and
+``ClearedByZero`` if 0 clears it. A text, integer or boolean field needs no other code.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import Annotated, Any, Final, NamedTuple, get_args, get_type_hints
 
 import msgspec
@@ -16,7 +16,7 @@ from msgspec import Meta
 from cartnet.base import versions
 from cartnet.replication.objects.layout import LAYOUTS, Since
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import ClearedByZero, Logged
+from cartnet.shop.api.annotations import Logged, annotated_fields
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.field_types import (
     Category,
@@ -100,10 +100,8 @@ def _one_line(characters_max: int) -> Meta:
     )
 
 
-SeoTitle = Annotated[str, _one_line(SEO_TITLE_CHARACTERS_MAX), Since(versions.V14)]
-SeoDescription = Annotated[
-    str, _one_line(SEO_DESCRIPTION_CHARACTERS_MAX), Since(versions.V14)
-]
+SeoTitle = Annotated[str, _one_line(SEO_TITLE_CHARACTERS_MAX)]
+SeoDescription = Annotated[str, _one_line(SEO_DESCRIPTION_CHARACTERS_MAX)]
 
 SEO_FIELDS: Final = ("seo_title", "seo_description")
 """The texts for search engines, which are stored with an item's description."""
@@ -145,9 +143,6 @@ _TextLength = Annotated[
         description=f"an integer from 1 to {TEXT_CHARACTERS_MAX}",
     ),
 ]
-
-_V6_CHARACTERS_MAX: Final = 100
-_V6_PRICE_MAX: Final = 90_000_000
 
 
 # Logs and rows are decoded with this struct too, so never tighten its limits.
@@ -248,9 +243,9 @@ class ItemDetails(Arguments, frozen=True, kw_only=True):
     preorder_date: Logged[PreorderDate] | None = None
     text_field: TextField | None = None
     variant_position: Position | None = None
-    shipping_class: Annotated[Label, Since(versions.V14)] | None = None
-    lead_days: Annotated[LeadDays, Since(versions.V14), ClearedByZero()] | None = None
-    filter_values: Annotated[FilterValues, Since(versions.V14)] | None = None
+    shipping_class: Label | None = None
+    lead_days: LeadDays | None = None
+    filter_values: FilterValues | None = None
 
     def __post_init__(self) -> None:
         paths = self.extra_categories
@@ -352,58 +347,8 @@ DETAILS: Final = tuple(_describe(*each) for each in get_type_hints(ItemDetails).
 SALES_DETAILS: Final = tuple(each for each in DETAILS if each.since > versions.V6)
 """The optional item fields that were added after release 0.5.0."""
 
-VERSIONED_FIELDS: Final = {
-    each.name: each.since for each in DETAILS if each.name != "variant_position"
-} | dict.fromkeys(SEO_FIELDS, versions.V14)
-"""The optional item fields, each with the format version that setting it needs.
-
-For ``variant_position``, the inventory decides whether it is worth the version.
-"""
-
-
-def required_version(
-    changes: Sequence[ItemChange], *, above: int, as_rows: bool = False
-) -> int:
-    """Return the format version needed to store the given item changes.
-
-    Return 0 if the version ``above`` is enough.
-
-    :param as_rows: Whether only the resulting rows matter, and not the changes
-        themselves. Clearing a field of version 11 or later then needs no version.
-    """
-
-    def is_used(name: str, since: int) -> bool:
-        values = (getattr(change, name) for change in changes)
-        if as_rows and since >= versions.V11:
-            return any(values)
-        return any(value is not None for value in values)
-
-    needed = [
-        since
-        for name, since in VERSIONED_FIELDS.items()
-        if since > above and is_used(name, since)
-    ]
-    if above < versions.SALES_FIELDS.since and any(map(exceeds_v6_limits, changes)):
-        needed.append(versions.SALES_FIELDS.since)
-    if above < versions.PRODUCT_FIELDS.since and any(
-        change.description_markdown is not None for change in changes
-    ):
-        needed.append(versions.PRODUCT_FIELDS.since)
-    if above < versions.V9 and any(each.regular_price is not None for each in changes):
-        needed.append(versions.V9)
-    return max(needed, default=0)
-
-
-def expected_price_version(changes: Sequence[ItemChange]) -> int:
-    """Return the format version that these changes' expected prices need, or 0."""
-    is_used = any(each.expected_price is not None for each in changes)
-    return versions.EXPECTED_PRICES.since if is_used else 0
-
-
-def exceeds_v6_limits(change: ItemChange) -> bool:
-    """Return whether a change has a text or a price too large for release 0.5.0."""
-    return (
-        len(change.name or "") > _V6_CHARACTERS_MAX
-        or len(change.category or "") > _V6_CHARACTERS_MAX
-        or (change.price or 0) > _V6_PRICE_MAX
-    )
+NEWER_FIELDS: Final = {
+    name: annotation.version
+    for name, annotation in annotated_fields(ItemChange, Since).items()
+}
+"""The format version of each item field that the previous release lacks."""

@@ -16,14 +16,13 @@ from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, time_a
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.api.dispatcher import Listener
-from cartnet.shop.api.errors import read_timed_out, still_upgrading
+from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.api.request_context import Response
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.carts.calls import FIND_ITEM, FindItemArgs
 from cartnet.shop.carts.results import ItemForSale
 from cartnet.shop.catalogue import (
     calls,
-    fields,
     import_jobs,
     page_revision,
     size,
@@ -33,19 +32,11 @@ from cartnet.shop.catalogue import (
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
-    ChangeItem,
-    ChangeItems,
     PutItem,
     SetStock,
     StageItems,
 )
-from cartnet.shop.catalogue.details import (
-    DETAILS,
-    VERSIONED_FIELDS,
-    ItemChange,
-    expected_price_version,
-    required_version,
-)
+from cartnet.shop.catalogue.details import NEWER_FIELDS
 from cartnet.shop.catalogue.feed import CatalogueFeed, too_large_to_watch
 from cartnet.shop.catalogue.machine import ITEM_UNKNOWN
 from cartnet.shop.catalogue.merger import ImportMerger
@@ -56,12 +47,11 @@ from cartnet.shop.catalogue.results import (
     Inventory,
     InventoryChanged,
 )
-from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from cartnet.shop.sessions.users import FORBIDDEN
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable
 
     from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.tables import Tables
@@ -248,15 +238,10 @@ class CatalogueHandlers(Listener):
         if context.args.by is None:
             await self._require_right(context)
         after = context.args.after
-
-        def read(tables: Tables) -> DescribedItems:
-            page = catalogue.list_page(tables, after, ORDERS_PAGE_BYTES_MAX)
-            refuses = after is None and max(group.read_versions(tables)) < versions.V11
-            return replace(page, refuses_variant_positions=refuses)
-
-        return await self._dispatcher.read_linearizable(
-            context, require_initialised(read)
+        query = require_initialised(
+            lambda tables: catalogue.list_page(tables, after, ORDERS_PAGE_BYTES_MAX)
         )
+        return await self._dispatcher.read_linearizable(context, query)
 
     async def _scan_items(
         self, context: RequestContext[calls.ListItemsArgs]
@@ -281,8 +266,6 @@ class CatalogueHandlers(Listener):
         command = self._dispatcher.build_command(context, session)
         if isinstance(command, StageItems | AddImportItems):
             command = await self._drop_empty_fields(context, command)
-        _reject_newer_fields(command, self._dispatcher.store.version)
-        command = await self._admit_variant_positions(context, command)
         command = await with_plain_descriptions(command, self._dispatcher.environment)
         return await self._dispatcher.propose(
             _drop_positions(command), context.deadline
@@ -291,55 +274,15 @@ class CatalogueHandlers(Listener):
     async def _drop_empty_fields(
         self, context: RequestContext[Any], command: StageItems | AddImportItems
     ) -> StageItems | AddImportItems:
-        """Drop an import's empty fields that an older release could not decode.
+        """Drop an import's empty fields that the previous release could not decode.
 
         Until that release is shut out, no item has a value that they would clear.
         """
-        if _without_empty_fields(command, versions.FIRST) == command:
+        if _without_empty_fields(command, versions.OLDEST_SERVED) == command:
             return command  # No field is empty, so the version does not matter.
         read = self._dispatcher.read_linearizable
-        _, minimum = await read(context, group.read_versions)
+        minimum = await read(context, group.minimum_version)
         return _without_empty_fields(command, minimum)
-
-    async def _admit_variant_positions(
-        self, context: RequestContext[Any], command: Any
-    ) -> Any:
-        """Refuse variant positions that the shop cannot store yet, and drop empty ones.
-
-        The first position shuts out release 0.9.0. In an upgraded shop, only reordering
-        does that. The positions that forms and imports give to new items are refused,
-        so that these callers leave them out, and tell the owner.
-        """
-        is_single = not hasattr(command, "items")
-        if is_single and self._dispatcher.store.version >= versions.V11:
-            return command  # The balancer has shut out older processes, if necessary.
-        changes = (command,) if is_single else command.items
-        if all(getattr(each, "variant_position", None) is None for each in changes):
-            return command
-        if context.args.by is None:
-            await self._require_right(context)
-        first, minimum = await self._dispatcher.read_linearizable(
-            context, group.read_versions
-        )
-        if minimum >= versions.V11:
-            return command
-        if any(
-            first >= versions.V11 or not _adds_items(command, each)
-            for each in changes
-            if each.variant_position
-        ):
-            # The balancer would retry `unavailable` until its deadline.
-            message = "Run `cartnet ctl finish-upgrade`, and then arrange the variants."
-            raise ApiError("conflict", message, {NEEDS_VERSION: versions.V11})
-        if any(each.variant_position for each in changes):
-            message = (
-                "New items cannot have a variant_position while the shop accepts"
-                " release 0.9.0. Run `cartnet ctl finish-upgrade`, or add them without"
-                " it."
-            )
-            raise ApiError("conflict", message, {"upgrading": True})
-        plain = tuple(replace(each, variant_position=None) for each in changes)
-        return plain[0] if is_single else replace(command, items=plain)
 
     async def _set_stock(
         self, context: RequestContext[calls.SetStockArgs]
@@ -377,53 +320,15 @@ def require_initialised(query: Callable[[Tables], T]) -> Callable[[Tables], T]:
 def _without_empty_fields(
     command: StageItems | AddImportItems, version: int
 ) -> StageItems | AddImportItems:
-    """Drop the empty fields of version 11 and later that ``version`` lacks."""
-    names = [
-        name
-        for name, since in VERSIONED_FIELDS.items()
-        if since > version and since >= versions.V11
-    ]
+    """Drop the empty fields that a format version lacks."""
+    names = [name for name, since in NEWER_FIELDS.items() if since > version]
+    if not names:
+        return command
     items = [
         replace(item, **{name: getattr(item, name) or None for name in names})
         for item in command.items
     ]
     return replace(command, items=tuple(items))
-
-
-def _reject_newer_fields(command: Command, version: int) -> None:
-    """Reject item fields that a follower on an older release could not apply."""
-    changes: Sequence[ItemChange]
-    if isinstance(command, StageItems | AddImportItems | ChangeItems):
-        changes = command.items
-    elif isinstance(command, PutItem | ChangeItem):
-        changes = (command,)
-        if not versions.ITEM_DETAILS.is_available(version) and _sets_v5_field(command):
-            raise still_upgrading(
-                "the inventory",
-                "set only an item's name, price and stock, or try again after the"
-                " upgrade",
-            )
-    else:
-        return
-    # The version of the command itself is checked when it is proposed.
-    has_newer = required_version(changes, above=max(version, command.since)) > 0
-    if isinstance(command, ChangeItems) and version < versions.V11:
-        has_newer |= any(c.expected_preorder_date is not None for c in command.items)
-    if has_newer or expected_price_version(changes) > version:
-        release = versions.RELEASES.get(version, "0.5.0")
-        raise still_upgrading(
-            "the inventory",
-            f"keep to the item fields and limits of release {release}, or try again"
-            " after the upgrade",
-        )
-
-
-def _adds_items(command: Command, change: Any) -> bool:
-    """Return whether a change in a bulk edit or an import comes with new items."""
-    if isinstance(command, ChangeItems):
-        return bool(command.add)  # The form also numbers a new variant's siblings.
-    is_import = isinstance(command, StageItems | AddImportItems)
-    return is_import and not fields.is_incomplete(None, change)
 
 
 def _drop_positions(command: Command) -> Command:
@@ -434,8 +339,3 @@ def _drop_positions(command: Command) -> Command:
         items = tuple(replace(each, position=None) for each in command.items)
         return replace(command, items=items)
     return command
-
-
-def _sets_v5_field(command: PutItem | ChangeItem) -> bool:
-    details = [getattr(command, d.name) for d in DETAILS if d.since == versions.V5]
-    return any(each is not None for each in (command.description, command.by, *details))

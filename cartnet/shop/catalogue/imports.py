@@ -1,8 +1,4 @@
-"""Small catalogue imports: parts are staged, then one log entry applies them all.
-
-Unlike the import jobs that large catalogues need, this works while hosts run an older
-release.
-"""
+"""Small catalogue imports: parts are staged, then one log entry applies them all."""
 
 from __future__ import annotations
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.api.errors import read_timed_out
@@ -40,8 +39,7 @@ class ImportMerger:
 
     def wake(self) -> None:
         """Look for work soon, if this replica leads."""
-        store = self._dispatcher.store
-        if store.is_leader and versions.LARGE_CATALOGUES.is_available(store.version):
+        if self._dispatcher.store.is_leader:
             self._poller.wake()
 
     def stop(self) -> None:

@@ -113,15 +113,12 @@ class DescribedItems(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar has_search_fields: Set on the first page if any item has ``filter_values``,
         ``seo_title`` or ``seo_description``. It may also be set while an import is
         being merged.
-    :ivar refuses_variant_positions: Set on the first page if an import cannot store
-        the order of variants until the upgrade is finished.
     """
 
     items: tuple[DescribedItem, ...]
     next: str | None
     has_extra_categories: bool = False
     has_selling_fields: bool = False
-    refuses_variant_positions: bool = False
     has_shipping_fields: bool = False
     has_search_fields: bool = False
 

@@ -9,7 +9,6 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.replica.interfaces import WatchResult
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.request_context import Response
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
@@ -74,7 +73,6 @@ class CatalogueRoutes:
         for call in calls.CALLS:
             if call.access == "staff":
                 routes.add(call, self.forward)
-        routes.replace(calls.CHANGE_ITEMS, self._change_items)
         routes.replace(calls.RENAME_CATEGORY, self._rename_category)
         routes.replace(calls.LIST_SHIPPING_CLASSES, self._list_shipping_classes)
         routes.add(calls.GET_INVENTORY, self._get_inventory)
@@ -135,18 +133,7 @@ class CatalogueRoutes:
             revision = self._catalogue.revision
             found = await self._load(context)
             return SelectedItems(revision, _visible(found.values(), hidden), stale=True)
-        try:
-            return await self._forwarder.forward(context, self._forwarder.inventory)
-        except ApiError as error:
-            if not error.is_from_older_release:
-                raise
-        # An inventory on an older release does not know this call. Its catalogue is
-        # always small, so read all of it instead.
-        response = await self._shared_reads[hidden].get(context.deadline)
-        inventory = msgspec.json.decode(response, type=Inventory)
-        ids = set(context.args.ids)
-        items = [item for item in inventory.items if item.id in ids]
-        return SelectedItems(inventory.revision, tuple(items))
+        return await self._forwarder.forward(context, self._forwarder.inventory)
 
     async def _load(
         self, context: RequestContext[calls.ItemIdsArgs]
@@ -253,17 +240,6 @@ class CatalogueRoutes:
                 raise ApiError("forbidden", message) from None
             raise
         return await self._forwarder.forward_as_staff(context, inventory, by)
-
-    async def _change_items(self, context: RequestContext) -> msgspec.Raw:
-        try:
-            return await self._forward_staff_call(context)
-        except ApiError as error:
-            if not error.is_from_older_release:
-                raise
-            raise still_upgrading(
-                "the inventory",
-                "use change_item or an import until the upgrade has finished",
-            ) from None
 
     async def _rename_category(self, context: RequestContext) -> msgspec.Raw:
         staff, forwarder = await self._require_right(context), self._forwarder

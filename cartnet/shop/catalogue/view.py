@@ -12,8 +12,6 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import CacheView
 from cartnet.shop.catalogue import fields, price_history
 from cartnet.shop.catalogue.commands import StagedItem
@@ -158,8 +156,6 @@ def has_extra_categories(tables: Tables) -> bool:
 
     Those that an import job removes still count until the merge reaches their item.
     """
-    if not versions.EXTRA_CATEGORIES.is_available(group.version(tables)):
-        return False
     if tables.select(ItemRow, "extra_categories IS NOT NULL AND removed = 0 LIMIT 1"):
         return True
     catalogue = tables.get(CatalogueRow, 1)
@@ -171,19 +167,17 @@ def has_extra_categories(tables: Tables) -> bool:
 
 def has_selling_fields(tables: Tables) -> bool:
     """Return whether an item may have a pre-order date, text field or position."""
-    return _may_have(tables, HAS_SELLING_FIELDS, versions.V11)
+    return _may_have(tables, HAS_SELLING_FIELDS)
 
 
 def has_shipping_fields(tables: Tables) -> bool:
     """Return whether an item may have a shipping class or a lead time."""
-    return _may_have(tables, HAS_SHIPPING_FIELDS, versions.V14)
+    return _may_have(tables, HAS_SHIPPING_FIELDS)
 
 
 def has_search_fields(tables: Tables) -> bool:
     """Return whether an item may have filter values or a text for search engines."""
-    if group.version(tables) < versions.V14:
-        return False
-    return _may_have(tables, HAS_FILTER_VALUES, versions.V14) or bool(
+    return _may_have(tables, HAS_FILTER_VALUES) or bool(
         tables.select(DescriptionRow, f"{HAS_SEO_FIELDS} LIMIT 1")
     )
 
@@ -202,16 +196,13 @@ def shipping_classes(tables: Tables) -> tuple[str, ...]:
     return tuple(sorted(names))
 
 
-def _may_have(tables: Tables, condition: str, since: int) -> bool:
-    """Return whether an item may meet a condition on the columns of a format version.
+def _may_have(tables: Tables, condition: str) -> bool:
+    """Return whether an item may meet an SQL condition.
 
     The rows of an import job are not searched, so any unfinished merge counts.
     """
-    if group.version(tables) < since:
-        return False
     catalogue = tables.get(CatalogueRow, 1)
-    is_merging = catalogue is not None and catalogue.merged_until is not None
-    if is_merging and group.minimum_version(tables) >= since:
+    if catalogue is not None and catalogue.merged_until is not None:
         return True
     return bool(tables.select(ItemRow, f"{condition} AND removed = 0 LIMIT 1"))
 

@@ -7,7 +7,6 @@ import msgspec
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.rate_limit import UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX
 from cartnet.replication.objects.group import group_id
@@ -210,17 +209,15 @@ class ItemTests(InventoryTestCase):
         self.assertEqual(self.ok("take", takes[1]), response["decisions"][1])
         self.assertEqual(self.stock()["A"], 500)
 
-    def test_invalid_or_premature_batch_writes_nothing(self) -> None:
+    def test_invalid_batch_writes_nothing(self) -> None:
         entries = len(self.shop.inventory.entries)
         lines = [{"item": f"i{at}", "quantity": 1} for at in range(100)]
-        for version, takes in (
-            (versions.V7, []),
-            (versions.V7, [TAKE] * 65),
-            (versions.V7, [{**TAKE, "lines": lines}] * 3),
-            (versions.V7, [TAKE, {**TAKE, "lines": []}]),
-            (versions.V7 - 1, [TAKE]),
+        for takes in (
+            [],
+            [TAKE] * 65,
+            [{**TAKE, "lines": lines}] * 3,
+            [TAKE, {**TAKE, "lines": []}],
         ):
-            self.shop.inventory.version = version
             error = self.error_of("take_batch", {"takes": takes})
             self.assertEqual(error.code, "bad_request")
         self.assertEqual(len(self.shop.inventory.entries), entries)

@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import ITEM_IDS_MAX, SMALL_CATALOGUE_ITEMS_MAX, STOCK_MAX
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.catalogue import calls
 from cartnet.shop.catalogue.commands import ChangeItems, SharedChange
 from tests.shop.accounting import assert_conserved
@@ -86,20 +84,6 @@ def test_quantity_change_keeps_sales_and_applies_once(market):
     market.groups["it"].query(lambda tables: assert_conserved(tables.cursor))
     with pytest.raises(ApiError, match="key was used before"):
         change(market, more, key="k")
-
-
-def test_only_new_fields_shut_out_older_processes(market):
-    group = market.groups["it"]
-    group.version = versions.V7
-    with pytest.raises(ApiError) as caught:
-        change(market, HIDE)
-    assert caught.value.details["upgrading"]
-
-    group.version = versions.V8
-    change(market, HIDE, remove=["C"])
-    assert group.query(minimum_version) < versions.V7
-    change(market, {"ids": ["A"], "title": "Apple"})
-    assert group.query(minimum_version) == versions.V8
 
 
 def test_audit_log_shows_ids_and_numbers_but_no_texts(market):

@@ -1,13 +1,9 @@
 """An item's formatted description, and the plain text that goes with it."""
 
-import msgspec
 import pytest
 
-from cartnet.base import versions
-from cartnet.base.errors import ApiError
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.api.field_types import Description, is_valid
-from cartnet.shop.catalogue import calls, gtin
+from cartnet.shop.catalogue import gtin
 from cartnet.shop.pages.markdown import plain_text
 from tests.shop.market import Market
 
@@ -53,20 +49,6 @@ def test_the_two_descriptions_stay_in_step(market, write):
                 found = item.get("description"), item.get("description_markdown")
                 assert found == expected, change
             market.clock.pump([0.5] * 4)
-    assert market.groups["it"].query(minimum_version) == versions.V8
-
-
-def test_markdown_never_reaches_an_older_log(market):
-    market.groups["it"].version = versions.V7
-    args = {"item": "A", "description_markdown": ""}
-    assert calls.CHANGE_ITEM.shuts_out_older(
-        msgspec.convert(args, calls.ChangeItemArgs)
-    )
-    call = market.clients["it"].call(
-        "change_item", args, session=market.operator, resend=False
-    )
-    with pytest.raises(ApiError, match="still being upgraded"):
-        market.wait(call)
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Every field of ``ItemDetails`` works in all calls, from its format version on."""
+"""Every field of ``ItemDetails`` works in all calls."""
 
 from __future__ import annotations
 
@@ -8,15 +8,12 @@ from typing import Any
 import msgspec
 import pytest
 
-from cartnet.base.errors import ApiError
-from cartnet.replication.objects.group import minimum_version
-from cartnet.shop.catalogue import calls
+from cartnet.base import versions
 from cartnet.shop.catalogue.commands import ChangeItem, PutItem, StagedItem
-from cartnet.shop.catalogue.details import DETAILS, SALES_DETAILS, Detail
+from cartnet.shop.catalogue.details import DETAILS, NEWER_FIELDS, Detail
 from tests.shop.market import Market
 
 ITEM = {"item": "A", "name": "Apple", "price": 1, "stock": 1}
-GATED = [each for each in DETAILS if each.name != "variant_position"]
 EXAMPLES = {
     "tax": "7.50",
     "picture": "a.png",
@@ -44,21 +41,6 @@ def example(detail: Detail) -> Any:
     return EXAMPLES.get(detail.name, by_type.get(detail.type))
 
 
-def calls_with(detail: Detail) -> dict[str, dict[str, Any]]:
-    """Return the arguments of each call that can set a detail."""
-    item = {
-        **ITEM,
-        detail.name: example(detail) if detail.since >= 11 else detail.empty,
-    }
-    part = {"batch": "b", "part": 0, "items": [ITEM | {"item": "B"}, item]}
-    return {
-        "put_item": item,
-        "change_item": item,
-        "stage_items": part,
-        "add_import_items": part,
-    }
-
-
 def test_details_are_set_kept_and_cleared(market: Market) -> None:
     details = [each for each in DETAILS if each.name != "position"]
     values = {each.name: example(each) for each in details}
@@ -79,28 +61,32 @@ def test_details_are_set_kept_and_cleared(market: Market) -> None:
     ask("begin_import", batch="job")
     ask("add_import_items", batch="job", part=0, items=[ITEM | empty])
     assert ask("commit_import", batch="job", count=1) == {}
-    newest = max(each.since for each in details)
-    assert market.groups["it"].query(minimum_version) == newest
 
 
-def test_details_never_reach_an_older_log(market: Market) -> None:
-    inventory, client = market.groups["it"], market.clients["it"]
-    session = market.operator
-    for detail in GATED:
-        inventory.version = detail.since - 1
-        for call, args in calls_with(detail).items():
-            with pytest.raises(ApiError, match="still being upgraded"):
-                market.wait(client.call(call, args, session=session, resend=False))
+def test_details_that_the_previous_release_lacks_are_annotated() -> None:
+    """Without ``Since``, setting one would not shut that release out."""
+    newer = {e.name: e.since for e in DETAILS if e.since > versions.OLDEST_SERVED}
+    names = {each.name for each in DETAILS}
+
+    assert {name: NEWER_FIELDS[name] for name in names & NEWER_FIELDS.keys()} == newer
 
 
-def test_newer_details_shut_out_older_processes() -> None:
-    definitions: dict[str, Any] = {call.name: call for call in calls.CALLS}
-    for detail in GATED:
-        for name, args in calls_with(detail).items():
-            call = definitions[name]
-            required = call.shuts_out_older(msgspec.convert(args, call.arguments))
-            is_newer = detail in SALES_DETAILS and detail.since > call.since
-            assert required == (detail.since if is_newer else 0), (name, detail.name)
+@pytest.mark.parametrize("call", ["stage_items", "add_import_items"])
+@pytest.mark.parametrize("minimum", [versions.OLDEST_SERVED, versions.NEWEST])
+def test_empty_newer_field_is_staged_only_if_all_processes_can_read_it(
+    market: Market, monkeypatch: pytest.MonkeyPatch, call: str, minimum: int
+) -> None:
+    monkeypatch.setitem(NEWER_FIELDS, "brand", versions.NEWEST)
+    inventory = market.groups["it"]
+    inventory.members["it0"].require_version(minimum)
+    market.ask("begin_import", market.operator, batch="b")
+
+    item = {"item": "A", "brand": "", "title": ""}
+    market.ask(call, market.operator, batch="b", part=0, items=[item])
+
+    stored = inventory.query(lambda t: "".join(t.cursor.connection.iterdump()))
+    assert '"title":' in stored
+    assert ('"brand":' in stored) == (minimum == versions.NEWEST)
 
 
 def test_released_fields_keep_their_order_in_the_log() -> None:

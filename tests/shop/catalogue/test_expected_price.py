@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.replication.objects.group import minimum_version
 from tests.shop.market import Market
 from tests.shop.refusals import error_of
 
@@ -119,24 +117,3 @@ def test_it_is_no_change_by_itself(market):
     error = error_of(market, "change_item", market.operator, item="A", expected_price=1)
 
     assert error.code == "bad_request"
-
-
-def test_only_an_import_shuts_out_older_processes(market):
-    def minimum():
-        return market.groups["it"].query(minimum_version)
-
-    change_items(market, RAISE_A)
-    assert minimum() < versions.V10
-    job(market, RAISE_B)
-    assert minimum() == versions.V10
-
-
-@pytest.mark.parametrize("send", [change_item, change_items, small_import, job])
-def test_it_is_refused_during_an_upgrade(send):
-    market = Market(version=versions.V9)
-
-    with pytest.raises(ApiError) as raised:
-        send(market, RAISE_A)
-
-    assert "upgrading" in raised.value.details
-    market.stop()

@@ -8,10 +8,7 @@ from itertools import product
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.replication.objects import group
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.catalogue.details import PreorderDate
 from tests.shop.market import Market
@@ -46,26 +43,12 @@ def test_goods_arrive_once_and_never_too_few(market: Market) -> None:
     assert (item["stock"], item.get("preorder_date")) == (7, None)
 
 
-def test_only_a_value_shuts_out_older_processes(market: Market) -> None:
+def test_list_announces_only_fields_with_a_value(market: Market) -> None:
     change(market, preorder_date="", text_field={"label": ""}, variant_position=0)
-    assert market.groups["it"].query(minimum_version) < versions.V11
     assert "has_selling_fields" not in market.ask("list_items", market.operator)
 
     change(market, text_field={"label": "Name"})
-    assert market.groups["it"].query(minimum_version) == versions.V11
     assert market.ask("list_items", market.operator)["has_selling_fields"]
-
-
-@pytest.mark.parametrize("call", ["stage_items", "add_import_items"])
-def test_empty_values_are_not_staged_beside_older_processes(market, call) -> None:
-    item = {"item": "A", "preorder_date": "", "text_field": {}, "variant_position": 0}
-    market.ask("begin_import", market.operator, batch="b")
-    market.ask(call, market.operator, batch="b", part=0, items=[item])
-
-    query = market.groups["it"].query
-    assert query(minimum_version) < versions.V11
-    stored = query(lambda tables: "".join(tables.cursor.connection.iterdump()))
-    assert [name for name in item if f'"{name}":' in stored] == ["item"]
 
 
 def add_variant(market: Market, call: str) -> None:
@@ -79,25 +62,9 @@ def add_variant(market: Market, call: str) -> None:
 
 
 @pytest.mark.parametrize("call", ["change_items", "stage_items"])
-def test_new_shop_keeps_the_order_of_new_variants(market, call) -> None:
+def test_new_variants_keep_their_order(market, call) -> None:
     add_variant(market, call)
     assert market.ask("get_item", item="x")["variant_position"] == 2
-    assert market.groups["it"].query(minimum_version) == versions.V11
-
-
-@pytest.mark.parametrize("call", ["change_items", "stage_items"])
-def test_upgraded_shop_refuses_it_until_a_reordering(market, monkeypatch, call) -> None:
-    read = group.read_versions
-    monkeypatch.setattr(group, "read_versions", lambda t: (versions.V10, read(t)[1]))
-    with pytest.raises(ApiError, match="variant_position") as refusal:
-        add_variant(market, call)
-    assert (refusal.value.code, refusal.value.needs_upgrade) == ("conflict", True)
-    assert market.groups["it"].query(minimum_version) < versions.V11
-
-    change(market, variant_position=1)
-    add_variant(market, call)
-    assert market.ask("get_item", item="x")["variant_position"] == 2
-    assert market.groups["it"].query(minimum_version) == versions.V11
 
 
 def test_a_key_repeats_a_text_field(market: Market) -> None:

@@ -7,9 +7,7 @@ from functools import partial
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.catalogue import commands, import_jobs, view
 from cartnet.shop.catalogue.renaming import rename_rules
 from cartnet.shop.catalogue.renaming.renames import former_path
@@ -276,15 +274,8 @@ def test_new_name_must_be_another_one(market, to):
     assert refused.value.code == "bad_request"
 
 
-def test_call_needs_both_rights_and_shuts_out_older_processes(market):
+def test_call_accepts_a_token_with_both_rights(market):
     rights = ["catalogue", "settings"]
     token = market.ask("create_token", market.operator, name="t", rights=rights)
     call = partial(market.ask, "rename_category", token["token"], category="Men")
-    inventory = market.groups["it"]
-    inventory.version = versions.V9
-    with pytest.raises(ApiError) as refused:
-        call(to="Gents")
-    assert refused.value.code == "unavailable"
-    inventory.version = versions.V10
     assert call(to="Gents")["state"] == "merging"
-    assert inventory.query(minimum_version) == versions.V10

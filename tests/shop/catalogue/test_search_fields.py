@@ -2,9 +2,7 @@
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.replication.objects.group import minimum_version
 from tests.shop.market import Market
 
 FIELDS = {"filter_values": ["Colour:Red"], "seo_title": "Oak", "seo_description": "Buy"}
@@ -64,27 +62,6 @@ def test_a_change_keeps_the_fields_that_it_omits(market, write):
                 name: item[name] for name in item.keys() & (FIELDS | oak)
             } == expected
             market.run(2)
-
-
-@pytest.mark.parametrize("write", WRITES)
-@pytest.mark.parametrize("name", FIELDS)
-def test_only_a_value_shuts_out_the_older_release(market, write, name):
-    write(market, "empty", EMPTY)
-    market.run(2)
-    assert market.groups["it"].query(minimum_version) < versions.V14
-
-    write(market, "set", {name: FIELDS[name]})
-
-    assert market.groups["it"].query(minimum_version) == versions.V14
-
-
-@pytest.mark.parametrize("write", WRITES)
-@pytest.mark.parametrize("name", FIELDS)
-def test_a_value_never_reaches_an_older_log(market, write, name):
-    market.groups["it"].version = versions.V13
-
-    with pytest.raises(ApiError, match="upgrade"):
-        write(market, "set", {name: FIELDS[name]})
 
 
 def test_the_texts_are_not_in_the_inventory(market):

@@ -10,7 +10,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.shop.api.field_types import WEIGHT_GRAMS_MAX
@@ -81,24 +80,6 @@ def test_fields_are_set_kept_and_cleared(market: Market) -> None:
 def test_invalid_values(market: Market, name: str, value: object) -> None:
     with pytest.raises(ApiError, match=f"{name} must be"):
         market.ask("put_item", market.operator, **BOOK, **{name: value})
-
-
-@pytest.mark.parametrize("name", FIELDS)
-def test_fields_never_reach_an_older_log(market: Market, name: str) -> None:
-    """The inventory refuses them by itself, even those that change nothing."""
-    inventory, client = market.groups["it"], market.clients["it"]
-    inventory.version = versions.V6_MEMBERSHIP
-    item = {**BOOK, "item": "A", name: CLEARED[name]}
-    for call, args in (
-        ("put_item", item),
-        ("change_item", item),
-        ("stage_items", {"batch": "b", "part": 0, "items": [BOOK, item]}),
-    ):
-        with pytest.raises(ApiError, match="still being upgraded"):
-            market.wait(client.call(call, args, session=market.operator, resend=False))
-
-    market.ask("put_item", market.operator, **BOOK, category="Books")
-    assert not any(name.encode() in entry for entry in inventory.entries)
 
 
 def test_idempotency_keys(market: Market) -> None:
