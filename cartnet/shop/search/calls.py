@@ -7,11 +7,9 @@ from typing import Annotated, Final, Literal
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.base.limits import LABEL_CHARACTERS_MAX
-from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Omittable, Trusted
+from cartnet.shop.api.annotations import Trusted
 from cartnet.shop.api.call import BoundCall, Call
 from cartnet.shop.api.field_types import Category, Flag, ItemId, Label, Stock
 from cartnet.shop.search import cursors
@@ -106,7 +104,7 @@ class FindItemsArgs(Arguments, frozen=True):
         product with variants, the variant that it shows must be reduced, and must
         itself match the other arguments.
     :ivar featured: Puts the products with a position first. A balancer sends it instead
-        of the sort order ``featured``, which older replicas refuse.
+        of the sort order ``featured``.
     :ivar text: The words to find. A search that reaches the limit on work is tried once
         more with the exact words and a simpler ranking, and then fails with
         ``too_large``. On replicas, the limit is enough to sort about 300,000 matches.
@@ -127,10 +125,9 @@ class FindItemsArgs(Arguments, frozen=True):
         price. Spellings that the setting ``option_aliases`` merges count as one.
     :ivar with_options: Adds ``option_values`` to the response.
     :ivar option_names: Limits ``option_values`` to these options, and lists them
-        however rare they are. A replica of release 0.11.0 ignores it.
+        however rare they are.
     :ivar aliases: The setting ``option_aliases``, which a balancer fills in.
     :ivar with_variant_options: Adds ``variant_options`` to each product with variants.
-        A replica of release 0.11.0 ignores it.
     """
 
     text: SearchText | None = None
@@ -144,20 +141,18 @@ class FindItemsArgs(Arguments, frozen=True):
     all: Flag = False
     hidden: Flag = False
     max_stock: Stock | None = None
-    forgiving: Annotated[Flag, Omittable(versions.V8)] = False
-    language: Annotated[Trusted[LanguageTag], Omittable(versions.V8)] | None = None
-    with_revision: Annotated[Trusted[Flag], Omittable(versions.V8)] = False
+    forgiving: Flag = False
+    language: Trusted[LanguageTag] | None = None
+    with_revision: Trusted[Flag] = False
     reduced: Flag = False
-    featured: Annotated[Trusted[Flag], Omittable(versions.POSITIONS.since)] = False
+    featured: Trusted[Flag] = False
     options: Annotated[
-        tuple[OptionFilter, ...],
-        at_most(OPTION_FILTERS_MAX, "options"),
-        Since(versions.V12),
+        tuple[OptionFilter, ...], at_most(OPTION_FILTERS_MAX, "options")
     ] = ()
-    with_options: Annotated[Flag, Omittable(versions.V12)] = False
-    option_names: Annotated[FilterNames, Omittable(versions.V13)] = ()
-    aliases: Annotated[Trusted[tuple[OptionAlias, ...]], Omittable(versions.V13)] = ()
-    with_variant_options: Annotated[Flag, Omittable(versions.V13)] = False
+    with_options: Flag = False
+    option_names: FilterNames = ()
+    aliases: Trusted[tuple[OptionAlias, ...]] = ()
+    with_variant_options: Flag = False
 
     def __post_init__(self) -> None:
         if not self.all and (self.hidden or self.max_stock is not None):
@@ -188,8 +183,8 @@ class ListCategoriesArgs(Arguments, frozen=True):
     after: Category | None = None
     limit: CategoriesLimit = CATEGORIES_PER_PAGE_MAX
     all: Flag = False
-    with_revision: Annotated[Trusted[Flag], Omittable(versions.V8)] = False
-    pictures: Annotated[Flag, Omittable(versions.V10)] = False
+    with_revision: Trusted[Flag] = False
+    pictures: Flag = False
 
 
 class SuggestAliasesArgs(Arguments, frozen=True):
@@ -278,7 +273,6 @@ SUGGEST_OPTION_ALIASES: Final = Call(
     http="GET /settings/option-aliases/suggestions",
     is_read=True,
     right="settings",
-    since=versions.V13,
     group="inventory",
 )
 

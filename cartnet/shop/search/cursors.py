@@ -30,7 +30,6 @@ class Cursor(msgspec.Struct, frozen=True, array_like=True):
         same ``value``.
     :ivar variant: The sort key and the id of the variant, if variants are listed.
     :ivar rank: The result's relevance class, if the list is sorted by all classes.
-        Releases up to 0.7.0 ignore it and start the list again, so they omit nothing.
     :ivar position: The product's position, if it has one and is listed by it.
     """
 

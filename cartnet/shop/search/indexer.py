@@ -77,7 +77,6 @@ whole catalogue. If more differ, a new index is built in bulk.
 
 _BUSY_PAUSE_SECONDS: Final = 0.25
 _REST_SECONDS_MAX: Final = 0.05
-_REPAIR_PAUSE_SECONDS_PER_ITEM: Final = 0.003
 
 T = TypeVar("T")
 
@@ -124,7 +123,7 @@ class Indexer:
         self._is_due = self._is_stepping = self._is_stopped = False
         self._running: Deferred[None] | None = None
         self._timer: IDelayedCall | None = None
-        self._rests_until = self._collects_until = self._repairs_after = 0.0
+        self._rests_until = self._collects_until = 0.0
         # The revision that each waiting query needs.
         self._waiters: dict[Deferred[None], int] = {}
 
@@ -301,8 +300,6 @@ class Indexer:
             return self._state
         self._collects_until = self._clock.seconds() + INDEX_STOCK_DELAY_SECONDS
         before = await self._index.read(read_state)
-        if self._index.draft is None:
-            self._plan_repair(before)
         query = partial(_read_step, before, self._needs_pass, self._builder is None)
         step = await self._store.read(require_initialised(query), stale=True)
         if step.state.pass_after == "" and self._index.draft is None:
@@ -327,20 +324,6 @@ class Indexer:
         if state.is_ready and not before.is_ready:
             self._logger.info("the search index is ready")
         return state
-
-    def _plan_repair(self, state: State) -> None:
-        """Ask for a pass if an older process has written, whose rows may lack options.
-
-        During an upgrade, an older process does so with every order. Passes therefore
-        have a pause between them, which grows with the catalogue.
-        """
-        now = self._clock.seconds()
-        if state.pass_after is not None:
-            self._repairs_after = now + state.items * _REPAIR_PAUSE_SECONDS_PER_ITEM
-        elif not state.has_text_version_2 and now >= self._repairs_after:
-            self._needs_pass = True
-        # Look again later, even if the catalogue does not change.
-        self._is_due |= not state.has_text_version_2
 
     async def _open(self) -> None:
         """Open the index, and allow queries without waiting for a slow first update."""

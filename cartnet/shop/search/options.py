@@ -47,7 +47,7 @@ _COMPARED_MAX: Final = 500
 _FILTER_VALUES_KEY: Final = ":"
 """The key in ``option_labels`` whose value has the filter values, one on each line.
 
-No option has this name. A list would break release 0.12.0, which shares the index.
+No option has this name.
 """
 
 _decode_labels: Final = msgspec.json.Decoder(dict[str, str]).decode

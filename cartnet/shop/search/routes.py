@@ -36,8 +36,6 @@ class SearchRoutes:
     ) -> msgspec.Raw:
         if context.args.all:
             await self._require_right(context)
-        # Pass a dictionary, because only then can the client leave out the arguments
-        # that an older replica does not know.
         args = msgspec.to_builtins(context.args)
         if context.args.text:
             args["language"] = (await self._settings.get()).language
@@ -52,7 +50,7 @@ class SearchRoutes:
     ) -> msgspec.Raw:
         if context.args.all:
             await self._require_right(context)
-        return await self._forward(context, msgspec.to_builtins(context.args))
+        return await self._forward(context)
 
     async def _get_stock_summary(
         self, context: RequestContext[calls.GetStockSummaryArgs]

@@ -142,13 +142,13 @@ class State(msgspec.Struct):
     :ivar is_ready: Whether a pass has ever been completed.
     :ivar last_number: The number of the newest item row. Numbers are never reused.
     :ivar text_version: The ``TEXT_VERSION`` that all rows have, or will have after the
-        current pass. Releases up to 0.7.0 drop this field whenever they write.
+        current pass.
     :ivar has_reductions: Whether the column ``reduced`` is right, or will be after the
-        current pass. Only PostgreSQL needs it. Releases up to 0.8.0 drop it likewise.
+        current pass. Only PostgreSQL needs it.
     :ivar has_options: Whether the columns of the options are right, or will be after
-        the current pass. Releases up to 0.10.0 drop this field whenever they write.
+        the current pass.
     :ivar has_text_version_2: Whether no process with an older ``TEXT_VERSION`` has
-        written since the last pass began. Releases up to 0.12.0 drop it likewise.
+        written since the last pass began. Such a process dropped this field.
     :ivar rewritten_at: The revision since which only stock levels have changed,
         without any item selling out or returning. None if an older release wrote last.
     """

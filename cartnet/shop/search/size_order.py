@@ -2,7 +2,7 @@
 
 This adds children's ages, fractions and sizes such as "2X" to
 :func:`~cartnet.shop.search.text.option_key`. That key cannot learn them: it is stored
-in an index that older releases share, and it sees one value at a time, although only
+in an index that two releases can share, and it sees one value at a time, although only
 its neighbours tell whether "6M" is an age.
 """
 

@@ -32,7 +32,7 @@ _SIZE_KEYS: Final = {
     "l": ("07", "09", "10", "12", *map(str, range(14, 23))),
 }
 """The sort keys of each size, by its number of Xs. They sort correctly among the keys
-that earlier releases write to a shared index.
+that earlier releases wrote, while a pass replaces those.
 """
 
 _EXTRA: Final = "extra|sehr|tres|muy|x"

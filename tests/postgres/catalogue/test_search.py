@@ -18,12 +18,12 @@ from cartnet.postgres.older_releases import VERSION_SETTING
 from cartnet.postgres.search_index import DatabaseIndex
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import EXTRA_CATEGORIES_BYTES_MAX
-from cartnet.shop.search import indexer, options
+from cartnet.shop.search import options
 from cartnet.shop.search.schema import Sql, read_state, write_state
 from tests.postgres.server import Server
 from tests.postgres.shop import DatabaseShop
 from tests.shop.search import model
-from tests.shop.search.harness import ModelCase, Searcher, until
+from tests.shop.search.harness import ModelCase, Searcher
 
 TRIGRAM_INDEXES = "SELECT count(*) FROM pg_indexes WHERE indexdef LIKE '%trgm%'"
 
@@ -163,44 +163,21 @@ class DatabaseIndexTests(ModelCase):
         page = await searcher.ask("find_items", with_variant_options=True)
         self.assertEqual(page["items"][0]["variant_options"], {"Size": ["S", "M"]})
 
-    async def test_options_that_an_older_process_left_out_are_restored(self) -> None:
-        self.patch(indexer, "_REPAIR_PAUSE_SECONDS_PER_ITEM", 1_000)
-        searcher = await self.start()
-        await searcher.put("cap", "Cap", options={"Size": "M"})
-        await searcher.settle()
-        self.sql(
-            f"SET {VERSION_SETTING} = {versions.NEWEST};"
-            " UPDATE it.search_items SET options = '', option_labels = '';"
-            " UPDATE it.search_state"
-            " SET state = state::jsonb - 'has_options' - 'rewritten_at'"
-            " - 'has_text_version_2'"
-        )
-        await searcher.put("mug", "Mug")
-        await searcher.settle()
-        # The last pass has only just ended, so the next one waits.
-        page = await searcher.ask("find_items", with_options=True)
-        self.assertNotIn("option_values", page)
-
-        searcher.indexer._repairs_after = 0
-        await until(lambda: searcher.ids(options=["Size:M"]))
-        await searcher.settle()
-        page = await searcher.ask("find_items", with_options=True)
-        self.assertEqual(page["option_values"], [{"name": "Size", "values": ["M"]}])
-        self.assertFalse(await searcher.index.open())
-
     async def test_a_name_with_a_colon_that_0_12_0_left_out_is_restored(self) -> None:
         searcher = await self.start()
         await searcher.put("cap", "Cap", options={"Size:": "M"})
         await searcher.settle()
+        searcher.indexer.stop()
         self.sql(
             f"SET {VERSION_SETTING} = {versions.NEWEST};"
             " UPDATE it.search_items SET options = '', option_labels = '';"
             " UPDATE it.search_state SET state = state::jsonb - 'has_text_version_2'"
         )
 
-        await searcher.put("mug", "Mug")
+        searcher = await self.start()
+        await searcher.settle()
 
-        await until(lambda: searcher.ids(options=["Size:M"]))
+        self.assertEqual(await searcher.ids(options=["Size:M"]), ["cap"])
 
     async def test_processes_take_turns(self) -> None:
         self.shrink_limits()

@@ -4,14 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.spellings import MERGED_SPELLINGS_MAX
-from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.search import options
 from cartnet.shop.search.calls import OPTION_FILTERS_MAX
 from cartnet.shop.settings.field_types import OPTION_ALIASES_MAX
-from cartnet.shop.settings.upgrade import version_for
 from tests.shop.market import Market
 
 
@@ -115,11 +112,3 @@ def test_a_named_option_is_listed_however_rare(market, monkeypatch, limit):
     assert listed(market, option_names=["fibre"]) == {"Fibre": ["Silk"]}
     market.change_settings(option_aliases=[alias("Fibre", "Yarn")])
     assert listed(market, option_names=["Yarn"]) == {"Yarn": ["Silk"]}
-
-
-def test_only_a_merge_shuts_out_older_releases():
-    assert version_for({"option_aliases": []}) < versions.V13
-    assert version_for({"option_aliases": [alias("a", "b")]}) == versions.V13
-    args = {"with_options": True, "option_names": ["Size"], "aliases": []}
-    older = downgrade_arguments(versions.V12, "find_items", args)
-    assert older == {"with_options": True}

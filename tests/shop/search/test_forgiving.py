@@ -6,11 +6,9 @@ import subprocess
 import sys
 from collections.abc import Iterable
 
-import msgspec
 import pytest
 
 from cartnet.base.i18n import use_language
-from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.search.calls import FindItemsArgs
 from cartnet.shop.search.forgiving import search
@@ -118,11 +116,6 @@ def test_the_longest_texts_fit_in_a_query() -> None:
     long = [f"kuechenmaschinen{each}ungen" for each in ("abc", "def", "ghi")]
     assert catalogue.search(long[0]) == ([], None)
     assert catalogue.search(" ".join(["v", "as", "vas", "ase", *long])) == ([], None)
-
-
-def test_an_older_replica_gets_the_exact_search() -> None:
-    args = msgspec.to_builtins(FindItemsArgs(text="a", forgiving=True, language="de"))
-    assert downgrade_arguments(7, "find_items", args) == {"text": "a"}
 
 
 @pytest.mark.full

@@ -7,9 +7,7 @@ from typing import Any
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.catalogue import bulk_changes
 from cartnet.shop.search.indexer import Indexer
 from tests.shop.market import Market
@@ -135,9 +133,3 @@ def test_a_renamed_category_is_found_before_the_index_has_it(
 
     assert ids(market, category="Outdoor > Chairs") == "B"
     assert ids(market, category="Kitchen") == ""
-
-
-def test_older_replicas_get_no_argument_that_can_be_left_out() -> None:
-    search = {"sort": "name", "featured": True}
-    assert downgrade_arguments(versions.V9, "find_items", search) == {"sort": "name"}
-    assert downgrade_arguments(versions.V9, "list_categories", {"pictures": True}) == {}

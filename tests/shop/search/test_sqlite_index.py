@@ -78,12 +78,6 @@ class SqliteIndexTests(ModelCase):
     async def test_sale_prices_are_indexed_in_bulk(self) -> None:
         await self.check_sale_prices(await self.start(new_inventory()), 60)
 
-    async def test_answers_in_every_older_format_version(self) -> None:
-        for version in range(1, 7):
-            store = new_inventory(f"shop{version}", version=version)
-            searcher = await self.start_with_chair(store)
-            self.assertEqual(await searcher.ids(text="stuhl"), ["chair"])
-
     async def test_a_build_does_not_sort_in_memory(self) -> None:
         """Some SQLite libraries ignore the setting for that."""
         index = SqliteIndex(ThreadedDisk(CLOCK), self.path)
@@ -146,7 +140,7 @@ class SqliteIndexTests(ModelCase):
             await searcher.ids(text="rings", forgiving=True), ["Gol", "Tin", "Ear"]
         )
 
-    async def test_a_list_from_an_older_release_keeps_its_order(self) -> None:
+    async def test_a_list_with_coarse_ranks_keeps_its_order(self) -> None:
         searcher = await self.start(new_inventory())
         for name in ("Bowstring", "Earring", "Ring", "Tin ring"):
             await searcher.put(name[:3], name)
