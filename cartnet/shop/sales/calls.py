@@ -7,11 +7,10 @@ from typing import Annotated, Final
 from msgspec import Meta
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.base.arithmetic import parse_percent
 from cartnet.base.categories import category_path
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Logged, Needs, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import ItemId, SingleLine, Timestamp
@@ -28,7 +27,6 @@ SalePercent = Annotated[
         description='a percentage below 100 as a string, such as "12.5"',
     ),
 ]
-_EXCLUSION: Final = Needs(versions.V10, "the exclusions")
 
 
 class PutSaleArgs(SelectionArgs, frozen=True):
@@ -53,9 +51,9 @@ class PutSaleArgs(SelectionArgs, frozen=True):
     percent: Logged[SalePercent]
     starts_at: Timestamp | None = None
     ends_at: Timestamp | None = None
-    excluded_categories: Annotated[Categories, _EXCLUSION] | None = None
-    excluded_groups: Annotated[Groups, _EXCLUSION] | None = None
-    excluded_items: Annotated[ItemIds, _EXCLUSION] | None = None
+    excluded_categories: Categories | None = None
+    excluded_groups: Groups | None = None
+    excluded_items: ItemIds | None = None
     by: Trusted[SingleLine] | None = None
 
     @override
@@ -69,11 +67,6 @@ class PutSaleArgs(SelectionArgs, frozen=True):
             raise ValueError("excluded_categories must not contain a blank name")
         if not all(self.excluded_groups or ()):
             raise ValueError("excluded_groups must not contain a blank name")
-
-    def required_version(self) -> int:
-        """Return the format version that all processes need for this sale."""
-        given = [getattr(self, name) for name in PutSale.optional_key_fields]
-        return versions.V9 if all(each is None for each in given) else versions.V10
 
 
 class PreviewSaleArgs(PutSaleArgs, frozen=True):
@@ -100,7 +93,6 @@ PUT_SALE: Final = Call(
     right="catalogue",
     group="inventory",
     command=PutSale,
-    shuts_out_older=PutSaleArgs.required_version,
 )
 
 PREVIEW_SALE: Final = Call(
@@ -116,7 +108,6 @@ PREVIEW_SALE: Final = Call(
     right="catalogue",
     is_large=True,
     group="inventory",
-    since=versions.V10,
 )
 
 LIST_SALES: Final = Call(
@@ -133,7 +124,6 @@ LIST_SALES: Final = Call(
     right="catalogue",
     is_large=True,
     group="inventory",
-    since=versions.V9,
     query=lambda tables, _: rules.list_all(tables),
 )
 

@@ -18,7 +18,6 @@ from cartnet.shop.machines.commands import KeyedCommand, StaffCommand
 class PutSale(StaffCommand, frozen=True, tag="put_sale"):
     """Create or change a sale. A running one takes only a new end and exclusions."""
 
-    since = versions.V9
     call = "put_sale"
     key_fields = (
         *("sale", "percent", "starts_at", "ends_at"),
@@ -49,7 +48,6 @@ class PutSale(StaffCommand, frozen=True, tag="put_sale"):
 class RemoveSale(KeyedCommand, frozen=True, tag="remove_sale"):
     """Delete a scheduled sale, or end a running one."""
 
-    since = versions.V9
     call = "remove_sale"
     key_fields = ("sale",)
     locks = CHANGES_ANY_ITEM
@@ -61,5 +59,4 @@ class RemoveSale(KeyedCommand, frozen=True, tag="remove_sale"):
 class AdvanceSales(Command, frozen=True, tag="advance_sales"):
     """Make reads show the sales that run at this command's time. It can be repeated."""
 
-    since = versions.V9
     locks = CHANGES_ANY_ITEM

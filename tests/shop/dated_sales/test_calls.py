@@ -6,9 +6,7 @@ from functools import partial
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.sales import preview
 from cartnet.shop.sales.job import SalesJob
 from tests.shop.market import Market
@@ -51,40 +49,15 @@ def test_retry_with_a_key_does_not_restart_a_sale(market):
     assert staff("put_sale", percent="10", key="put")["state"] == "ended"
 
 
-@pytest.mark.parametrize(
-    ("call", "args"),
-    [
-        ("put_sale", {"sale": "s", "percent": "10"}),
-        ("change_item", {"item": "A", "regular_price": 5}),
-        ("change_items", {"items": [{"ids": ["A"], "regular_price": 5}]}),
-    ],
-)
-def test_first_use_needs_version_9_and_shuts_out_older_processes(market, call, args):
-    inventory = market.groups["it"]
+def test_new_shop_has_no_sales(market):
     assert market.ask("list_sales", market.operator) == {"sales": [], "notice_days": 2}
-    assert inventory.query(minimum_version) < versions.V9
-    inventory.version = versions.V8
-    with pytest.raises(ApiError) as refused:
-        market.ask(call, market.operator, **args)
-    assert refused.value.code == "unavailable"
-    inventory.version = versions.V9
-    market.ask(call, market.operator, **args)
-    assert inventory.query(minimum_version) == versions.V9
 
 
-def test_exclusion_shuts_out_the_processes_that_would_ignore_it(market):
-    inventory = market.groups["it"]
+def test_excluded_item_keeps_its_price(market):
     put = partial(market.ask, "put_sale", market.operator, sale="s", percent="80")
     put()
-    assert inventory.query(minimum_version) == versions.V9
     assert market.ask("find_items", sort="-price")["items"][0]["id"] == "C"
-    inventory.version = versions.V9
-    with pytest.raises(ApiError) as refused:
-        put(excluded_items=["B"])
-    assert refused.value.code == "unavailable"
-    inventory.version = versions.V10
     assert put(excluded_items=["B"], key="k")["excluded_items"] == ["B"]
-    assert inventory.query(minimum_version) == versions.V10
     with pytest.raises(ApiError, match="key"):
         put(excluded_items=["B", "C"], key="k")
 
