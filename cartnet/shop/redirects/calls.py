@@ -6,7 +6,6 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import list_of
@@ -137,7 +136,6 @@ LIST_REDIRECTS: Final = Call(
     query=lambda tables, args: rules.list_page(
         tables, args.after, args.search and to_ascii(args.search)
     ),
-    since=versions.V8,
 )
 
 PUT_REDIRECTS: Final = Call(
@@ -153,7 +151,6 @@ PUT_REDIRECTS: Final = Call(
     right="settings",
     group="inventory",
     command=PutRedirects,
-    shuts_out_older=True,
 )
 
 CHECK_REDIRECT_TARGETS: Final = Call(
@@ -168,7 +165,6 @@ CHECK_REDIRECT_TARGETS: Final = Call(
     query=lambda tables, args: MissingTargets(
         targets.find_missing(tables, args.targets)
     ),
-    since=versions.V9,
 )
 
 REMOVE_REDIRECT: Final = Call(

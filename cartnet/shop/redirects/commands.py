@@ -8,7 +8,6 @@ from typing import Any
 import msgspec
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 
@@ -20,7 +19,6 @@ class PutRedirects(KeyedCommand, frozen=True, tag="put_redirects"):
         address, and the new address.
     """
 
-    since = versions.V8
     call = "put_redirects"
     key_fields = ("redirects",)
     locks = (Lock.REDIRECTS,)
@@ -37,7 +35,6 @@ class PutRedirects(KeyedCommand, frozen=True, tag="put_redirects"):
 class RemoveRedirect(KeyedCommand, frozen=True, tag="remove_redirect"):
     """Remove the redirect whose old address has a given digest (hash)."""
 
-    since = versions.V8
     call = "remove_redirect"
     key_fields = ("digest",)
     locks = (Lock.REDIRECTS,)
@@ -49,7 +46,6 @@ class RemoveRedirect(KeyedCommand, frozen=True, tag="remove_redirect"):
 class ClearRedirects(KeyedCommand, frozen=True, tag="clear_redirects"):
     """Remove the first ``REDIRECTS_PER_CALL_MAX`` redirects."""
 
-    since = versions.V8
     call = "clear_redirects"
     locks = (Lock.REDIRECTS,)
 

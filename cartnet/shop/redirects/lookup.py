@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.base import categories, versions
+from cartnet.base import categories
 from cartnet.base.limits import CATEGORY_CHARACTERS_MAX
-from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, version
+from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.renaming.renames import Rename
 from cartnet.shop.catalogue.tables import RenamedCategoryRow
@@ -113,8 +113,6 @@ def _require_data(tables: Tables) -> None:
 
 def find_item(tables: Tables, address: str) -> str | None:
     """Return the id of the item for sale whose handle is in an address, or None."""
-    if not versions.PRODUCT_FIELDS.is_available(version(tables)):
-        return None
     *with_query, _ = matching_digests(address)
     if any(tables.get(RedirectRow, digest) for digest in with_query):
         return None  # The owner has stored where this query, such as a variant, leads.

@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from cartnet.base.categories import parse_category_url
-from cartnet.base.errors import ApiError
 from cartnet.shop.api.sender import send
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.redirects import calls
@@ -62,13 +61,8 @@ class RedirectRoutes:
     ) -> msgspec.Raw:
         path = context.args.path
         has_name = handles_in(path) or parse_category_url(path)[0]
-        try:
-            if has_name or await self._may_be_stored(context):
-                return await self._routes.forward_to_inventory(context)
-        except ApiError as error:
-            # An older release does not know these calls, and has no redirects.
-            if not error.is_from_older_release:
-                raise
+        if has_name or await self._may_be_stored(context):
+            return await self._routes.forward_to_inventory(context)
         return UNKNOWN.raise_()
 
     async def _may_be_stored(

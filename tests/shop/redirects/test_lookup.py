@@ -6,7 +6,6 @@ from functools import partial
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.catalogue import import_jobs
 from cartnet.shop.catalogue.commands import (
@@ -24,7 +23,7 @@ from tests.shop.catalogue.import_steps import (
     shut_out_older_releases,
     sqlite_steps,
 )
-from tests.shop.log_fixture import LogFixture, MachineFixture, inventory
+from tests.shop.log_fixture import MachineFixture, inventory
 from tests.shop.redirects.handles import check_handles, handle_commands, put
 
 
@@ -87,11 +86,6 @@ def test_redirect_may_correct_a_spelling(group, target):
     group.do(put({"/pages/hats/": target}))
     assert [find(group, f"/pages/{name}") for name in ("hats", "Hats/")] == [target] * 2
     assert find(group, "/pages/Hats?a") is None
-
-
-def test_inventory_that_is_not_upgraded_finds_nothing():
-    group = LogFixture("inventory", version=versions.V7)
-    assert find(group, "/products/hat") is None
 
 
 def test_replica_without_data_does_not_answer():
