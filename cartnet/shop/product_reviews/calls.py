@@ -6,9 +6,8 @@ from typing import Annotated, Final, Literal
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Logged, Omittable, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, ItemId, LinkSecret, OrderId, SingleLine
@@ -190,7 +189,6 @@ LIST_PRODUCT_REVIEWS: Final = Call(
     errors=("forbidden", "not_found"),
     is_read=True,
     group="inventory",
-    since=versions.V13,
 )
 
 GET_PRODUCT_RATINGS: Final = Call(
@@ -204,7 +202,6 @@ GET_PRODUCT_RATINGS: Final = Call(
     errors=("forbidden",),
     is_read=True,
     group="inventory",
-    since=versions.V13,
 )
 
 FIND_PRODUCT_REVIEWS: Final = Call(
@@ -250,7 +247,7 @@ class OrderedItemsArgs(OrderArgs, frozen=True):
 
 class ListOrderedArgs(OrderedItemsArgs, frozen=True):
     after: ItemId | None = None
-    left_out: Annotated[tuple[ItemId, ...], Omittable(versions.V14)] = ()
+    left_out: tuple[ItemId, ...] = ()
 
 
 class ListOrderReviewsArgs(OrderArgs, frozen=True):

@@ -8,7 +8,6 @@ from typing import Any
 import msgspec
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
@@ -20,7 +19,6 @@ class StoreProductReview(Command, frozen=True, tag="store_product_review"):
     :ivar items: All items of the order, which may include other variants of ``item``.
     """
 
-    since = versions.V13
     locks = (Lock.PRODUCT_REVIEWS,)
 
     order: str
@@ -34,7 +32,6 @@ class StoreProductReview(Command, frozen=True, tag="store_product_review"):
 class ChangeProductReview(KeyedCommand, frozen=True, tag="change_product_review"):
     """Change a review's status or reply. None leaves either as it is."""
 
-    since = versions.V13
     call = "change_product_review"
     locks = (Lock.PRODUCT_REVIEWS,)
 
@@ -54,7 +51,6 @@ class ChangeProductReview(KeyedCommand, frozen=True, tag="change_product_review"
 class EraseOrderReviews(Command, frozen=True, tag="erase_order_reviews"):
     """Erase the reviews of some orders. Repeating this has no effect."""
 
-    since = versions.V13
     locks = (Lock.PRODUCT_REVIEWS,)
 
     orders: tuple[str, ...]

@@ -10,9 +10,7 @@ from typing import TYPE_CHECKING, Final, TypeVar, cast
 import msgspec
 from msgspec.structs import asdict
 
-from cartnet.base import versions
 from cartnet.base.limits import LINE_BYTES_MAX
-from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import among
 from cartnet.shop.catalogue import view
@@ -54,15 +52,6 @@ _PAGE_BYTES_MAX: Final = LINE_BYTES_MAX // 2
 """The size of a page of one order's reviews. All of them might not fit in one line."""
 
 T = TypeVar("T")
-
-
-def _has_tables(tables: Tables) -> bool:
-    """Return whether the inventory has been upgraded far enough to store reviews.
-
-    Until then, exports and lists find none. Refusing them would make them wait until
-    their deadline.
-    """
-    return group.version(tables) >= versions.V13
 
 
 def digest_of(*identity: object) -> str:
@@ -190,8 +179,6 @@ def list_ordered(
     :param left_out: The items that get an entry only if they have a review. Another
         variant of the order may stand for their product.
     """
-    if not _has_tables(tables):
-        return []
     found = _with_reviews(tables, order, ordered)
     listed = {product_of(tables, item) for item, row in found if row is not None}
     entries = []
@@ -261,7 +248,7 @@ def select_of_orders(tables: Tables, orders: Sequence[str]) -> list[ProductRevie
 
 def page_of_order(tables: Tables, order: str, after: str | None) -> OrderReviews:
     """Return a page of an order's reviews, which follows the review ``after``."""
-    rows = select_of_orders(tables, [order]) if _has_tables(tables) else []
+    rows = select_of_orders(tables, [order])
     rows.sort(key=lambda row: row.review)
     reviews = [to_own(row) for row in rows if row.review > (after or "")]
     page = _fit_in_page(reviews)
@@ -270,8 +257,6 @@ def page_of_order(tables: Tables, order: str, after: str | None) -> OrderReviews
 
 def list_reviewing_orders(tables: Tables) -> list[str]:
     """Return the ids of all orders that have reviews."""
-    if not _has_tables(tables):
-        return []
     tables.flush()
     tables.cursor.execute(
         "SELECT DISTINCT order_id FROM product_reviews WHERE order_id IS NOT NULL"
@@ -286,8 +271,6 @@ def find(
     tables: Tables, status: str | None, item_id: str | None, after: str | None
 ) -> FoundProductReviews:
     """Return a page of reviews for staff. A filter that is None selects all."""
-    if not _has_tables(tables):
-        return FoundProductReviews((), None, 0)
     items = None
     if item_id is not None:
         item = view.get(tables, item_id)

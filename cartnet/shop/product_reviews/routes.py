@@ -83,13 +83,8 @@ class ProductReviewRoutes:
         order = await self._read_order(context)
         items = tuple(line.item for line in order.lines)
         after, unsent = context.args.after, unsent_items(order)
-        try:
-            call = calls.LIST_ORDERED_PRODUCTS(order.id, items, after, unsent)
-            found = await self._ask_inventory(call, context)
-        except ApiError as error:
-            if not error.needs_upgrade:
-                raise
-            found = OrderedProducts(())
+        call = calls.LIST_ORDERED_PRODUCTS(order.id, items, after, unsent)
+        found = await self._ask_inventory(call, context)
         is_on = self._settings.current.product_reviews
         return replace(found, refusal=find_refusal(order) if is_on else "turned_off")
 

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Annotated, Final, Literal
 import msgspec
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
@@ -159,7 +158,6 @@ MATCH_REVIEWED_PRODUCTS: Final = Call(
     is_large=True,
     group="inventory",
     query=_match_products,
-    since=versions.V13,
 )
 
 CHECK_UPLOADED_REVIEWS: Final = Call(
@@ -171,7 +169,6 @@ CHECK_UPLOADED_REVIEWS: Final = Call(
     right="catalogue",
     group="inventory",
     query=_check_reviews,
-    since=versions.V13,
 )
 
 ADD_UPLOADED_REVIEWS: Final = Call(

@@ -7,7 +7,6 @@ from typing import Final
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command, CommandRejected
 from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
@@ -59,7 +58,6 @@ class UploadedReview(msgspec.Struct, frozen=True, gc=False):
 class AddUploadedReviews(Command, frozen=True, tag="add_uploaded_reviews"):
     """Publish all reviews that are new, or none. Repeating this has no effect."""
 
-    since = versions.V13
     locks = (Lock.PRODUCT_REVIEWS,)
 
     reviews: tuple[UploadedReview, ...]
@@ -71,7 +69,6 @@ class RemoveUploadedReviews(Command, frozen=True, tag="remove_uploaded_reviews")
     Hidden and erased reviews keep their rows, so that no later upload publishes them.
     """
 
-    since = versions.V14
     locks = (Lock.PRODUCT_REVIEWS,)
 
 

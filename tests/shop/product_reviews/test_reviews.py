@@ -7,10 +7,8 @@ from random import Random
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.shop.product_reviews import queries
 from cartnet.shop.product_reviews.tables import ProductReviewRow
-from tests.shop.books.bookshop import Bookshop
 from tests.shop.product_reviews.review_shop import ReviewShop
 from tests.shop.refusals import code_of, reason_of
 from tests.shop.staff_orders.entries import token
@@ -262,23 +260,6 @@ def test_a_page_costs_no_more_in_a_shop_with_many_reviews(shop, item):
         upload(created_at, ["mug"] * 200)
 
     assert shop.groups["it"].query(count_steps) < 2 * before
-
-
-def test_a_shop_that_is_not_upgraded_still_exports_and_lists():
-    shop = Bookshop(version=versions.V12)
-    order = shop.buy()
-    shop.pay(order)
-    shop.staff("mark_order", order=order["id"], delivery="shipped")
-
-    began = shop.clock.seconds()
-
-    own = shop.ask("list_own_product_reviews", shop.ada, order=order["id"])
-
-    assert own == {"products": [], "refusal": "turned_off", "next": None}
-    assert not shop.staff("export_order", order=order["id"]).get("product_reviews")
-    assert shop.staff("find_product_reviews")["pending"] == 0
-    assert shop.clock.seconds() - began < 1
-    shop.stop()
 
 
 def test_removing_the_uploads_keeps_the_buyers_reviews(shop):

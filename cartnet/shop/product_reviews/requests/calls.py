@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.api.call import Call
@@ -28,7 +27,6 @@ LIST_SHIPMENTS: Final = Call(
     query=lambda tables, args: shipments.list_shipments(
         tables, (args.after_time, args.after_index), args.until
     ),
-    since=versions.V13,
 )
 
 READ_CONSENTING_ORDER: Final = Call(
@@ -39,7 +37,6 @@ READ_CONSENTING_ORDER: Final = Call(
     is_large=True,
     group="shard",
     query=lambda tables, args: shipments.read_consenting_order(tables, args.order),
-    since=versions.V13,
 )
 
 CALLS: Final = (LIST_SHIPMENTS, READ_CONSENTING_ORDER)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 
@@ -26,7 +25,6 @@ class QueueReviewRequests(Command, frozen=True, tag="queue_review_requests"):
     Shipments at or before the cursor are ignored, so no order is queued twice.
     """
 
-    since = versions.V13
     locks = (Lock.PRODUCT_REVIEWS,)
 
     shard: str
@@ -37,7 +35,6 @@ class QueueReviewRequests(Command, frozen=True, tag="queue_review_requests"):
 class TakeReviewRequest(Command, frozen=True, tag="take_review_request"):
     """Remove a request from the queue. Only the proposer that succeeds may send it."""
 
-    since = versions.V13
     locks = (Lock.PRODUCT_REVIEWS,)
 
     order: str
@@ -46,7 +43,6 @@ class TakeReviewRequest(Command, frozen=True, tag="take_review_request"):
 class DeferReviewRequest(Command, frozen=True, tag="defer_review_request"):
     """Put a request that could not be sent back into the queue."""
 
-    since = versions.V13
     locks = (Lock.PRODUCT_REVIEWS,)
 
     order: str

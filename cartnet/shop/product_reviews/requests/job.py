@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Final
 from twisted.internet.defer import CancelledError, ensureDeferred
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.replication.objects.commands import CommandRejected
@@ -105,7 +104,7 @@ class ReviewRequestJob(ShardJob):
     async def serve(self, shard: Client) -> bool:
         settings, name, now = self._settings.current, shard.group.name, self._now()
         days = settings.review_request_days if settings.product_reviews else None
-        if days is None or self._store.version < versions.V13 or not self._can_send():
+        if days is None or not self._can_send():
             return False
         until = now - days * DAY_SECONDS
         since = until - REQUEST_LATE_SECONDS_MAX
