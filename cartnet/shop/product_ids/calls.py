@@ -6,9 +6,7 @@ from typing import Annotated, Final, Literal
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.base.limits import ITEM_IDS_MAX
-from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.call import Call
@@ -59,7 +57,7 @@ class PageProductsArgs(Arguments, frozen=True):
     descending: Flag = False
     offset: Total = 0
     limit: Total = 1
-    only_preorders: Annotated[Flag, Since(versions.V12)] = False
+    only_preorders: Flag = False
 
 
 class ProductIds(msgspec.Struct, frozen=True):
@@ -95,13 +93,13 @@ class ProductPage(msgspec.Struct, frozen=True):
     """As many of the requested rows as fit into one response.
 
     :ivar products: The values for each row, by id. A category has none.
-    :ivar version: The inventory's format version, or 0 from release 0.8.0.
+    :ivar version: The inventory's format version, which release 0.13.0 reads.
     """
 
     total: int
     rows: list[ProductIdRow]
     products: dict[int, Product]
-    version: int = 0
+    version: int
 
 
 GET_PRODUCT_IDS: Final = Call(
@@ -110,7 +108,6 @@ GET_PRODUCT_IDS: Final = Call(
     "replica",
     response=dict[str, ProductIds],
     group="inventory",
-    since=versions.V9,
 )
 
 PAGE_PRODUCTS: Final = Call(
@@ -120,7 +117,6 @@ PAGE_PRODUCTS: Final = Call(
     response=ProductPage,
     is_large=True,
     group="inventory",
-    since=versions.V9,
 )
 
 GET_CATEGORY_PATHS: Final = Call(
@@ -130,7 +126,6 @@ GET_CATEGORY_PATHS: Final = Call(
     response=dict[int, str],
     group="inventory",
     query=lambda tables, args: category_paths_by_id(tables, args.ids),
-    since=versions.V10,
 )
 
 MARK_HIDDEN: Final = Call(

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 
@@ -27,7 +26,6 @@ class IndexProducts(Command, frozen=True, tag="index_products"):
         change that has been undone.
     """
 
-    since = versions.V9
     locks = (Lock.CATALOGUE,)
 
     items: tuple[str, ...] = ()
@@ -38,7 +36,6 @@ class IndexProducts(Command, frozen=True, tag="index_products"):
 class MarkHidden(Command, frozen=True, tag="mark_hidden"):
     """Set ``ProductIdRow.hidden_as`` of some items, until they are shown again."""
 
-    since = versions.V10
     locks = (Lock.CATALOGUE,)
 
     items: tuple[str, ...]

@@ -69,9 +69,7 @@ class ProductIndexJob(QueueJob):
         while True:
             is_scanning = False
             with suppress(ApiError):
-                if self._store.version >= IndexProducts.since and (
-                    step := await self.in_time(self._store.read(_due_step, stale=True))
-                ):
+                if step := await self.in_time(self._store.read(_due_step, stale=True)):
                     await self.in_time(self._store.propose(step))
                     is_scanning = bool(step.items)
             await pause(self._clock, 0 if is_scanning else QUEUE_POLL_SECONDS)
