@@ -6,7 +6,6 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
@@ -75,7 +74,6 @@ GET_TAX_TABLE: Final = Call(
     http="GET /tax-table",
     right="settings",
     group="inventory",
-    since=versions.V9,
 )
 
 STAGE_TAX_RATES: Final = Call(
@@ -89,7 +87,6 @@ STAGE_TAX_RATES: Final = Call(
     right="settings",
     group="inventory",
     command=commands.StageTaxRates,
-    shuts_out_older=True,
 )
 
 SWITCH_TAX_TABLE: Final = Call(
@@ -102,7 +99,6 @@ SWITCH_TAX_TABLE: Final = Call(
     right="settings",
     group="inventory",
     command=commands.SwitchTaxTable,
-    shuts_out_older=True,
 )
 
 REMOVE_TAX_TABLE: Final = Call(

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
@@ -25,7 +24,6 @@ class StagedRate(msgspec.Struct, frozen=True, array_like=True):
 class StageTaxRates(Command, frozen=True, tag="stage_tax_rates"):
     """Add rates to a batch. A place keeps the first rate that it gets for a class."""
 
-    since = versions.V9
     locks = (Lock.SETTINGS,)
 
     batch: str
@@ -35,7 +33,6 @@ class StageTaxRates(Command, frozen=True, tag="stage_tax_rates"):
 class SwitchTaxTable(KeyedCommand, frozen=True, tag="switch_tax_table"):
     """Make a batch the shop's tax table, if it has exactly ``rows`` rates."""
 
-    since = versions.V9
     call = "switch_tax_table"
     key_fields = ("batch", "rows")
     locks = (Lock.SETTINGS,)
@@ -48,7 +45,6 @@ class SwitchTaxTable(KeyedCommand, frozen=True, tag="switch_tax_table"):
 class RemoveTaxTable(KeyedCommand, frozen=True, tag="remove_tax_table"):
     """Stop using the tax table, if there is one."""
 
-    since = versions.V9
     call = "remove_tax_table"
     locks = (Lock.SETTINGS,)
 
@@ -58,5 +54,4 @@ class RemoveTaxTable(KeyedCommand, frozen=True, tag="remove_tax_table"):
 class DiscardTaxRates(Command, frozen=True, tag="discard_tax_rates"):
     """Delete some rows of a batch that was replaced or abandoned."""
 
-    since = versions.V9
     locks = (Lock.SETTINGS,)

@@ -8,7 +8,6 @@ from typing import Final
 
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.shop.jobs.base import QueueJob
@@ -35,7 +34,5 @@ class TaxCleanupJob(QueueJob):
 
     async def _has_work(self) -> bool:
         store = self._store
-        if not versions.TAX_TABLE.is_available(store.version):
-            return False
         query = partial(rules.find_unused, now=store.now())
         return await self.in_time(store.read(query, stale=True)) is not None
