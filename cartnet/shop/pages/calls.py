@@ -102,7 +102,6 @@ PUT_PAGE: Final = Call(
     right="settings",
     group="inventory",
     command=PutPage,
-    shuts_out_older=True,
 )
 
 REMOVE_PAGE: Final = Call(

@@ -7,7 +7,6 @@ from typing import Any
 
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 
@@ -15,7 +14,6 @@ from cartnet.shop.machines.locks import Lock
 class PutPage(KeyedCommand, frozen=True, tag="put_page"):
     """Create a page, or replace it."""
 
-    since = versions.V7
     call = "put_page"
     key_fields = ("slug", "title", "text")
     locks = (Lock.SETTINGS,)
@@ -37,7 +35,6 @@ class PutPage(KeyedCommand, frozen=True, tag="put_page"):
 class RemovePage(KeyedCommand, frozen=True, tag="remove_page"):
     """Remove a page."""
 
-    since = versions.V7
     call = "remove_page"
     key_fields = ("slug",)
     locks = (Lock.SETTINGS,)

@@ -6,7 +6,6 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.base.limits import PICTURE_CHARACTERS_MAX
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
@@ -58,7 +57,6 @@ FIND_PICTURE_COPIES: Final = Call(
     is_large=True,
     group="inventory",
     query=lambda tables, args: rules.find(tables, args.urls),
-    since=versions.V8,
 )
 
 USE_PICTURE_COPY: Final = Call(
@@ -71,7 +69,6 @@ USE_PICTURE_COPY: Final = Call(
     right="catalogue",
     group="inventory",
     command=UsePictureCopy,
-    shuts_out_older=True,
 )
 
 CALLS: Final = (FIND_PICTURE_COPIES, USE_PICTURE_COPY)

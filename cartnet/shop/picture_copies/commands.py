@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from cartnet.base import versions
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 
@@ -13,7 +12,6 @@ class UsePictureCopy(KeyedCommand, frozen=True, tag="use_picture_copy"):
     The command can safely be repeated, so it stores no idempotency key.
     """
 
-    since = versions.V8
     call = "use_picture_copy"
     locks = (Lock.SETTINGS, Lock.CATALOGUE, Lock.ALL_ITEMS)
 

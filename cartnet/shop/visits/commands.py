@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 
@@ -21,7 +20,6 @@ class RecordVisits(Command, frozen=True, tag="record_visits"):
     :ivar day: The date in the shop's time zone, which state machines cannot compute.
     """
 
-    since = versions.V14
     locks = (Lock.VISITS,)
 
     writer: str
