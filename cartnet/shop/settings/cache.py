@@ -150,9 +150,7 @@ class SettingsCache:
         before = self.current
         try:
             settings = await send(self._inventory.call, GET_SETTINGS(), resend=True)
-        except ApiError as error:
-            if error.is_from_older_release:
-                self._finish_loading()
+        except ApiError:
             return
         finally:
             self._is_reading = False

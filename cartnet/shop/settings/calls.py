@@ -6,11 +6,12 @@ from typing import TYPE_CHECKING, Annotated, Any, Final
 
 import msgspec
 from msgspec import UNSET, UnsetType
+from msgspec.structs import force_setattr
 
-from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import Country
-from cartnet.shop.api.annotations import Omittable, Trusted, annotated_fields
+from cartnet.shop.api.annotations import Trusted, annotated_fields
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, SingleLine, Total
@@ -24,10 +25,8 @@ from cartnet.shop.settings.proposal import SettingsProposal
 
 def _argument(name: str, accepted: Any) -> tuple[str, Any, UnsetType]:
     """Return the name, type and default of the argument that changes a setting."""
-    if since := upgrade.NEWER_SETTINGS.get(name):
-        # The argument can be left out of calls to older peers. As long as any of them
-        # runs, the release gate rejects every value of this setting but its default.
-        accepted = Annotated[accepted, Omittable(since)]
+    if upgrade.is_unknown_to_previous_release(name):
+        accepted = Annotated[accepted, Since(upgrade.NEWER_SETTINGS[name])]
     return name, accepted | UnsetType | None, UNSET
 
 
@@ -62,7 +61,17 @@ class ChangeSettings(_Changes, frozen=True):
     by: Trusted[SingleLine] | None = None
     # The settings in the configuration file of the process that received the call. The
     # first save uses them as its starting point.
-    from_file: Annotated[Trusted[Settings], Omittable(versions.V8)] | None = None
+    from_file: Trusted[Settings] | None = None
+
+    def __post_init__(self) -> None:
+        # Null means the same as the default, but counts as unused, so it does not shut
+        # out the previous release.
+        names = filter(upgrade.is_unknown_to_previous_release, self.__struct_fields__)
+        for name in names:
+            if (value := getattr(self, name)) is not UNSET and not (
+                upgrade.omit_newer_defaults({name: msgspec.to_builtins(value)})
+            ):
+                force_setattr(self, name, None)
 
 
 class ProposeSettings(Arguments, frozen=True):
@@ -125,7 +134,6 @@ CHANGE_SETTINGS: Final = Call(
     right="settings",
     group="inventory",
     command=SaveSettings,
-    shuts_out_older=lambda args: upgrade.version_for(msgspec.to_builtins(args)),
 )
 
 PROPOSE_SETTINGS: Final = Call(

@@ -21,7 +21,6 @@ class SaveSettings(KeyedCommand, frozen=True, tag="save_settings"):
         because the old values of the first save are in the configuration file.
     """
 
-    since = versions.V7
     call = "change_settings"
     key_fields = ("expected_version", "request_hash")
     locks = (Lock.SETTINGS, Lock.CATALOGUE)  # `prior_prices` changes every item.

@@ -7,8 +7,6 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta
 
-from cartnet.base import versions
-from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import AddressText, Country
 from cartnet.shop.api.field_types import (
@@ -153,12 +151,8 @@ class SurchargeArgs(Arguments, frozen=True):
     per_unit: Flag = False
 
 
-_Classes = Annotated[ShippingClassNames, Since(versions.V14)]
-_Days = Annotated[DeliveryDays, Since(versions.V14)]
 _Surcharges = Annotated[
-    tuple[SurchargeArgs, ...],
-    at_most(METHOD_CLASSES_MAX, "surcharges"),
-    Since(versions.V14),
+    tuple[SurchargeArgs, ...], at_most(METHOD_CLASSES_MAX, "surcharges")
 ]
 
 
@@ -182,12 +176,12 @@ class ShippingMethodArgs(Arguments, frozen=True):
     regions: Regions | None = None
     excluded_regions: Regions | None = None
     tracking_url: TrackingUrl | msgspec.UnsetType | None = msgspec.UNSET
-    only_classes: _Classes | msgspec.UnsetType | None = msgspec.UNSET
-    required_classes: _Classes | msgspec.UnsetType | None = msgspec.UNSET
-    excluded_classes: _Classes | msgspec.UnsetType | None = msgspec.UNSET
+    only_classes: ShippingClassNames | msgspec.UnsetType | None = msgspec.UNSET
+    required_classes: ShippingClassNames | msgspec.UnsetType | None = msgspec.UNSET
+    excluded_classes: ShippingClassNames | msgspec.UnsetType | None = msgspec.UNSET
     surcharges: _Surcharges | msgspec.UnsetType | None = msgspec.UNSET
-    min_days: _Days | msgspec.UnsetType | None = msgspec.UNSET
-    max_days: _Days | msgspec.UnsetType | None = msgspec.UNSET
+    min_days: DeliveryDays | msgspec.UnsetType | None = msgspec.UNSET
+    max_days: DeliveryDays | msgspec.UnsetType | None = msgspec.UNSET
 
 
 class PaymentMethodArgs(Arguments, frozen=True):

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS
 from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
@@ -32,14 +31,14 @@ class SettingsEvent(msgspec.Struct, frozen=True, omit_defaults=True):
 
     :ivar saved: The settings at the replica that sent it; None if it has none saved.
     :ivar stale: Whether that replica knows no leader.
-    :ivar format_version: That replica's format version. Release 0.6.0 sends none.
+    :ivar format_version: That replica's format version.
     :ivar pickup_rates: The tax table's rates at the shop's address, as JSON, if the
         shop offers only pickups.
     """
 
     saved: Settings | None
     stale: bool
-    format_version: int = versions.SAVED_SETTINGS.since
+    format_version: int
     pickup_rates: str | None = None
 
 

@@ -10,16 +10,11 @@ import msgspec
 from msgspec.structs import replace
 from typing_extensions import override
 
-from cartnet.base import versions
-from cartnet.base.contact import CONTACT_FIELDS
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.audit import AuditRecord
-from cartnet.replication.objects.group import minimum_version
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.dispatcher import Listener
 from cartnet.shop.discounts import rules as discounts
-from cartnet.shop.machines import owner_notices
-from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.settings import calls, payment_details, rules, upgrade
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.feed import SettingsFeed
@@ -27,8 +22,6 @@ from cartnet.shop.settings.model import Settings, settings_from_file
 from cartnet.shop.settings.validation import apply_changes, reject_mail_features
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
-
     from cartnet.config.shop import ShopConfig
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
@@ -111,7 +104,6 @@ class SettingsHandlers(Listener):
             if not self._has_mail:
                 reject_mail_features(settings, changes)
             settings = apply_changes(settings, changes, has_stripe=self._has_stripe)
-            await _check_ask(settings.ask, self._dispatcher, context)
             await self._check_removed_methods(before, settings, context)
         values = upgrade.to_json_values(replace(settings, version=expected + 1))
         command = SaveSettings(
@@ -120,7 +112,7 @@ class SettingsHandlers(Listener):
             expected,
             msgspec.json.encode(values).decode(),
             # Omit the defaults of newer settings, so that a retry gets the same hash
-            # even from a leader that runs an older release.
+            # even from a leader that runs the previous release.
             sha256(
                 msgspec.json.encode(upgrade.omit_newer_defaults(changes))
             ).hexdigest(),
@@ -160,8 +152,7 @@ class SettingsHandlers(Listener):
         deadline: float,
     ) -> object:
         """Save new payment details, and tell the owner and the audit log."""
-        if owner_notices.can_queue(self._dispatcher.store.version):
-            command = replace(command, payment_changes=changed)
+        command = replace(command, payment_changes=changed)
         outcome = "timeout"
         try:
             saved = await self._dispatcher.propose(command, deadline)
@@ -174,29 +165,3 @@ class SettingsHandlers(Listener):
             args = {each.name: {"old": each.old, "new": each.new} for each in changed}
             act = AuditRecord(command.by, None, "payment_details", outcome, args)
             self._dispatcher.logger.debug("{audit.what}: {audit.outcome}", audit=act)
-
-
-async def _check_ask(
-    ask: Iterable[str], dispatcher: Dispatcher, context: RequestContext
-) -> None:
-    """Refuse to save a contact field that a running older release may not know.
-
-    The setting ``ask`` lists the contact fields that the checkout asks for. A process
-    that does not know one of them would require it in every checkout, but never accept
-    it. The balancer cannot check this from the call's arguments, because the first save
-    takes ``ask`` from the configuration file.
-
-    :raises ApiError: ``conflict``. The balancer then shuts out the older processes, and
-        retries. The code is not ``unavailable``, because the balancer's client would
-        retry that error until no time was left.
-    """
-    needed = max((CONTACT_FIELDS[name].since for name in ask), default=versions.FIRST)
-    if needed <= versions.SAVED_SETTINGS.since:
-        return
-    if needed > await dispatcher.read_linearizable(context, minimum_version):
-        raise ApiError(
-            "conflict",
-            f"These contact fields need cartnet {versions.RELEASES[needed]} on every"
-            " host. Finish the upgrade, and save again.",
-            {NEEDS_VERSION: needed},
-        )

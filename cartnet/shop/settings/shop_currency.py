@@ -33,8 +33,6 @@ async def fetch_versions(inventory: Client, deadline: float) -> InventoryVersion
             inventory.call, GET_ORIGIN(), stale=True, resend=True, deadline=deadline
         )
     except ApiError as error:
-        if error.is_from_older_release:
-            return InventoryVersions()
         raise ApiError(
             "unavailable", "the inventory is not responding: try again later"
         ) from error

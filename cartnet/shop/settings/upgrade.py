@@ -1,9 +1,11 @@
 """Protects newer settings (those marked with ``Since``) during a rolling upgrade.
 
-An older process ignores such a setting when it reads the settings, and drops it when it
-saves them. Both are harmless while the setting has its default. Before any other value
-is saved, the older processes are therefore shut out. A setting that has its default is
-left out of all data that older processes might compare or send back.
+A process of the previous release ignores a setting that it lacks when it reads the
+settings, and drops it when it saves them. Both are harmless while the setting has its
+default. Before any other value is saved, those processes are therefore shut out.
+
+A marked setting that has its default is left out of the saved JSON, and of the hash
+that is stored with an idempotency key. The marks must therefore stay for ever.
 """
 
 from __future__ import annotations
@@ -15,7 +17,6 @@ import msgspec
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.api.annotations import annotated_fields
-from cartnet.shop.api.argument_versions import FIRST_DERIVED
 from cartnet.shop.settings.entries import PaymentMethod, ShippingMethod
 from cartnet.shop.settings.model import Settings
 
@@ -50,21 +51,11 @@ def omit_newer_defaults(values: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
+def is_unknown_to_previous_release(name: str) -> bool:
+    """Return whether the previous release lacks a setting."""
+    return NEWER_SETTINGS.get(name, 0) > versions.OLDEST_SERVED
+
+
 def to_json_values(settings: Settings) -> dict[str, Any]:
     """Return the settings in the form that the inventory saves and responds with."""
     return omit_newer_defaults(msgspec.to_builtins(settings))
-
-
-def version_for(changes: Mapping[str, Any]) -> int:
-    """Return the format version that all processes need for saving ``changes``."""
-    names = omit_newer_defaults(changes).keys() & NEWER_SETTINGS.keys()
-    needed = [NEWER_SETTINGS[name] for name in names]
-    # An older leader refuses these fields even if they are empty.
-    needed += [
-        annotation.version
-        for setting, fields in NEWER_METHOD_FIELDS.items()
-        for method in changes.get(setting) or ()
-        for name, annotation in fields.items()
-        if name in method and annotation.version < FIRST_DERIVED
-    ]
-    return max(needed, default=versions.SAVED_SETTINGS.since)

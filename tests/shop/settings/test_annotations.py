@@ -8,9 +8,7 @@ import msgspec
 import pytest
 
 from cartnet.base import versions
-from cartnet.base.errors import ApiError
-from cartnet.replication.objects.group import minimum_version
-from cartnet.shop.api.annotations import Omittable, annotated_fields
+from cartnet.shop.api.argument_versions import ArgumentVersions
 from cartnet.shop.settings import calls, rules, upgrade
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.model import Settings
@@ -22,17 +20,13 @@ RELEASE_0_6_0_SETTINGS = 33
 
 @pytest.fixture
 def newer_low_stock(monkeypatch):
-    """Treat ``low_stock``, whose default is 5, as if it had ``Since(versions.V8)``."""
-    monkeypatch.setitem(upgrade.NEWER_SETTINGS, "low_stock", versions.V8)
+    """Treat ``low_stock``, whose default is 5, as new in this release."""
+    monkeypatch.setitem(upgrade.NEWER_SETTINGS, "low_stock", versions.NEWEST)
 
 
 def saved_json(market):
     row = market.groups["it"].query(lambda tables: tables.get(SettingsRow, 1))
     return json.loads(row.settings)
-
-
-def minimum_versions(market):
-    return {group.query(minimum_version) for group in market.groups.values()}
 
 
 def test_every_newer_setting_has_its_version():
@@ -63,27 +57,31 @@ def test_setting_is_private_unless_it_is_marked(market):
 
 @pytest.mark.usefixtures("newer_low_stock")
 class TestNewerSetting:
-    def test_value_is_refused_during_the_upgrade(self, open_market):
-        market = open_market(version=versions.V7)
+    @pytest.mark.parametrize(
+        ("given", "needed"),
+        [({}, 0), ({"low_stock": 5}, 0), ({"low_stock": None}, 0)]
+        + [({"low_stock": value}, versions.NEWEST) for value in (0, 6)],
+    )
+    def test_only_another_value_than_the_default_needs_the_version(self, given, needed):
+        argument = calls._argument("low_stock", int)
+        struct = msgspec.defstruct("Change", [argument], bases=(calls.ChangeSettings,))
+        rest = {"expected_version": 0, "always_light": True}
+        args = msgspec.convert(rest | given, struct)
+        marked = ArgumentVersions(struct)
 
-        with pytest.raises(ApiError, match="still being upgraded"):
-            market.change_settings(low_stock=0)
+        assert marked.required_version(args) == needed
+        sent = marked.drop_unused(args, versions.OLDEST_SERVED)
+        assert sent == (rest | given if needed else rest)
 
-        assert market.groups["it"].query(rules.saved) is None
-
-    def test_value_shuts_out_the_processes_that_would_drop_it(self, market):
-        market.change_settings(name="Other")
-        assert minimum_versions(market) == {versions.V7}
-
+    def test_value_is_kept_until_it_is_reset(self, market):
         market.change_settings(low_stock=0)
 
-        assert minimum_versions(market) == {versions.V8}
         assert market.change_settings(name="Third")["low_stock"] == 0
-        assert market.change_settings(low_stock=None)["low_stock"] == 5
+        assert market.change_settings(low_stock=5)["low_stock"] == 5
 
     @pytest.mark.parametrize("default", [5, None])
     def test_default_can_be_saved_during_the_upgrade(self, open_market, default):
-        market = open_market(version=versions.V7)
+        market = open_market(version=versions.OLDEST_SERVED)
 
         assert market.change_settings(low_stock=default)["low_stock"] == 5
 
@@ -97,14 +95,6 @@ class TestNewerSetting:
 
             assert "low_stock" not in msgspec.json.decode(response)
 
-    def test_older_leader_is_not_sent_the_default(self):
-        argument = calls._argument("low_stock", int)
-        arguments = msgspec.defstruct("Change", [argument])
-
-        assert annotated_fields(arguments, Omittable) == {
-            "low_stock": Omittable(versions.V8)
-        }
-
     def test_retry_matches_the_request_that_an_older_leader_got(self, market):
         change = {"expected_version": 0, "name": "Other", "key": "first save"}
         saved = market.ask("change_settings", market.operator, **change)
@@ -112,10 +102,3 @@ class TestNewerSetting:
         retried = market.ask("change_settings", market.operator, low_stock=5, **change)
 
         assert retried == saved
-
-
-def test_an_empty_menu_shuts_out_no_older_process():
-    link = {"label": "Offers", "path": "/offers"}
-    assert upgrade.version_for({"menu": []}) == upgrade.version_for({})
-    assert upgrade.version_for({"menu": ()}) == upgrade.version_for({})
-    assert upgrade.version_for({"menu": [link]}) == versions.V10

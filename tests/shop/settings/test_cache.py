@@ -9,6 +9,7 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.logger import Logger, formatEvent
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, WATCH_KEEPALIVE_SECONDS
 from cartnet.config.shop import ShopConfig, Terms
@@ -55,7 +56,7 @@ class ScriptedInventory:
         self.failovers += 1
 
     def push(self, settings, *, stale=False):
-        self._on_event(encode(SettingsEvent(settings, stale)))
+        self._on_event(encode(SettingsEvent(settings, stale, versions.NEWEST)))
 
     def answer(self, settings):
         self.reads.pop().callback(encode(settings))
@@ -95,11 +96,6 @@ def test_start_needs_no_leader_if_a_replica_has_settings(inventory):
 
 def test_own_file_applies_until_the_first_save(inventory):
     inventory.answer(Settings(name="The leader's file"))
-    assert inventory.request() == ["File"]
-
-
-def test_older_inventory_causes_no_wait(inventory):
-    inventory.refuse("bad_request")
     assert inventory.request() == ["File"]
 
 

@@ -9,7 +9,6 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import HTTP_BODY_BYTES_MAX, WEBSOCKET_FRAME_BYTES_MAX
 from cartnet.config.shop import ShopConfig, Terms
@@ -318,22 +317,6 @@ def test_only_the_right_settings_gives_access(market):
         error = error_of(market.ask, "change_settings", session, expected_version=0)
         assert error.code == "forbidden"
     assert market.ask("change_settings", token("settings"), expected_version=0)
-
-
-def test_nothing_new_reaches_the_log_of_an_older_group(market):
-    market.ask("create_account", username="ada", password="correct horse")
-    inventory = market.groups["it"]
-    inventory.version, entries = versions.V7 - 1, list(inventory.entries)
-
-    for call, args in [
-        ("create_token", {"name": "t", "rights": ["orders", "settings"], "days": 1}),
-        ("put_staff", {"user": "ada", "rights": ["settings"]}),
-        ("change_settings", {"expected_version": 0}),
-    ]:
-        error = error_of(market.ask, call, market.operator, **args)
-        assert error.details.get("upgrading"), call
-
-    assert inventory.entries == entries
 
 
 def test_saved_settings_govern_guests_carts_and_checkouts(market):

@@ -5,11 +5,9 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig, Terms
 from cartnet.replication.cluster.topology import Topology
-from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.assembly.router import Router
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.file_registry import FILE_REMEMBERED_SECONDS
@@ -63,14 +61,6 @@ def test_a_retry_through_another_host_gets_the_first_result(open_market):
 def test_a_caller_cannot_supply_the_file(market):
     with pytest.raises(ApiError, match="has no argument"):
         market.change_settings(from_file={"shipping": -1})
-
-
-def test_the_first_save_works_with_a_leader_of_the_previous_release():
-    args = {"expected_version": 0, "from_file": {}}
-
-    assert downgrade_arguments(versions.V7, "change_settings", args) == {
-        "expected_version": 0
-    }
 
 
 def report(market: Market, process: str, **settings):

@@ -5,13 +5,11 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.notifications.mails import mail_template
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from cartnet.shop.orders.results import Change
 from cartnet.shop.settings.entries import MailTexts, PaymentMethod
-from cartnet.shop.settings.upgrade import version_for
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.notifications.samples import ORDER, Document, latest, shop
 
@@ -48,12 +46,6 @@ def test_a_refusal_names_the_field(market):
         with pytest.raises(ApiError) as raised:
             market.change_settings(**{field.split(".")[0]: value})
         assert raised.value.details["field"] == field
-
-
-def test_only_a_used_setting_shuts_out_older_releases():
-    empty = {"filter_options": [], "swatches": [], "mail_texts": {}}
-    assert version_for(empty) < versions.V12
-    assert version_for({"mail_texts": {"ready": "Ring"}}) == versions.V12
 
 
 @pytest.mark.parametrize(

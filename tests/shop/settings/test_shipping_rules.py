@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.settings.entries import Manufacturer
 from cartnet.shop.settings.model import Settings
 from tests.shop.market import Market
@@ -24,7 +22,6 @@ RULES = {
     "max_days": 4,
 }
 NO_RULES = {name: None if name.endswith("days") else [] for name in RULES}
-EMPTY_FIELDS = {"shipping_class": "", "lead_days": 0}
 
 
 @pytest.fixture
@@ -123,35 +120,6 @@ def test_first_page_of_items_tells_an_export_about_the_columns(market, field):
     staff(market, "change_item", item="C", **field)
 
     assert staff(market, "list_items")["has_shipping_fields"]
-
-
-def test_empty_values_shut_out_no_older_release(market):
-    save(market, PARCEL | NO_RULES)
-    market.change_settings(manufacturers=[])
-    staff(market, "change_item", item="A", **EMPTY_FIELDS)
-    staff(market, "change_items", items=[{"ids": ["A"], **EMPTY_FIELDS}])
-    staff(
-        market, "stage_items", batch="b", part=0, items=[{"item": "A", **EMPTY_FIELDS}]
-    )
-
-    assert market.groups["it"].query(minimum_version) < versions.V14
-
-
-@pytest.mark.parametrize(
-    "changes",
-    [
-        {"shipping_methods": [PARCEL | {"only_classes": ["Flat"]}]},
-        {"shipping_methods": [PARCEL | {"required_classes": ["Bulky"]}]},
-        {"shipping_methods": [PARCEL | {"excluded_classes": ["Bulky"]}]},
-        {"shipping_methods": [PARCEL | {"surcharges": RULES["surcharges"]}]},
-        {"shipping_methods": [PARCEL | {"min_days": 1, "max_days": 1}]},
-        {"manufacturers": [{"text": "Acme"}]},
-    ],
-)
-def test_first_use_shuts_out_older_releases(market, changes):
-    market.change_settings(**changes)
-
-    assert market.groups["it"].query(minimum_version) == versions.V14
 
 
 @pytest.mark.parametrize("brands", [("Acme", " ACME"), (None, "")])
