@@ -9,7 +9,7 @@ Read in this order::
     net_content.py      the amount that an item contains
     commands.py         the commands that change items and stock
     results.py          items as the API returns them
-    fields.py           applies a change to an item's row
+    fields.py           checks a change's expected price, and applies it to a row
     sale_prices.py      computes the prices of items during dated sales
     price_history.py    records earlier prices, and finds an item's prior price
     sale_periods.py     finds the period of an item's running or next sale
