@@ -6,9 +6,6 @@ change inserts a row into the table ``backlog``. A later transaction *drains* th
 table: it deletes the rows, gives their events the next feed offsets, gives their items
 a revision, and counts their uses of unlimited discount codes. A crash between the two
 transactions only delays the drain.
-
-Older releases do not know the backlog, so it is used only once the database rejects
-their writes.
 """
 
 from __future__ import annotations
@@ -38,8 +35,7 @@ CREATE_STATEMENTS: Final = (
     f"CREATE TABLE IF NOT EXISTS {_IT}.backlog (group_id text, log_index bigint,"
     " event bigint, items text[], code text, uses bigint,"
     " PRIMARY KEY (group_id, log_index))",
-    # Ordinary sales are those that change nothing on the shop's pages. An older process
-    # does not set these columns, so all its sales count as changing the pages.
+    # Ordinary sales are those that change nothing on the shop's pages.
     f"ALTER TABLE {_IT}.backlog"
     " ADD COLUMN IF NOT EXISTS is_ordinary boolean NOT NULL DEFAULT false",
     f"ALTER TABLE {_IT}.counters"
@@ -48,9 +44,8 @@ CREATE_STATEMENTS: Final = (
     " (item text PRIMARY KEY, revision bigint NOT NULL)",
     "CREATE INDEX IF NOT EXISTS stock_revisions_by_revision"
     f" ON {_IT}.stock_revisions (revision)",
-    # The feed offsets of drained events get their own table. In `places`, an older
-    # process would pair them with the wrong orders, because it expects each shard's
-    # events in the sequence of their numbers.
+    # The feed offsets of drained events get their own table, because `places` lists
+    # each shard's events in the sequence of their numbers.
     f"CREATE TABLE IF NOT EXISTS {_IT}.drained_places"
     " (place bigint PRIMARY KEY, group_id text NOT NULL, event bigint NOT NULL)",
 )

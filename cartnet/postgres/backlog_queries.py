@@ -7,19 +7,14 @@ items.
 
 Draining the backlog stores the current revision for each item that had a change there,
 so the catalogue's revision does not change. These revisions go into the table
-``stock_revisions``, because checkouts lock the rows of ``items``.
-
-Once older releases may no longer write, changes by staff also store their revisions in
-``stock_revisions``. An older process reads only ``items.revision``. If it found a new
-revision there, it would report that revision without the sales that preceded it. Its
-subscribers would then miss those sales when they resume at another process.
+``stock_revisions``, because checkouts lock the rows of ``items``. Changes by staff
+store their revisions there too.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
-from cartnet.base import versions
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.shop.catalogue import view
 from cartnet.shop.orders import feed_offsets
@@ -53,14 +48,9 @@ They take a lock that holds up sales until the change commits. Otherwise a sale 
 commit a higher revision first.
 """
 
-IS_IN_USE: Final = f"(SELECT minimum_version >= {versions.V7} FROM {_IT}.machine)"
-"""An SQL condition that is true if the backlog is in use. That is the case once older
-releases may no longer write.
-"""
-
 STORE_REVISION: Final = f"""
 INSERT INTO {_IT}.stock_revisions
-SELECT unnest(?::text[]), revision FROM {_IT}.counters WHERE {IS_IN_USE}
+SELECT unnest(?::text[]), revision FROM {_IT}.counters
 ON CONFLICT (item) DO UPDATE SET revision = excluded.revision
 """
 """The statement that stores the revision counter's value as some items' revision.

@@ -16,7 +16,6 @@ from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from cartnet.postgres import backlog, backlog_queries, schema, sequences
 from cartnet.postgres.older_releases import DECLARE_VERSION, REFUSE_OLDER_BACKUPS
 from cartnet.postgres.pictures import BulkPictures
-from cartnet.postgres.rehearsal import shut_out_older_releases
 from cartnet.postgres.server_state import SELECT_STATE, ServerState
 from cartnet.replication.cluster.topology import INVENTORY
 
@@ -86,12 +85,8 @@ class BulkDatabase:
         """Create the tables of all groups."""
         schema.create(topology, self._connection)
 
-    def mark_as_rehearsal(self) -> None:
-        """Keep the releases that know no rehearsals from starting on the database."""
-        shut_out_older_releases(self._connection)
-
     def refuse_older_backups(self) -> None:
-        """Stop the backups of the releases that the copied shop has shut out."""
+        """Stop the backups of the releases that would leave out newer columns."""
         self._connection.execute(REFUSE_OLDER_BACKUPS)
 
     def is_in_use(self) -> bool:

@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.postgres import backlog, restores, sequences
 from cartnet.postgres.dialect import GroupCursor
 from cartnet.postgres.locks import (
@@ -24,7 +23,7 @@ from cartnet.postgres.locks import (
     lock_for_swap,
     prefetch,
 )
-from cartnet.postgres.objects import NEXT_EVENT_NUMBER, TransactionObjects
+from cartnet.postgres.objects import TransactionObjects
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.replication.objects.commands import (
     CommandRejected,
@@ -34,14 +33,11 @@ from cartnet.replication.objects.commands import (
 )
 from cartnet.replication.objects.group import GroupRow, group_id
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.accounts.apps.machine import CreateAppKey
-from cartnet.shop.accounts.totp.commands import ConfirmTotp, RequireTotp
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.checkout import allocation, messages
 from cartnet.shop.checkout.commands import Decision, FinishRestock
 from cartnet.shop.checkout.coordinator import SagaBegun
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
-from cartnet.shop.machines.locks import Lock
 from cartnet.shop.order_numbers.machine import SetNextOrderNumber
 from cartnet.shop.orders.tables import InventoryCountersRow, ShardCountersRow
 from cartnet.shop.swaps import messages as swap_messages
@@ -57,32 +53,14 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.machine import CommandResult, Machine
 
-# Without the backlog, an event gets its feed offset at once. This locks the counter's
-# row until the commit, so feed offsets commit in order.
-_NEXT_FEED_OFFSET: Final = """
-INSERT INTO order_counts (id, numbers, places) VALUES (1, 0, 1)
-ON CONFLICT (id) DO UPDATE SET places = order_counts.places + 1
-"""
-# An older process reads only `places`. If a later offset appeared there, that process
-# would skip the events in `drained_places`. So once the backlog has been drained for
-# the first time, every new offset goes into `drained_places` too.
-_INSERT_FEED_OFFSET: Final = """
-WITH "new" AS (
-  SELECT places, ?::text AS group_id, (SELECT MAX(number) FROM "{0}".order_events
-    WHERE number <= (SELECT revision FROM "{0}".counters)) AS event,
-    EXISTS (SELECT FROM drained_places) AS follows_drain
-  FROM order_counts),
-drained AS (
-  INSERT INTO drained_places SELECT places, group_id, event FROM "new"
-  WHERE follows_drain)
-INSERT INTO places (place, group_id, event, count)
-SELECT places, group_id, event, 1 FROM "new" WHERE NOT follows_drain
-"""
 _SET_ORDER_NUMBER: Final = f"""
 INSERT INTO order_counts (id, numbers, places)
 VALUES (1, setval('"{INVENTORY}".order_number', ?, false) - 1, 0)
 ON CONFLICT (id) DO UPDATE SET numbers = excluded.numbers
 """
+
+_NO_EVENT: Final = 2**63 - 1
+"""Stands for the next event's number in a command that must not create an event."""
 
 _encode = msgspec.json.encode
 
@@ -105,12 +83,7 @@ class _Participant:
 
 
 class CommandRunner:
-    """Applies the commands of one group.
-
-    :ivar uses_backlog: whether order events wait in a backlog table, and get their
-        offsets in the order feed later. It becomes true once this shard has seen that
-        older releases may no longer write.
-    """
+    """Applies the commands of one group."""
 
     def __init__(self, group: Group, topology: Topology, terms: Terms) -> None:
         """
@@ -129,9 +102,8 @@ class CommandRunner:
             for with_orders in (False, True)
         }
         # A cache of each group's metadata row. Once the group has an id, only its
-        # minimum version changes.
+        # minimum version changes, which `writers_version` reads afresh.
         self._group_rows: dict[str, GroupRow] = {}
-        self.uses_backlog = False
 
     def apply(self, command: Any, now: int, transaction: Transaction) -> CommandResult:
         """Apply a command. If it begins a saga, also update the inventory.
@@ -141,12 +113,6 @@ class CommandRunner:
             restored from a backup. Nothing has been changed.
         """
         changes_group_row = isinstance(command, InitGroup | RecordClockSkew)
-        if isinstance(command, ConfirmTotp | RequireTotp | CreateAppKey) or (
-            not changes_group_row and Lock.CATALOGUE in (command.locks or ())
-        ):
-            # Second factors, app keys and the catalogue's limits depend on the group's
-            # minimum version, so read that again.
-            self._group_rows.pop(self._group.name, None)
         objects = self._objects(
             transaction, self._group, now, changes_group_row=changes_group_row
         )
@@ -160,9 +126,8 @@ class CommandRunner:
         )
         fetch_base = self._queue_event_base(objects.cursor, command)
         prefetch(objects, command)
-        index, event = fetch_index(), NEXT_EVENT_NUMBER
+        index, event = fetch_index(), _NO_EVENT
         if base := fetch_base():
-            self.uses_backlog = True
             objects.entry, event = backlog.Entry(), base[0][0] + index
         objects.cache(ShardCountersRow(events=event - 1))
         if isinstance(command, RecordUnsubscribe):
@@ -181,19 +146,14 @@ class CommandRunner:
         if objects.entry is not None:
             objects.entry.event = event if last.events == event else None
             objects.entry.insert(objects.cursor, group_id(objects), index)
-        elif last.events == event:
-            feed = GroupCursor(transaction, self._inventory.name)
-            feed.execute(_NEXT_FEED_OFFSET)
-            feed.execute(
-                _INSERT_FEED_OFFSET.format(self._group.name), (group_id(objects),)
-            )
+        else:
+            assert last.events < event, "only a change of an order creates an event"
         return result
 
     def _queue_event_base(
         self, cursor: GroupCursor, command: Command
     ) -> Callable[[], list[Any]]:
-        """Queue a query for the shard's event counter, if the order feed's backlog may
-        be used.
+        """Queue a query for the shard's event counter, if the command changes an order.
 
         The number of an event in the backlog is that counter plus the command's log
         index. Both are read after the order is locked, so an order's later events get
@@ -201,10 +161,7 @@ class CommandRunner:
         """
         if not changes_order(command):
             return list
-        return cursor.queue(
-            f'SELECT revision FROM counters, "{self._inventory.name}".machine'
-            f" WHERE minimum_version >= {versions.V7}"
-        )
+        return cursor.queue("SELECT revision FROM counters")
 
     def _complete_saga(
         self,

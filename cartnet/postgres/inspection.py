@@ -55,7 +55,7 @@ def inspect_database(url: str, topology: Topology) -> DatabaseState:
     try:
         with connect(url) as connection:
             return _inspect(connection, topology)
-    except (schema.ShardMismatch, schema.LostSchema) as error:
+    except (schema.ShardMismatch, schema.LostSchema, schema.NewerShop) as error:
         raise DatabaseUnusable(str(error)) from None
     except psycopg.Error as error:
         if _UNESCAPED_PASSWORD.fullmatch(url):

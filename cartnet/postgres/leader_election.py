@@ -36,7 +36,7 @@ _VERSION_LOCK_CLASS: Final = int.from_bytes(b"cart")
 
 _VERSION_LOCK: Final = f"{_VERSION_LOCK_CLASS}, {versions.NEWEST}"
 """The key of a shared advisory lock, by which a candidate shows its format version to
-the others. Releases before 0.7.0 take no such lock.
+the others.
 """
 
 _IDLE_SECONDS: Final = 2 * DATABASE_SILENCE_SECONDS_MAX
@@ -46,9 +46,7 @@ The leader steps down sooner than that, so two processes never lead at once.
 """
 
 _NAME: Final = "application_name = 'cartnet jobs'"
-"""The setting that names the connection with which a process competes for leadership.
-Releases before 0.6.0 use the name ``cartnet``.
-"""
+"""The setting that names the connection with which a process competes to lead."""
 
 _TRY_IN_SESSION: Final = (
     (f"SET {_NAME}".encode(), ()),
@@ -72,13 +70,9 @@ SELECT pg_terminate_backend(pid)::int
 FROM pg_locks AS leader JOIN pg_stat_activity USING (pid)
 WHERE locktype = 'advisory' AND (classid::bigint << 32) + objid::bigint = {_LOCK_ID}
   AND datname = current_database()
-  AND (SELECT minimum_version FROM "{INVENTORY}".machine) > COALESCE(
-    (SELECT max(objid::bigint) FROM pg_locks WHERE pid = leader.pid
-      AND locktype = 'advisory' AND classid = {_VERSION_LOCK_CLASS} AND objsubid = 2),
-    CASE application_name
-      WHEN 'cartnet' THEN 0 WHEN 'cartnet jobs' THEN {versions.V7}
-    END
-  )
+  AND (SELECT minimum_version FROM "{INVENTORY}".machine) > (
+    SELECT max(objid::bigint) FROM pg_locks WHERE pid = leader.pid
+      AND locktype = 'advisory' AND classid = {_VERSION_LOCK_CLASS} AND objsubid = 2)
 """.encode()
 """The SQL that disconnects a leader whose release is too old to be allowed to write.
 

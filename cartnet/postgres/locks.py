@@ -3,15 +3,14 @@
 Each command declares its locks; see :mod:`cartnet.shop.machines.locks`. The invoice
 counters are locked first, then accounts and API tokens, the terms of sale, the
 catalogue, the trial link, a discount code, and items sorted by id. The other counters
-come last: a shard's event numbers, the catalogue's revision and the last feed offset.
-Order changes avoid these three counters if they can (:mod:`cartnet.postgres.backlog`).
+come last: the catalogue's revision and the last feed offset. Order changes avoid these
+two counters (:mod:`cartnet.postgres.backlog`).
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final, assert_never
 
-from cartnet.base import versions
 from cartnet.postgres import backlog
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command, InitGroup, RecordClockSkew
@@ -40,7 +39,7 @@ from cartnet.shop.closing.machine import TrialLinkRow
 from cartnet.shop.discounts.tables import DiscountRow
 from cartnet.shop.documents import rules as documents
 from cartnet.shop.documents.tables import BooksRow, DocumentRow
-from cartnet.shop.machines import idempotency
+from cartnet.shop.machines import idempotency, old_rules
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.orders import events as order_events
@@ -229,7 +228,7 @@ def lock_for_checkout(inventory: TransactionObjects, begun: CheckoutBegun) -> No
     # Draw after the lock, which staff hold while they set the next number.
     fetch_number = inventory.cursor.queue_nextval("order_number")
     kinds: list[type[Any]] = [SettingsRow, SalesRow, TaxTableRow]
-    if not versions.BOOKS.is_available(group.first_version(inventory)):
+    if not old_rules.BOOKS.is_available(group.first_version(inventory)):
         kinds.append(BooksRow)
     fetches = [inventory.queue_get(kind, 1) for kind in kinds]
     if begun.choice is not None and begun.choice.trial is not None:

@@ -17,8 +17,6 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue.tables import MERGED_REVISION, ItemRow, ReloadRow
 from cartnet.shop.orders.tables import (
     InventoryCountersRow,
-    OrderEventRow,
-    PaymentRow,
     ShardCountersRow,
 )
 
@@ -33,47 +31,19 @@ if TYPE_CHECKING:
 
 S = TypeVar("S", bound=msgspec.Struct)
 
-_DRAW_EVENT_NUMBER: Final = ("UPDATE counters SET revision = revision + 1",)
-_COUNTER_VALUE: Final = "(SELECT revision FROM counters)"
-
-NEXT_EVENT_NUMBER: Final = 2**63 - 1
-"""A placeholder for a new event's number, which the database fills in on insert."""
-
-_FILL_EVENT_NUMBER: Final = (
-    f"CASE {{}} WHEN {NEXT_EVENT_NUMBER} THEN {_COUNTER_VALUE} ELSE {{}} END"
-)
-
-# The SQL for an item's revision, which depends on whether the backlog is in use. The
-# database checks that under the counter's lock, because the backlog may have come into
-# use since the command began.
+# The new revision goes into `stock_revisions`, so the item's row keeps its old one.
 _ITEM_REVISION: Final = f"""CASE WHEN revision = {MERGED_REVISION} THEN revision
-  WHEN {backlog_queries.IS_IN_USE} THEN COALESCE(
+  ELSE COALESCE(
     (SELECT items.revision FROM items WHERE items.item = new.item), {MERGED_REVISION})
-  ELSE {_COUNTER_VALUE} END"""
+  END"""
 
 _COUNTED_COLUMNS: Final = {
     LAYOUTS[ItemRow].table: ("revision", _ITEM_REVISION),
-    LAYOUTS[ReloadRow].table: ("revision", _COUNTER_VALUE),
-    LAYOUTS[OrderEventRow].table: (
-        "number",
-        _FILL_EVENT_NUMBER.format(*2 * ["number"]),
-    ),
-    LAYOUTS[PaymentRow].table: ("event", _FILL_EVENT_NUMBER.format(*2 * ["event"])),
+    LAYOUTS[ReloadRow].table: ("revision", "(SELECT revision FROM counters)"),
 }
-"""For each table, the column that takes its value from the group's counter.
+"""For each table whose changes raise the catalogue's revision, a column and its SQL.
 
-The counter numbers the catalogue's revisions, or the events of a shard's orders. A
-command with an entry in the backlog does not use it.
-"""
-
-_DRAW: Final = {
-    LAYOUTS[ItemRow].table: backlog_queries.DRAW_REVISION,
-    LAYOUTS[ReloadRow].table: backlog_queries.DRAW_REVISION,
-    LAYOUTS[OrderEventRow].table: _DRAW_EVENT_NUMBER,
-    LAYOUTS[PaymentRow].table: _DRAW_EVENT_NUMBER,
-}
-"""For each table in ``_COUNTED_COLUMNS``, the statements that advance and lock the
-counter.
+A command with an entry in the backlog does not use the revision's counter.
 """
 
 _NOT_WRITTEN: Final = (ShardCountersRow, InventoryCountersRow)
@@ -189,7 +159,7 @@ class TransactionObjects(Tables):
         for table, make_sql, rows in written:
             counts = self.entry is None and table in _COUNTED_COLUMNS
             if counts and not has_drawn:
-                for statement in _DRAW[table]:
+                for statement in backlog_queries.DRAW_REVISION:
                     cursor.execute(statement)
                 has_drawn = True
             columns = [list(column) for column in zip(*rows, strict=True)]

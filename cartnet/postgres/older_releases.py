@@ -1,10 +1,10 @@
 """Makes the database reject writes from releases that are too old for the shop.
 
-Every process declares its format version in the setting ``cartnet.format_version``,
-which releases before 0.6.0 do not know. If a write comes from a process that declares
-no version, or an older one than this release's, a trigger compares the process's
-version with the group's ``minimum_version``. The minimum is stored in an ordinary
-column, so it survives a restore or a copy.
+Every process declares its format version in the setting ``cartnet.format_version``. If
+a write comes from a process that declares no version, or an older one than this
+release's, a trigger compares the process's version with the group's
+``minimum_version``. The minimum is stored in an ordinary column, so it survives a
+restore or a copy.
 """
 
 from __future__ import annotations
@@ -12,7 +12,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
-from cartnet.postgres.dialect import GroupCursor
 from cartnet.replication.cluster.topology import INVENTORY
 
 if TYPE_CHECKING:
@@ -66,10 +65,9 @@ END $$
 
 DECOY_SHARD: Final = "(this shop needs cartnet 0.10.0 or later)"
 
-IS_DECOY_MISSING: Final = f"""
-  (SELECT minimum_version FROM "{INVENTORY}".machine) >= {versions.V11}
-  AND (SELECT count(*) FROM pg_tables WHERE schemaname = '{DECOY_SHARD}') < 2
-"""
+IS_DECOY_MISSING: Final = (
+    f"(SELECT count(*) FROM pg_tables WHERE schemaname = '{DECOY_SHARD}') < 2"
+)
 
 REFUSE_OLDER_BACKUPS: Final = f"""
 DO $$ BEGIN
@@ -84,7 +82,7 @@ DO $$ BEGIN
 EXCEPTION WHEN insufficient_privilege THEN NULL;
 END $$
 """.encode()
-"""The SQL that stops the backups of releases before 0.10.0, once they are shut out.
+"""The SQL that stops the backups of releases before 0.10.0.
 
 They ignore the minimum version, and would silently leave out newer columns. But they
 refuse a database with a shard that they do not know, and print its name. The decoy's
@@ -100,13 +98,19 @@ def create_statements(group: str, tables: Iterable[str]) -> Iterator[str]:
         yield _CREATE_TRIGGER.format(group=group, table=table)
 
 
-def require_version(group: str, version: int, transaction: Transaction) -> None:
-    """Wait for older releases' open writes, then raise a group's minimum version."""
-    cursor = GroupCursor(transaction, group)
-    cursor.execute(f"SELECT pg_advisory_xact_lock({_LOCK_ID})")
-    cursor.execute(
-        "UPDATE machine SET minimum_version = ? WHERE minimum_version < ?",
-        (version, version),
+def require_version_statements(group: str, version: int) -> tuple[bytes, ...]:
+    """Return the SQL that raises a group's minimum version, within one transaction.
+
+    It first waits for the open writes of older releases.
+    """
+    return (
+        f"SELECT pg_advisory_xact_lock({_LOCK_ID})".encode(),
+        f'UPDATE "{group}".machine SET minimum_version = {version:d}'
+        f" WHERE minimum_version < {version:d}".encode(),
     )
-    if version >= versions.V11:
-        transaction.queue(REFUSE_OLDER_BACKUPS)
+
+
+def require_version(group: str, version: int, transaction: Transaction) -> None:
+    """Queue the statements that raise a group's minimum version."""
+    for statement in require_version_statements(group, version):
+        transaction.queue(statement)

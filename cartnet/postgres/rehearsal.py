@@ -1,4 +1,4 @@
-"""Reads whether a database holds a rehearsal, and keeps older releases off one."""
+"""Reads whether a database holds a rehearsal."""
 
 from __future__ import annotations
 
@@ -113,13 +113,3 @@ class RehearsalWatcher:
             self._has_changed = True
             self._on_change(Failure(error))
         raise error
-
-
-def shut_out_older_releases(connection: Connection[Any]) -> None:
-    """Keep releases 0.6.0 and 0.7.0 from starting on the database.
-
-    The minimum version stops only their writes, so they would still send mail and
-    refunds. With this view, they take the inventory for a shard that their
-    configuration lacks, and wait.
-    """
-    connection.execute(f'CREATE VIEW "{INVENTORY}".cart_lines AS SELECT 1'.encode())

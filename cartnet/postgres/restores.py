@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.limits import (
     ENTRIES_LOST_MAX,
     ENTRIES_PER_SECOND_MAX,
@@ -50,8 +49,7 @@ _FEED_EPOCH: Final = 1_767_225_600
 """2026-01-01 as a Unix time. After a restore, the order feed's offset is derived from
 the time since then.
 
-Counting from 1970 would give offsets longer than the 18 digits that release 0.5.0
-accepts.
+Counting from 1970 would give offsets longer than 18 digits.
 """
 
 
@@ -165,24 +163,13 @@ def _skip_indexes(cursor: GroupCursor, group: str, index: int) -> None:
 
 
 def _skip_revisions(inventory: GroupCursor, now: int) -> None:
-    """Advance the catalogue's revision, so that every subscriber reloads it.
-
-    Older releases notice a change only if an item's own revision rises. While they may
-    still write, every item is therefore updated. That is affordable, because a
-    catalogue cannot be large until those releases are shut out.
-    """
-    minimum = _fetch_value(inventory, "SELECT minimum_version FROM machine")
-    rewrites_items = minimum < versions.V7
-    if rewrites_items:
-        inventory.execute("SELECT item FROM items ORDER BY item FOR UPDATE")
+    """Advance the catalogue's revision, so that every subscriber reloads it."""
     inventory.execute(
         "UPDATE counters SET revision = GREATEST(revision + ?, ?)",
         (ENTRIES_LOST_MAX, now * ENTRIES_PER_SECOND_MAX),
     )
     inventory.execute(
-        "UPDATE items SET revision = (SELECT revision FROM counters)"
-        if rewrites_items
-        else "INSERT INTO catalogue_reload (id, revision) SELECT 1, revision"
+        "INSERT INTO catalogue_reload (id, revision) SELECT 1, revision"
         " FROM counters ON CONFLICT (id) DO UPDATE SET revision = excluded.revision"
     )
 

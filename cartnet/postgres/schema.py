@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
+from cartnet import __version__
 from cartnet.base import versions
 from cartnet.postgres import backlog, older_releases, pictures, server_state
 from cartnet.postgres.transaction import configure
@@ -48,6 +49,10 @@ class LostSchema(Exception):
     """The shop exists, but the database lacks the tables of one or all groups."""
 
 
+class NewerShop(Exception):
+    """The shop has shut out this release."""
+
+
 def create(
     topology: groups.Topology, connection: Connection[Any], *, expect_data: bool = False
 ) -> None:
@@ -55,12 +60,14 @@ def create(
 
     Every statement is idempotent, because some PostgreSQL-compatible databases do not
     roll back DDL. Processes of the previous release can keep running during a
-    migration, since their queries name only the columns that they know.
+    migration, since their queries name only the columns that they know. Earlier
+    releases are shut out.
 
     :param expect_data: whether the shop is known to exist.
     :raises ShardMismatch: if the configuration and the database list different shards.
         Some customers could then not be served, or only by some processes.
     :raises LostSchema: if a group would start empty in a shop that already exists.
+    :raises NewerShop: if the shop needs a later release.
     """
     cursor = connection.cursor()
     if not check(topology, connection) and expect_data:
@@ -84,13 +91,25 @@ def create(
                     break  # Another process has done the rest meanwhile.
                 for statement in step:
                     cursor.execute(statement)
+    for group in (topology.balancers, *topology.shards, topology.inventory):
+        _require_oldest_served(connection, group)
+
+
+def _require_oldest_served(connection: Connection[Any], group: groups.Group) -> None:
+    oldest = versions.OLDEST_SERVED
+    if _minimum_version(connection, group) >= oldest:
+        return
+    with connection.transaction():
+        connection.execute(configure(local=True))
+        for statement in older_releases.require_version_statements(group.name, oldest):
+            connection.execute(statement)
 
 
 def create_decoy_schema(connection: Connection[Any]) -> bool:
     """Create the decoy schema, which makes backups by releases before 0.10.0 fail.
 
-    Do nothing if it exists, or if those releases are not shut out yet. It can be
-    missing after the restore of a dump that had only the shop's own schemas.
+    Do nothing if it exists. It can be missing after the restore of a dump that had only
+    the shop's own schemas.
 
     :return: False if the database's user may not create a schema.
     """
@@ -109,6 +128,8 @@ def check(topology: groups.Topology, connection: Connection[Any]) -> int:
     It changes nothing, and raises the same exceptions as :func:`create`.
     """
     version = _version(connection, topology.inventory)
+    if version > versions.NEWEST:
+        _check_release(topology, connection)
     if version:
         _check_shards(topology, connection)
     if version or any(_has_customers(connection, shard) for shard in topology.shards):
@@ -121,10 +142,20 @@ def shards(connection: Connection[Any]) -> set[str]:
     result = connection.execute(
         "SELECT table_schema FROM information_schema.tables"
         " WHERE table_name IN ('remembered_keys', 'cart_lines')"
-        " AND table_type <> 'VIEW'"  # See rehearsal.shut_out_older_releases.
+        " AND table_type <> 'VIEW'"  # An old rehearsal has a view named cart_lines.
         " GROUP BY table_schema HAVING count(*) = 2"
     )
     return {schema for (schema,) in result.fetchall()} - {older_releases.DECOY_SHARD}
+
+
+def _check_release(topology: groups.Topology, connection: Connection[Any]) -> None:
+    minimum = _minimum_version(connection, topology.inventory)
+    if minimum > versions.NEWEST:
+        raise NewerShop(
+            f"the shop uses features of format version {minimum}, but cartnet "
+            f"{__version__} supports only version {versions.NEWEST}: install the "
+            "release that the shop's other processes run"
+        )
 
 
 def _check_shards(topology: groups.Topology, connection: Connection[Any]) -> None:
@@ -169,6 +200,12 @@ def _version(connection: Connection[Any], group: groups.Group) -> int:
     cursor.execute(f'SELECT version FROM "{group.name}".machine'.encode())
     row = cursor.fetchone()
     return 0 if row is None else int(row[0])
+
+
+def _minimum_version(connection: Connection[Any], group: groups.Group) -> int:
+    query = f'SELECT minimum_version FROM "{group.name}".machine'
+    ((minimum,),) = connection.execute(query.encode()).fetchall()
+    return int(minimum)
 
 
 def _migration_statements(group: groups.Group, version: int) -> Iterator[str]:

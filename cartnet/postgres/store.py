@@ -176,7 +176,7 @@ class DatabaseStore:
         )
         self._on_change(self.group)
         if changes_order(command):
-            if self._runner.uses_backlog and not isinstance(result, CommandRejected):
+            if not isinstance(result, CommandRejected):
                 await self._await_drain()
             self._on_change(self._topology.inventory)  # The stock or the feed changed.
         return result

@@ -21,6 +21,7 @@ from cartnet.postgres.pool import ConnectionPool
 from cartnet.postgres.rehearsal import RehearsalWatcher
 from cartnet.postgres.schema import (
     LostSchema,
+    NewerShop,
     ShardMismatch,
     create,
     create_decoy_schema,
@@ -256,11 +257,11 @@ class DatabaseGroups:
             except Exception as error:
                 # The database may still be starting, or another process may be creating
                 # the tables.
-                # Anyone can read `not_ready_reason`, so only these two errors are shown
-                # in it. Other errors may contain host names.
+                # Anyone can read `not_ready_reason`, so only these errors are shown in
+                # it. Other errors may contain host names.
                 if isinstance(error, ShardMismatch):
                     self._pool.not_ready_reason = f"configuration mismatch: {error}"
-                elif isinstance(error, LostSchema):
+                elif isinstance(error, LostSchema | NewerShop):
                     self._pool.not_ready_reason = str(error)
                 self._wait.update(str(error), at_once=True)
                 await deferLater(self._clock, 10 * DATABASE_RETRY_SECONDS)

@@ -114,9 +114,8 @@ def rehearsal(tables: Tables) -> str | None:
 
 
 def mark_as_rehearsal(tables: Tables, rehearsal_id: str) -> None:
-    """Make the group part of a rehearsal, and shut out releases that ignore that."""
+    """Make the group part of a rehearsal."""
     tables.put(replace(_group(tables), rehearsal=rehearsal_id))
-    require_version(tables, versions.V9)
 
 
 def version(tables: Tables) -> int:

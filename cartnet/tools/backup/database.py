@@ -107,8 +107,6 @@ def _write(
     with _connect(url, writes=True) as database:
         _require_no_shop(database, shop.topology)
         database.create(shop.topology)
-        if groups.rehearsal(shop.inventory.objects) is not None:
-            database.mark_as_rehearsal()
         now = database.now()
         for name, copy in shop.groups.items():
             _record_clock_skew(copy, now)

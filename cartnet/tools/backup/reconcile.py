@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.limits import (
     ENTRIES_LOST_MAX,
     ENTRIES_PER_SECOND_MAX,
@@ -37,8 +38,7 @@ from cartnet.shop.accounts.erasure import on_session_ended
 from cartnet.shop.accounts.tables import AccountRow, ShardAssignmentRow
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.books import series
-from cartnet.shop.catalogue import size
-from cartnet.shop.catalogue.tables import ItemRow, ReloadRow
+from cartnet.shop.catalogue.tables import ReloadRow
 from cartnet.shop.checkout.tables import AllocationRow, RestockRow, ShardProgressRow
 from cartnet.shop.documents.rules import keeps_books
 from cartnet.shop.machines.tables import IdempotencyKeyRow
@@ -135,7 +135,8 @@ def after_restore(
             on_session_ended(shard.objects, guest.username)
     # Give all groups the same minimum format version. The backup may have been made
     # while that minimum was being raised, one group after another.
-    minimum = max(groups.minimum_version(copy.objects) for copy in shop.groups.values())
+    minimums = [groups.minimum_version(copy.objects) for copy in shop.groups.values()]
+    minimum = max(versions.OLDEST_SERVED, *minimums)
     for copy in shop.groups.values():
         groups.require_version(copy.objects, minimum)
         copy.index = _skip_log_indexes(copy.index, now, made_at)
@@ -271,13 +272,7 @@ def _repeat_unsubscribes(inventory: GroupCopy) -> None:
 def _request_reload(inventory: GroupCopy) -> None:
     """Make all caches and subscribers reload the catalogue."""
     objects = inventory.objects
-    if size.may_be_large(objects):
-        objects.put(ReloadRow(1, inventory.index))
-    else:
-        # Older releases reload only items with a new revision, so give one to every
-        # item. While such releases may run, the catalogue is small enough for that.
-        for item in objects.select(ItemRow, "TRUE"):
-            objects.put(replace(item, revision=inventory.index))
+    objects.put(ReloadRow(1, inventory.index))
     objects.flush()
 
 

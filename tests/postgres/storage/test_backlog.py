@@ -6,9 +6,8 @@ from functools import partial
 from typing import Any
 
 import psycopg
-from twisted.internet.defer import Deferred, gatherResults
+from twisted.internet.defer import gatherResults
 
-from cartnet.base import versions
 from cartnet.base.limits import ENTRIES_LOST_MAX
 from cartnet.config.shop import Terms
 from cartnet.postgres import bulk
@@ -142,7 +141,6 @@ class BacklogTests(TwoProcessTestCase):
         await self.open()
         await self.inventory.propose(SetStock("A", 7))
         read = partial(page_revision.read, settings_version=0)
-        older = self.connect(autocommit=True)
 
         async def sell(*items: str) -> None:
             for item in items:
@@ -153,16 +151,10 @@ class BacklogTests(TwoProcessTestCase):
             await self.inventory.propose(SetStock("C", 50))
             await sell("B")
 
-        async def sell_as_older_release() -> None:
-            older.execute(
-                "INSERT INTO it.backlog VALUES ('s', 1, NULL, '{B}', NULL, 0)"
-            )
-
         for step, is_same in (
             (partial(sell, "A", "B"), True),
             (partial(sell, "B", "A", "B"), False),  # Only five of A are left.
             (edit_between_sales, False),
-            (sell_as_older_release, False),
             (partial(sell, "C"), True),
         ):
             before = await self.inventory.read(read)
@@ -257,65 +249,3 @@ class BacklogTests(TwoProcessTestCase):
             partial(feed_offsets.ranges_after, offset=0, limit=9)
         )
         self.assertGreaterEqual(found.place, ENTRIES_LOST_MAX)
-
-    async def test_backlog_is_unused_until_older_releases_are_shut_out(self) -> None:
-        """A checkout that is under way at that moment still gets its own offset."""
-        await self.open()
-        observer = self.connect(autocommit=True)
-        observer.execute("UPDATE it.machine SET minimum_version = 0")
-        observer.execute("UPDATE s1.counters SET revision = 1000")
-        first = await self.order_and_die("A")
-        self.assertEqual(await self.shop.events(), [first])
-        latest = observer.execute("SELECT item FROM it.items ORDER BY revision DESC")
-        self.assertEqual(latest.fetchone(), ("A",))
-
-        blocker = self.connect()
-        blocker.execute("SELECT FROM s1.counters FOR UPDATE")
-        (shopper,) = await self.shoppers(1, "B")
-        under_way: Deferred[Order] = check_out(shopper, None)
-        await self.wait_for_lock_waits(1, under_way)
-        await self.inventory.require_version(versions.V7)
-        mark = MarkOrder(None, None, first.id, "packed", None, by="operator")
-        packed = await self.commit_and_die(mark)
-        blocker.rollback()
-        second = await under_way
-
-        await self.inventory.clean_up()
-        self.assertEqual(await self.shop.events(), [first, second, packed])
-
-    async def test_older_process_sees_no_revision_beyond_a_sale(self) -> None:
-        """Its subscriber would resume from that revision, and so miss the sale."""
-        await self.open()
-        observer = self.connect(autocommit=True)
-        query = "SELECT MAX(revision) FROM it.items"
-        before = observer.execute(query).fetchall()
-        await self.order_and_die("A")
-        sold_at = await self.inventory.read(view.revision)
-        await self.inventory.clean_up()
-
-        await self.inventory.propose(SetStock("B", 7))
-
-        self.assertEqual(observer.execute(query).fetchall(), before)
-        self.assertEqual(await self.changes(sold_at), (sold_at + 1, {"B": 7}))
-
-    async def test_older_process_sees_no_offset_beyond_a_drained_one(self) -> None:
-        """A checkout starts before older releases are shut out, and commits late."""
-        await self.open()
-        observer = self.connect(autocommit=True)
-        observer.execute("UPDATE it.machine SET minimum_version = 0")
-        first = await self.order_and_die("A")
-        blocker = self.connect()
-        blocker.execute("SELECT FROM it.items WHERE item = 'B' FOR UPDATE")
-        (shopper,) = await self.shoppers(1, "B")
-        under_way: Deferred[Order] = check_out(shopper, None)
-        await self.wait_for_lock_waits(1, under_way)
-        await self.inventory.require_version(versions.V7)
-        second = await self.order_and_die("C")
-        await self.inventory.clean_up()
-
-        blocker.rollback()
-        third = await under_way
-
-        self.assertEqual(await self.shop.events(), [first, second, third])
-        offsets = observer.execute("SELECT place FROM it.places").fetchall()
-        self.assertEqual(offsets, [(1,)])

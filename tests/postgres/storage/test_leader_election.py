@@ -75,7 +75,7 @@ class LeaderElectionTests(TestCase):
         await self.wait_for("-b", "a")
 
     async def test_evicts_only_a_leader_that_is_shut_out(self) -> None:
-        """Release 0.6.0 leads until the shop requires version 8. This release stays."""
+        """The previous release leads until it is shut out. This release stays."""
         self.patch(leader_election, "DATABASE_LEADER_SECONDS", 0.01)
         attempts = []
         try_lock = leader_election._try_lock
@@ -92,17 +92,21 @@ class LeaderElectionTests(TestCase):
         self.addCleanup(owner.close)
         schema.create(TOPOLOGY, owner)
         require = "UPDATE it.machine SET minimum_version = %s"
-        owner.execute(require, (versions.V7,))
+        owner.execute(require, (versions.OLDEST_SERVED,))
         older = psycopg.connect(
             self.engine, autocommit=True, application_name="cartnet jobs"
         )
         self.addCleanup(older.close)
+        older.execute(
+            "SELECT pg_advisory_lock_shared(%s::int, %s::int)",
+            (int.from_bytes(b"cart"), versions.OLDEST_SERVED),
+        )
         older.execute("SELECT pg_advisory_lock(%s)", (int.from_bytes(b"cartnet"),))
         await self.start_candidate("a")
         await watch_attempts()
         self.assertEqual(self.events, [])
 
-        owner.execute(require, (versions.V8,))
+        owner.execute(require, (versions.NEWEST,))
         await self.wait_for("a")
         await self.start_candidate("b")
         await watch_attempts()

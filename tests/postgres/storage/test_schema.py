@@ -53,7 +53,7 @@ def connection(engine: str) -> Any:
 def test_migration_is_backwards_compatible(
     connection: Any, server: Server, engine: str
 ) -> None:
-    """Rows are kept, and the previous release can still read and write them."""
+    """Rows are kept, and only the previous release can still write them."""
     write = (
         "INSERT INTO s1.orders (log_index, order_id, username) VALUES (%s, 's', 'a')"
     )
@@ -70,6 +70,9 @@ def test_migration_is_backwards_compatible(
         for listing in (COLUMNS, INDEXES):
             now = connection.execute(listing).fetchall()
             assert older.execute(listing).fetchall() == now
+        with pytest.raises(psycopg.Error, match=f"version {versions.OLDEST_SERVED},"):
+            older.execute(write, (8,), prepare=True)
+        older.execute(f"SET cartnet.format_version = {versions.OLDEST_SERVED}")
         older.execute(write, (8,), prepare=True)
         assert older.execute(read, prepare=True).fetchall() == [(7, "a"), (8, "a")]
         orders = older.execute(translate("SELECT * FROM orders", "s1")).fetchall()
@@ -79,6 +82,19 @@ def test_migration_is_backwards_compatible(
         ]
         versions_now = older.execute("SELECT version FROM s1.machine").fetchall()
         assert versions_now == [(versions.NEWEST,)]
+
+
+def test_shop_that_has_shut_out_this_release_is_refused(
+    connection: psycopg.Connection[Any],
+) -> None:
+    later = versions.NEWEST + 1
+    connection.execute(f"SET cartnet.format_version = {later}")
+    connection.execute("UPDATE it.machine SET version = %s", [later])
+    schema.create(TOPOLOGY, connection)  # A rolling upgrade is under way.
+
+    connection.execute("UPDATE it.machine SET minimum_version = %s", [later])
+    with pytest.raises(schema.NewerShop, match="install the release"):
+        schema.create(TOPOLOGY, connection)
 
 
 @pytest.mark.parametrize("is_migration", [False, True])
