@@ -69,12 +69,9 @@ async def upload_last_changes(
             if earlier not in (None, progress):
                 deadline = clock.seconds() + _NEXT_STEP_SECONDS
             reason = offsite.failure or "The upload did not finish in time."
-            try:
+            with suppress(ApiError):
                 time = await cluster.request_upload(leader.name)
                 asked_at.setdefault(leader.name, time)
-            except ApiError as error:
-                if error.is_from_older_release:  # 0.7.0 uploads at its usual interval.
-                    asked_at.setdefault(leader.name, environment.wall())
         elif running < majority(len(statuses)):
             return no_leader
         await pause(clock, _POLL_SECONDS)

@@ -34,8 +34,7 @@ class AlarmState(Generic[T]):
 
     def save(self, state: T) -> None:
         """Store a changed state in the background. The next call retries a failure."""
-        is_supported = self._store.version >= SaveAlarm.since
-        if is_supported and self._saving.called and state != self._stored:
+        if self._saving.called and state != self._stored:
             self._saving = Deferred.fromCoroutine(self._save(state))
 
     async def _save(self, state: T) -> None:

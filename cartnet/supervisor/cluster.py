@@ -286,10 +286,7 @@ class Cluster:
         return msgspec.json.decode(response, type=_Lines).lines
 
     async def report_checkouts(self, report: CheckoutReport) -> ReportReply | None:
-        """Send a report to the first balancer that accepts it, or else return None.
-
-        Balancers of release 0.11.0 and earlier refuse it.
-        """
+        """Send a report to the first balancer that accepts it, or else return None."""
         for name in sorted(self.topology.balancers.names):
             with suppress(ApiError):
                 reply = await self._supervise(
@@ -389,7 +386,7 @@ class Cluster:
         """Have the inventory's leader upload the latest changes to the bucket at once.
 
         :return: the time of the request, by that leader's wall clock.
-        :raises ApiError: if it does not respond, or runs an older release.
+        :raises ApiError: if it does not respond.
         """
         reply = await self._supervise(leader, "upload", leader, STATUS_SECONDS_MAX)
         return msgspec.json.decode(reply, type=dict[str, float])["time"]

@@ -15,7 +15,7 @@ from cartnet.replication.cluster.address import (
 )
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.membership_view import MembershipReport
-from cartnet.replication.cluster.topology import describe_group, slot_of
+from cartnet.replication.cluster.topology import slot_of
 from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.calls import ADD_REPLICA, MEMBERS, REMOVE_REPLICA
 from cartnet.shop.api.sender import send
@@ -149,16 +149,7 @@ class MembershipAdmin:
         return next_name
 
     async def _call_leader(self, group: str, call: BoundCall[MembershipReport]) -> None:
-        try:
-            report = await _call_patiently(self._groups[group], call)
-        except ApiError as error:
-            if not error.is_from_older_release:
-                raise
-            raise ApiError(
-                "conflict",
-                f"the leader of {describe_group(group)} runs an older release: upgrade"
-                " all its replicas first",
-            ) from None
+        report = await _call_patiently(self._groups[group], call)
         self._membership.update(group, report)
 
     def _describe_change(

@@ -22,7 +22,7 @@ from cartnet.replication.cluster.topology import VACANT, shard_order
 from cartnet.shop.accounts.calls import LOCATE
 from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.calls import HEARTBEAT
-from cartnet.shop.api.errors import no_shard_map, still_upgrading
+from cartnet.shop.api.errors import no_shard_map
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.customers.calls import LIST_RELEASED_NAMES
 from cartnet.shop.overview.calls import COUNT_USERS
@@ -320,10 +320,5 @@ class ShardAdmin:
 
     async def _call_directory(self, call: BoundCall[ShardList]) -> None:
         directory = self._groups[self._membership.topology.balancers.name]
-        try:
-            response = await send(directory.call, call, resend=True)
-        except ApiError as error:
-            if error.message.startswith("there is no call"):
-                raise still_upgrading("the cluster", "finish that first") from None
-            raise
+        response = await send(directory.call, call, resend=True)
         self._require_map().update(response.shards)

@@ -273,35 +273,32 @@ class AdminCommandRunner:
             )
         return _text_reply(leader)
 
-    async def _read_items(self, item: str | None) -> tuple[Item, ...]:
-        """Read all items, or only ``item`` if the catalogue is too large to list."""
+    async def _read_items(self) -> tuple[Item, ...]:
         inventory = self._cluster.inventory
         try:
-            # Release 0.1.0 has no other way to read an item.
             return (await send(inventory.call, GET_INVENTORY(), resend=True)).items
         except ApiError as error:
             if error.code != "too_large":
                 raise
-        if item is None:
-            raise ApiError(
-                "too_large",
-                "the catalogue is too large to list: name an item, or export it",
-            )
-        if not is_valid(item, ItemId):
-            return ()
-        try:
-            return (await send(inventory.call, GET_ITEM(item=item), resend=True),)
-        except ApiError as refusal:
-            if refusal.code != "not_found":
-                raise
-            return ()
+        raise ApiError(
+            "too_large",
+            "the catalogue is too large to list: name an item, or export it",
+        )
+
+    async def _read_item(self, item: str) -> Item:
+        inventory = self._cluster.inventory
+        if is_valid(item, ItemId):
+            try:
+                return await send(inventory.call, GET_ITEM(item=item), resend=True)
+            except ApiError as error:
+                if error.code != "not_found":
+                    raise
+        raise ApiError("not_found", f"no item is called {one_line(item)}")
 
     async def _stock(self, item: str | None) -> AdminReply:
-        items = await self._read_items(item)
-        if item is not None:
-            items = tuple(each for each in items if each.id == item)
-            if not items:
-                raise ApiError("not_found", f"no item is called {one_line(item)}")
+        items = (
+            await self._read_items() if item is None else (await self._read_item(item),)
+        )
         rows = [[each.id, str(each.stock)] for each in items]
         return AdminReply(tuple(columns(rows)), {each.id: each.stock for each in items})
 

@@ -76,7 +76,7 @@ def _row(status: Status, not_added: bool) -> list[str]:
     if status.awaited:
         row.append(f"waits for {' '.join(status.awaited)}")
     elif status.speaks < versions.NEWEST:
-        # A leader that runs an older release does not report a blocked upgrade.
+        # A leader that runs the previous release does not know that it waits.
         row.append("older release")
     return row
 

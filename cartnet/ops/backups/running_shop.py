@@ -174,12 +174,7 @@ async def _wait_for_shard_map(
 
 
 async def fetch_shard_map(directory: GroupClient) -> Sequence[ShardRow]:
-    try:
-        return (await send(directory.call, GET_SHARD_MAP(), resend=True)).shards
-    except ApiError as error:
-        if error.is_from_older_release:
-            return ()  # An older release has no shard map.
-        raise
+    return (await send(directory.call, GET_SHARD_MAP(), resend=True)).shards
 
 
 async def _copy_group(
@@ -207,11 +202,6 @@ async def _copy_group(
                 writer.write(response.rows, group.kind)
                 retries.record_progress()
         except ApiError as error:
-            if error.is_from_older_release:
-                raise ToolError(
-                    f"{describe_group(group.name)} runs an older release, which"
-                    " does not support backups: upgrade its replicas first"
-                ) from None
             await retries.wait_after(error)
             continue
         writer.end(group, info.index, info.version, info.digest)

@@ -80,7 +80,7 @@ class CheckoutReport(Arguments, frozen=True):
     :ivar text: The problem, or the empty string if the process sees none.
     :ivar can_mail: Whether the process could mail an alert now.
     :ivar has_mailed: Whether it has mailed the problem's beginning, but not its end.
-    :ivar kind: The kind of problem. Release 0.12.0 refuses a report about ``stripe``.
+    :ivar kind: The kind of problem.
     """
 
     sender: str

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from cartnet.base import versions
 from cartnet.replication.cluster.membership_view import MembershipReport
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.store import Versions
@@ -69,7 +68,6 @@ GET_SHOP_ID: Final = Call(
     http="GET /shop/id",
     group="inventory",
     query=lambda tables, _: ShopId(group_id(tables)),
-    since=versions.V8,
 )
 
 

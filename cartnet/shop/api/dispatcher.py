@@ -199,8 +199,7 @@ class Dispatcher:
         if "by" in call.trusted_fields and args.by:
             by = CallerId.parse(args.by)
             force_setattr(args, "by", by.name)  # A copy would be validated again.
-            if versions.CALLER_KINDS.is_available(self.store.version):
-                context.by_kind = by.kind
+            context.by_kind = by.kind
         if self.guard is not None and (admission := self.guard(context)) is not None:
             return _call_after(admission, handler, context)
         return handler(context)
@@ -270,7 +269,7 @@ class Dispatcher:
 
     async def _require_version(self, context: RequestContext[RequireVersion]) -> object:
         store, version = self.store, context.args.version
-        if store.version < max(version, versions.RELEASE_GATE.since):
+        if store.version < version:
             raise self._still_upgrading()
         required = store.require_version(version)
         await self.wait_until(context.deadline, required, _outcome_unknown)

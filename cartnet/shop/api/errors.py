@@ -6,12 +6,7 @@ from cartnet.base.errors import ApiError
 
 
 def still_upgrading(subject: str, consequence: str) -> ApiError:
-    """Build the error for a call that must wait until a group has been upgraded.
-
-    Do not change the words "still being upgraded": the command-line tools of release
-    0.5.0 search for them. Later releases check for ``upgrading`` in the error's
-    details.
-    """
+    """Build the error for a call that must wait until a group has been upgraded."""
     message = f"{subject} is still being upgraded: {consequence}"
     return ApiError("unavailable", message, {"upgrading": True})
 

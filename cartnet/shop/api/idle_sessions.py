@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import CancelledError, Deferred
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import SESSIONS_CACHED_MAX
 from cartnet.replication.objects.group import time_at
@@ -54,9 +53,7 @@ class SessionKeepAlive:
     @property
     def lifetime_seconds(self) -> int | None:
         """The lifetime to give a session now, or None if there is no idle timeout."""
-        if not self._idle_seconds or not versions.IDLE_SESSIONS.is_available(
-            self._store.version
-        ):
+        if not self._idle_seconds:
             return None
         return self._idle_seconds + self._margin_seconds
 

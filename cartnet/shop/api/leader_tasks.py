@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Final, Protocol
 
 from twisted.internet.defer import CancelledError, Deferred
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import CLOCK_SKEW_SECONDS_MIN
 from cartnet.base.timeouts import Backoff, pause, with_timeout
@@ -74,7 +73,7 @@ class LeaderTasks:
     idempotent, because an earlier leader may have run them.
 
     :param before: Steps to run before the group gets its id and starts to serve calls.
-    :param after: Steps to run once the group has its id and format version 7.
+    :param after: Steps to run once the group has its id.
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
@@ -128,8 +127,7 @@ class LeaderTasks:
         waiting, next_check = list(self._after), 0.0
         clock = self._environment.clock
         while True:
-            if versions.CURRENCIES.is_available(self._store.version):
-                waiting = [step for step in waiting if not await self._try_step(step)]
+            waiting = [step for step in waiting if not await self._try_step(step)]
             if clock.seconds() >= next_check:
                 await self._try_step(self._record_clock_skew)
                 next_check = clock.seconds() + CLOCK_SKEW_CHECK_SECONDS
@@ -178,7 +176,7 @@ class LeaderTasks:
         self._store.report_clock_skew(
             recorded_skew + new_skew if is_skewed else recorded_skew
         )
-        if is_skewed and self._store.version > versions.FIRST:
+        if is_skewed:
             self._logger.warn(
                 "the replicated clock (the latest timestamp in the log) is "
                 "{by} s ahead of the machines' clocks, because most of those "

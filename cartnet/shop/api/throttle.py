@@ -104,8 +104,8 @@ class RateLimit:
 class LoginAttempt:
     """A login attempt.
 
-    :ivar address: The client's address. It is None if an older balancer did not send
-        it, or if the client is behind a proxy on the console's host.
+    :ivar address: The client's address. It is None if the client is behind a proxy on
+        the console's host.
     :ivar device: The hash of an earlier session of the account, if the client sent one.
     """
 

@@ -53,10 +53,9 @@ New fields need not be added here.
 def shop_info(settings: Settings, *, mail: bool, stripe: bool) -> msgspec.Struct:
     """Return a shop's public settings.
 
-    Clients of earlier releases choose no shipping or payment method, so the fields that
-    they know describe a checkout without those choices. The flat ``shipping`` cost is
-    null if the shop has shipping methods, and the flat ``tax`` is null if it has tax
-    rates or adds tax to its prices.
+    The flat ``shipping`` and ``tax`` describe a checkout that chooses no method. The
+    first is null if the shop has shipping methods, and the second if it has tax rates
+    or adds tax to its prices.
 
     :param mail: Whether the shop mails password reset links.
     :param stripe: Whether Stripe's keys are configured.

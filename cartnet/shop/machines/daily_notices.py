@@ -10,7 +10,6 @@ from typing import Final
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command, CommandRejected
 from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
@@ -55,7 +54,6 @@ class ClaimDailyMail(Command, frozen=True, tag="claim_daily_mail"):
     proposing the same times in reverse.
     """
 
-    since = versions.V14
     locks = (Lock.PRODUCT_REVIEWS,)
 
     kind: str
@@ -66,7 +64,6 @@ class ClaimDailyMail(Command, frozen=True, tag="claim_daily_mail"):
 class ClearDailyNotices(Command, frozen=True, tag="clear_daily_notices"):
     """Dequeue the notices of one kind that still have these keys and marks."""
 
-    since = versions.V14
     # Every command that queues a notice holds one of these locks.
     locks = (Lock.SETTINGS, Lock.PRODUCT_REVIEWS)
 

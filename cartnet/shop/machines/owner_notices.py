@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, ClassVar
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.layout import stored
@@ -45,7 +44,6 @@ class OwnerNoticeRow(msgspec.Struct, frozen=True, gc=False):
 class RemoveOwnerNotices(Command, frozen=True, tag="remove_owner_notices"):
     """Dequeue the notices with these kinds and keys."""
 
-    since = versions.V9
     locks: ClassVar[tuple[Lock, ...]] = (Lock.ALL_SUBSCRIBERS,)
 
     notices: tuple[tuple[str, str], ...]
@@ -54,7 +52,6 @@ class RemoveOwnerNotices(Command, frozen=True, tag="remove_owner_notices"):
 class RemoveShardNotices(RemoveOwnerNotices, frozen=True, tag="remove_shard_notices"):
     """Dequeue notices in a shard."""
 
-    since = versions.V10
     locks = ()
 
 

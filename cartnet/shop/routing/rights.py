@@ -9,7 +9,7 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.identity import FIND_STAFF, GET_ACCOUNT, WHOAMI, StaffRights
 from cartnet.shop.api.sender import send
-from cartnet.shop.sessions.users import FORBIDDEN, RIGHTS, AccountIdentity, Right
+from cartnet.shop.sessions.users import FORBIDDEN, AccountIdentity, Right
 
 if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
@@ -19,13 +19,11 @@ if TYPE_CHECKING:
 class CallerRights(msgspec.Struct):
     """A caller's username and staff rights.
 
-    :ivar rights: defaults to all rights. A server on release 0.1.0 omits the field, and
-        its only staff member is the operator, who has all rights.
     :ivar withheld: the rights that the caller cannot use without a second factor.
     """
 
     user: str
-    rights: tuple[str, ...] = RIGHTS
+    rights: tuple[str, ...]
     withheld: tuple[str, ...] = ()
 
 
@@ -69,17 +67,11 @@ class RightsChecker:
                 deadline=deadline,
             )
         shard = await self._shards.find_issuer(session, deadline)
-        try:
-            call = GET_ACCOUNT().decoded_as(_Account)
-            account = await send(
-                shard.call, call, session=session, resend=True, deadline=deadline
-            )
-            grant = await self._find_grant(account, deadline)
-        except ApiError as refused:
-            if not refused.is_from_older_release:
-                raise
-            # An older release rejects the call. It has no staff accounts.
-            return CallerRights("", ())
+        call = GET_ACCOUNT().decoded_as(_Account)
+        account = await send(
+            shard.call, call, session=session, resend=True, deadline=deadline
+        )
+        grant = await self._find_grant(account, deadline)
         if grant.totp_required and not account.totp:
             return CallerRights(account.user, (), withheld=grant.rights)
         return CallerRights(account.user, grant.rights)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 
@@ -10,7 +9,6 @@ from cartnet.shop.machines.locks import Lock
 class ExtendSession(Command, frozen=True, tag="keep_session"):
     """Restart the idle timeout of a session, so that it expires in ``seconds``."""
 
-    since = versions.V6
     locks = (Lock.SESSION_ACCOUNT,)
 
     session: str

@@ -4,13 +4,11 @@ never runs them.
 
 from __future__ import annotations
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.shards.tables import State
 
 
 class _MapCommand(Command, frozen=True):
-    since = versions.V7
     locks = None
 
 

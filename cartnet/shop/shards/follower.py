@@ -25,7 +25,6 @@ from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import print_line
 from cartnet.base.timeouts import pause
 from cartnet.replication.cluster.topology import BALANCERS, INVENTORY, shard_order
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.sender import send
 from cartnet.shop.shards.calls import GET_SHARD_MAP, LIST_SHARDS
 from cartnet.shop.shards.missing_shards import describe_missing
@@ -159,19 +158,14 @@ class ShardMap:
             lacks are taken from it.
         :raises ApiError: The directory did not respond.
         """
-        try:
-            response = await send(
-                self._clients[BALANCERS].call,
-                GET_SHARD_MAP(),
-                stale=stale,
-                resend=True,
-                deadline=deadline,
-            )
-            rows = response.shards
-        except ApiError as error:
-            if not error.is_from_older_release:
-                raise
-            rows = []  # An older release has no map.
+        response = await send(
+            self._clients[BALANCERS].call,
+            GET_SHARD_MAP(),
+            stale=stale,
+            resend=True,
+            deadline=deadline,
+        )
+        rows = response.shards
         self.update([*rows, *self.rows.values()] if stale else rows)
 
     async def load(self, deadline: float) -> None:
@@ -206,19 +200,11 @@ class ShardMap:
 
     async def _fetch_shards_in_use(
         self, group: str, deadline: float | None
-    ) -> list[str] | None:
-        """Ask a group which shards hold data, then record and return their names.
-
-        Return None if the group runs an older release that lacks the call.
-        """
-        try:
-            response = await send(
-                self._clients[group].call, LIST_SHARDS(), resend=True, deadline=deadline
-            )
-        except ApiError as error:
-            if not error.is_from_older_release:
-                raise
-            return None
+    ) -> list[str]:
+        """Ask a group which shards hold data, then record and return their names."""
+        response = await send(
+            self._clients[group].call, LIST_SHARDS(), resend=True, deadline=deadline
+        )
         await self.record_in_use(response.shards, deadline)
         return response.shards
 
@@ -236,15 +222,12 @@ class ShardMap:
         Such shards are recorded in :attr:`missing`.
 
         :return: The shards that the directory's or the inventory's rows refer to.
-        :raises ApiError: The directory or the inventory did not respond, or runs an
-            older release.
+        :raises ApiError: The directory or the inventory did not respond.
         """
         await self.refresh(deadline)
         in_use: set[str] = set()
         for group in (BALANCERS, INVENTORY):
-            if (names := await self._fetch_shards_in_use(group, deadline)) is None:
-                raise still_upgrading("the cluster", "try again later")
-            in_use.update(names)
+            in_use.update(await self._fetch_shards_in_use(group, deadline))
         return in_use
 
     # --- Polling ---------------------------------------------------------------------

@@ -5,7 +5,6 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import normalise_address, split
 from cartnet.shop.api.errors import no_shard_map
@@ -24,11 +23,6 @@ if TYPE_CHECKING:
 
 class ShardMapHandlers:
     """Handles the calls of the shard map on the directory's leader.
-
-    Before ``add_shard`` changes the map, it makes every group refuse the processes of
-    older releases. That step needs a response from every group. The other calls skip
-    it, because closing a shard or declaring it lost must work while that shard is down.
-    Any older processes will ignore those changes.
 
     :param keeper: None on PostgreSQL, where the map stays empty.
     """
@@ -58,9 +52,6 @@ class ShardMapHandlers:
         await keeper.adopt(deadline, repairs=row.name)
         _require_free_addresses(row.group, keeper.shard_map)
         _require_configured_addresses(row.group, keeper.shard_map)
-        # Do not wait for an upgrade to finish. The caller retries this call, and would
-        # time out before it learned why the release gate refuses it.
-        await keeper.gate.require(versions.SHARD_MAP.since, deadline, wait=False)
         command = AddShard(row.name, row.addresses)
         return ShardList(await keeper.propose(command, deadline))
 

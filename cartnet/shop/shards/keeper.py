@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import CancelledError, Deferred
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.replication.cluster.topology import INVENTORY
@@ -66,7 +65,7 @@ class MapKeeper:
         self._dispatcher = dispatcher
         self.clients = clients
         self._clock = clock = dispatcher.environment.clock
-        self.gate = ReleaseGate(self._membership.configured, clients, clock, shard_map)
+        self._gate = ReleaseGate(self._membership.configured, clients, clock, shard_map)
         self._obstacles: dict[str, str] = {}
         self._work: Deferred[None] | None = None
 
@@ -90,7 +89,7 @@ class MapKeeper:
             shard.
         """
         rows = await self._read(deadline)
-        if not rows and versions.SHARD_MAP.is_available(self._dispatcher.store.version):
+        if not rows:
             if not self.shard_map.missing:
                 await self.shard_map.verify(deadline)
             if (missing := self.shard_map.missing) and repairs not in missing:
@@ -143,9 +142,8 @@ class MapKeeper:
     async def _run(self) -> None:
         for turn in count():
             rows: list[ShardRow] = []
-            if versions.SHARD_MAP.is_available(self._dispatcher.store.version):
-                with suppress(ApiError):
-                    rows = await self.adopt(self._deadline())
+            with suppress(ApiError):
+                rows = await self.adopt(self._deadline())
             for row in rows:
                 if row.state == "joining":
                     await self._try_to_open(row)
@@ -162,12 +160,7 @@ class MapKeeper:
             group_id = shard.group_id
             if shard.has_data and group_id != row.group_id:
                 await self._require_known(name)
-            # Shut out older processes first. They would not know the new shard, and
-            # would treat its order events as lost.
-            await self.gate.require(
-                versions.SHARD_MAP.since, self._deadline(), wait=False
-            )
-            await self.gate.extend_to(self.clients[name], self._deadline())
+            await self._gate.extend_to(self.clients[name], self._deadline())
             # The inventory learns the name before the shard can hold any data, so a
             # search of all shards can be complete even while the directory is down.
             await self._announce(self.clients[INVENTORY], name, group_id)
@@ -175,7 +168,8 @@ class MapKeeper:
                 await self._release_names(self.clients[name], row.epoch)
             if row not in await self._read(self._deadline()):
                 return  # A repeated add-shard may have corrected the addresses.
-            epoch = self._later_epoch(row, shard)
+            # The shard refuses sign-ups that were assigned in an epoch below its own.
+            epoch = max(row.epoch, shard.epoch)
             command = UpdateShard(name, row.state, row.addresses, group_id, epoch)
             await self.propose(command, self._deadline())
         except ApiError as error:
@@ -193,23 +187,13 @@ class MapKeeper:
                 "its replicas, move their files away, and start them again",
             )
 
-    def _later_epoch(self, row: ShardRow, shard: ShardIdentity) -> int:
-        """Return the higher of a shard's own epoch and the one in the shard map.
-
-        The shard refuses sign-ups that were assigned in an epoch below its own.
-        """
-        is_upgraded = versions.RELEASED_NAMES.is_available(
-            self._dispatcher.store.version
-        )
-        return max(row.epoch, shard.epoch) if is_upgraded else 0
-
     async def _update(self, row: ShardRow, check_id: bool) -> None:
         addresses, group_id, epoch = row.addresses, row.group_id, row.epoch
         if check_id or group_id is None:
             with suppress(ApiError):
                 soon = self._clock.seconds() + MAP_POLL_SECONDS
                 shard = await self._identify(row.name, soon)
-                group_id, epoch = shard.group_id, self._later_epoch(row, shard)
+                group_id, epoch = shard.group_id, max(row.epoch, shard.epoch)
         if self._membership.latest_report(row.name) is not None:
             addresses = self._membership.topology.group(row.name).replicas_setting
         if (addresses, group_id, epoch) != (row.addresses, row.group_id, row.epoch):

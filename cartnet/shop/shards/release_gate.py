@@ -181,12 +181,9 @@ class ReleaseGate:
         return min(seconds, default=0)
 
     async def extend_to(self, shard: Client, deadline: float) -> None:
-        """Make a joining shard refuse the processes that the other groups refuse.
-
-        Call :meth:`require` first.
-        """
+        """Make a joining shard refuse the processes that the other groups refuse."""
         reports = await self._ask_members(self._inventory, deadline)
-        minimum = max(self._minimum, _highest_minimum(reports))
+        minimum = max(versions.OLDEST_SERVED, _highest_minimum(reports))
         await _require_version(shard, minimum, deadline)
 
     async def _await_upgrade(
@@ -217,9 +214,9 @@ class ReleaseGate:
         return dict(zip((each.group.name for each in groups), reports, strict=True))
 
     async def _ask_members(self, group: Client, deadline: float) -> list[Versions]:
-        """Return a version report from each member that runs release 0.6.0 or later.
+        """Return a version report from each member that responds.
 
-        :raises ApiError: ``unavailable`` if no member of any release responds.
+        :raises ApiError: ``unavailable`` if no member responds.
         """
         remaining = max(0.0, deadline - self._clock.seconds())
         timeout = min(MEMBER_SECONDS_MAX, remaining / 3)
@@ -252,10 +249,7 @@ def _required_version(context: RequestContext) -> int:
 
 
 def _are_all_silent(outcomes: list[msgspec.Raw | ApiError]) -> bool:
-    # An older release does not know the call.
-    return all(
-        isinstance(e, ApiError) and not e.is_from_older_release for e in outcomes
-    )
+    return all(isinstance(each, ApiError) for each in outcomes)
 
 
 def _highest_minimum(reports: list[Versions]) -> int:

@@ -204,7 +204,7 @@ class AlertJob:
 
     async def _save(self, alerts: tuple[AlertRow, ...]) -> None:
         """Store the alerts if they have changed. The next check retries a failure."""
-        if alerts != self._stored and self._store.version >= ReplaceAlerts.since:
+        if alerts != self._stored:
             self._stored = None  # A proposal that times out may still be applied.
             with suppress(ApiError):
                 await self._with_timeout(self._store.propose(ReplaceAlerts(alerts)))

@@ -67,7 +67,7 @@ class ShopUrlCheck:
                     why=failure,
                 )
             return None
-        if not is_stored and store.version >= RecordReachedUrl.since:
+        if not is_stored:
             with suppress(ApiError):  # The next run tries again.
                 storing = store.propose(RecordReachedUrl(url))
                 await with_timeout(self._clock, self._timeout, storing, timed_out)

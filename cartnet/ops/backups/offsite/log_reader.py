@@ -77,11 +77,8 @@ async def read_log(
                 f"The log of {describe_group(name)} no longer has the entries"
                 f" after {after}."
             ) from None
-        reason = error.message
-        if error.is_from_older_release:
-            reason = "its leader runs an older release"
         raise ApiError(
-            error.code, f"{describe_group(name)} cannot be read: {reason}"
+            error.code, f"{describe_group(name)} cannot be read: {error.message}"
         ) from None
 
 

@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from typing_extensions import override
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, gather_pair, pause
 from cartnet.ops.backups.offsite.log_reader import READ_LOG_SECONDS_MAX, read_log
@@ -59,7 +58,7 @@ class StartIndexJob(QueueJob):
                 shop, self.starts = await self._read_starts()
             except ApiError:
                 await pause(self._clock, POLL_SECONDS)
-        if shop is None or not versions.START_INDEXES.is_available(self._store.version):
+        if shop is None:
             return
         await self._save(shop, self.starts[0])
         while not self._has_chain():
