@@ -9,6 +9,7 @@ import pytest
 
 from tests.released.comparison import Difference, differences
 from tests.released.conversation import FOLDER, Request, read
+from tests.released.corrections import is_intended
 from tests.released.player import Player, play_both
 
 REPLICA_REQUESTS = re.compile(
@@ -41,4 +42,5 @@ def test_responses_match_the_latest_release(
         assert "failed" not in expected[0], (request.place, expected[0])
         if request.form != "shell":  # Shell output describes the replicas.
             found += differences(request.text, expected[1], actual[1])
-    assert not found, "\n".join(map(str, found))
+    faults = [str(each) for each in found if not is_intended(each)]
+    assert not faults, "\n".join(faults)

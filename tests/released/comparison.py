@@ -114,6 +114,9 @@ PATTERNS: Final = {
 }
 """Patterns for text that differs from run to run, with their placeholders."""
 
+NO_RESPONSE: Final = "(a response)"
+"""The release's side of the difference if today's code cannot complete a request."""
+
 CHARACTERS_SHOWN: Final = 200
 """The number of characters printed for each side of a difference."""
 
@@ -198,7 +201,7 @@ def differences(
     key = at.rpartition(".")[2]
     match released, today:
         case _, {"failed": reason} if not at:
-            yield Difference(request, at, "(a response)", reason)
+            yield Difference(request, at, NO_RESPONSE, reason)
         case dict(), dict():
             for name, part in released.items():
                 path = f"{at}.{name}" if at else name
@@ -210,7 +213,7 @@ def differences(
             for n, pair in enumerate(zip(released, today, strict=True)):
                 yield from differences(request, *pair, f"{at}.{n}")
         case str(), str():
-            if (missing := _missing_text(request, at, released, today)) is not None:
+            for missing in _missing_text(request, at, released, today):
                 yield _difference(request, at, missing, today)
         case _ if key in VARY_OR_NULL and None in (released, today):
             return
@@ -230,46 +233,51 @@ def _difference(request: str, at: str, released: Any, today: Any) -> Difference:
     return Difference(request, at, *shown)
 
 
-def _missing_text(request: str, at: str, released: str, today: str) -> str | None:
-    """Return the part of the release's text that today's lacks, or None."""
+def _missing_text(request: str, at: str, released: str, today: str) -> list[str]:
+    """Return the parts of the release's text that today's lacks."""
     is_prose = PROSE_PATHS.fullmatch(at) or released.startswith("error: ")
     if is_prose or "json help" in request:
         return _missing_prose(released, today)
     if "--help" in request:
         gone = set(SUBCOMMAND.findall(released)) - set(SUBCOMMAND.findall(today))
-        return min(gone) if gone else _missing_prose(released, today)
+        return sorted(gone) or _missing_prose(released, today)
     if "admin> help" in request:
         # Each line has a command's usage, two spaces and a description.
         usages = (re.sub(r"  .*", "", text) for text in (released, today))
-        return _missing_line(*usages)
+        return _missing_lines(*usages)
     if "cartnet check" in request:
         verdicts = (CHECK_LINE.sub(r"\1\2", text) for text in (released, today))
-        return _missing_line(*verdicts)
+        return _missing_lines(*verdicts)
     if at in ("out", "reply") and REPORTS.search(request):
         summary, _, advice = released.partition("\n")
-        missing = _missing_line(summary, today.partition("\n")[0])
+        missing = _missing_lines(summary, today.partition("\n")[0])
         data = ("\n".join(DATA.findall(text)) for text in (released, today))
-        return missing or _missing_line(*data) or _missing_prose(advice, today)
+        return missing + _missing_lines(*data) + _missing_prose(advice, today)
     if "\n" in released:
-        return _missing_line(released, today)
-    return None if released == today else released
+        return _missing_lines(released, today)
+    return [] if released == today else [released]
 
 
-def _missing_prose(released: str, today: str) -> str | None:
-    """Return ``released`` unless ``today`` has its prefix and all its facts."""
+def _missing_prose(released: str, today: str) -> list[str]:
+    """Return ``[released]`` unless ``today`` has its prefix and all its facts."""
     if not released:
-        return None
+        return []
     prefix = PREFIX.match(released)
     has_prefix = prefix is None or today.startswith(prefix[0])
     has_facts = set(FACT.findall(released)) <= set(FACT.findall(today))
-    return None if today and has_prefix and has_facts else released
+    return [] if today and has_prefix and has_facts else [released]
 
 
-def _missing_line(released: str, today: str) -> str | None:
-    """Return the first line that today lacks. Order counts, and columns may follow."""
-    lines = iter(today.splitlines())
+def _missing_lines(released: str, today: str) -> list[str]:
+    """Return the lines that today lacks. Order counts, and columns may follow."""
+    missing = []
+    rest = [line.split() for line in today.splitlines()]
     for line in released.splitlines():
         columns = line.split()
-        if not any(each.split()[: len(columns)] == columns for each in lines):
-            return line
-    return None
+        for n, each in enumerate(rest):
+            if each[: len(columns)] == columns:
+                rest = rest[n + 1 :]
+                break
+        else:
+            missing.append(line)
+    return missing

@@ -1,13 +1,46 @@
-"""Corrects the answers that old releases recorded for their stored data."""
+"""Declares where today's responses are meant to differ from a release's.
+
+When a conversation fails because of a deliberate change, it prints each ``Difference``.
+Copy that into :data:`INTENDED`, below a comment with the reason, and put the upgrade
+step into the changelog. In each field, ``*`` matches any text, so one entry can cover
+many requests::
+
+    # Statistics are on by default.
+    Difference(request="*get_shop*", at="ok.statistics", released="off", today="all"),
+
+A request that cannot be completed ends its conversation, and cannot be declared. Edit
+the conversation so that both sides can go on, for example by setting the old default.
+"""
 
 from __future__ import annotations
 
+import re
+from collections.abc import Sequence
+from dataclasses import astuple
 from functools import partial
-from typing import Any
+from typing import Any, Final
+
+from tests.released.comparison import NO_RESPONSE, Difference
+
+INTENDED: Final[Sequence[Difference]] = []
+"""The deliberate differences from the latest release. Each release starts with none."""
+
+
+def matches(pattern: str, text: str) -> bool:
+    """Return whether a text matches a pattern in which only ``*`` is special."""
+    parts = map(re.escape, pattern.split("*"))
+    return re.fullmatch(".*".join(parts), text, re.DOTALL) is not None
+
+
+def is_intended(found: Difference, intended: Sequence[Difference] = INTENDED) -> bool:
+    """Return whether a difference has been declared."""
+    return found.released != NO_RESPONSE and any(
+        all(map(matches, astuple(each), astuple(found))) for each in intended
+    )
 
 
 def hide_staff(released: Any, today: Any, *, for_customer: bool = False) -> Any:
-    """Return a release's response with "staff" for the names that customers lose.
+    """Return an old archive's recorded answer, with "staff" for the hidden names.
 
     Releases up to 0.7.0 show customers the login names of staff in ``changes[].by``.
     Staff must still get those names.

@@ -6,7 +6,14 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.released.comparison import differences, has_only_new_names, normalise
+from tests.released.comparison import (
+    Difference,
+    differences,
+    has_only_new_names,
+    normalise,
+)
+from tests.released.conversation import CONVERSATIONS, read
+from tests.released.corrections import INTENDED, is_intended, matches
 
 CART = {
     "version": 3,
@@ -147,3 +154,40 @@ class ComparisonTests(SynchronousTestCase):
             self.assertEqual(self.found(released, reworded, request), [])
             changed = {"out": f"done\nso: {new}\n"}
             self.assertEqual(self.found(released, changed, request), ["out"])
+
+
+class IntendedTests(SynchronousTestCase):
+    """Declaring a deliberate difference."""
+
+    def faults(self, intended: Difference, released: Any, today: Any) -> list[str]:
+        """Return the release's side of each difference that is not declared."""
+        found = differences("curl /shop?a[]=1", released, today)
+        return [each.released for each in found if not is_intended(each, [intended])]
+
+    def test_every_field_must_match(self) -> None:
+        intended = Difference("curl /shop?a[]=*", "*.days", "14", "30")
+        old = {"body": {"days": 14}}
+        self.assertEqual(self.faults(intended, old, {"body": {"days": 30}}), [])
+        self.assertEqual(self.faults(intended, old, {"body": {"days": 300}}), ["14"])
+        self.assertEqual(self.faults(intended, {"days": 14}, {"days": 30}), ["14"])
+        elsewhere = Difference("curl /cart*", "*", "*", "*")
+        self.assertEqual(self.faults(elsewhere, old, {"body": {"days": 30}}), ["14"])
+
+    def test_declared_line_hides_no_other(self) -> None:
+        intended = Difference("*", "out", "a = 1", "*")
+        old, new = {"out": "a = 1\nb = 2\nc = 3\n"}, {"out": "a = 9\nb = 2\nc = 9\n"}
+        self.assertEqual(self.faults(intended, old, new), ["c = 3"])
+
+    def test_failed_request_cannot_be_declared(self) -> None:
+        everything = Difference("*", "*", "*", "*")
+        faults = self.faults(everything, {"ok": {}}, {"failed": "timed out"})
+        self.assertEqual(faults, ["(a response)"])
+
+    def test_each_entry_names_a_request(self) -> None:
+        texts = [each.text for path in CONVERSATIONS.values() for each in read(path)]
+        unused = [
+            each
+            for each in INTENDED
+            if not any(matches(each.request, text) for text in texts)
+        ]
+        self.assertEqual(unused, [])
