@@ -259,8 +259,8 @@ def test_typing_is_not_disturbed(browsers: Browsers, shop: ShopHelper) -> None:
     assert shop.operator.call("find_orders", {"user": user})["orders"] == []
 
 
-def test_checkout_that_an_upgrade_refuses(browsers: Browsers, shop: ShopHelper) -> None:
-    """The customer learns why, and need not type anything again."""
+def test_checkout_waits_for_an_upgrade(browsers: Browsers, shop: ShopHelper) -> None:
+    """The page retries by itself, as it does after any other brief outage."""
     browsers.allow_error("status of 503")
     page = open_checkout(browsers, shop, shop.create_account(), {"A": 1})
     fill_in(page)
@@ -269,8 +269,6 @@ def test_checkout_that_an_upgrade_refuses(browsers: Browsers, shop: ShopHelper) 
 
     page.locator("#confirm").click()
 
-    expect(page.locator("#refused")).to_contain_text("The shop is being updated")
-    page.locator("#confirm").click()
     expect(page.locator(".receipt-facts")).to_contain_text("Robin Weber")
 
 

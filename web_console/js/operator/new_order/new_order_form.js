@@ -274,9 +274,7 @@ export class OrderForm {
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const { code, details, isTransient } = error;
-      this.inputs.disabled = this.#unconfirmed
-        ? isTransient || code === "unauthenticated"
-        : isTransient && !details.upgrading;
+      this.inputs.disabled = isTransient || (!!this.#unconfirmed && code === "unauthenticated");
       this.#unconfirmed = this.inputs.disabled ? request : null;
       if (request) storeRequest(this.user, this.#unconfirmed);
       for (const { item, stock } of details.shortages ?? [])

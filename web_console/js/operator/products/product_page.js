@@ -305,7 +305,7 @@ export class ProductPage {
       this.#unconfirmed = null;
     } catch (error) {
       const isUnknown = error.outcomeUnknown || (this.#unconfirmed && error.isTransient);
-      this.#unconfirmed = isUnknown && !error.details.upgrading ? { edit, key } : null;
+      this.#unconfirmed = isUnknown ? { edit, key } : null;
       throw error;
     }
   }

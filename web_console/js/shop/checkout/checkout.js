@@ -173,7 +173,7 @@ export class Checkout extends Store {
       this.session.onUnauthenticated();
     } else if (error.outcomeUnknown) {
       this.#scheduleRetry("unknown");
-    } else if (!mayBePlaced && (fieldOf(error) !== null || error.details.upgrading)) {
+    } else if (!mayBePlaced && fieldOf(error) !== null) {
       this.#refuse();
     } else if (error.isTransient || error.code === "rate_limited") {
       // This request placed no order, but an earlier one may have. In that case stay in `unknown`.

@@ -170,8 +170,6 @@ export function expiredCheckoutNotice() {
 
 /** Return the reason why a checkout was refused. */
 export function refusalText(error) {
-  if (error.details.upgrading)
-    return gettext("The shop is being updated. Check your details, then place the order again.");
   if (error.code === "cart_changed") return `${CHANGED_ELSEWHERE}.`;
   if (error.code === "price_changed")
     return gettext("A price changed while you were ordering. Check the total, then try again.");

@@ -39,8 +39,8 @@ export async function sendExchange(name, request) {
 }
 
 /** Return whether an error leaves open what an earlier attempt did. */
-export function mayRetry(/** @type {ApiError} */ { isTransient, code, details }) {
-  return isTransient ? !details.upgrading : ["unauthenticated", "rate_limited"].includes(code);
+export function mayRetry(/** @type {ApiError} */ { isTransient, code }) {
+  return isTransient || ["unauthenticated", "rate_limited"].includes(code);
 }
 
 /** Offer to finish an interrupted exchange, and return whether there is one. */
