@@ -51,9 +51,6 @@ _UNSUPPORTED_FIELDS: Final = {
 }
 """The other fields that describe an order, and that an app may expect to change."""
 
-_ONCE_EMPTY_FIELDS: Final = ("tax_class", "instance_id")
-"""The fields of lines that are empty in the copies that apps made of release 0.8.0."""
-
 
 async def find_order(request: AppRequest) -> Order:
     """Return the order whose number is in the request's path."""
@@ -192,11 +189,7 @@ def _requested_status(body: Mapping[str, Any], current: str) -> str | None:
 def _is_unchanged(sent: object, shown: object) -> bool:
     """Return whether a client has only written back some of what it has read."""
     if isinstance(sent, dict) and isinstance(shown, dict):
-        for key, value in sent.items():
-            is_compared = key in shown and (value or key not in _ONCE_EMPTY_FIELDS)
-            if is_compared and not _is_unchanged(value, shown[key]):
-                return False
-        return True
+        return all(_is_unchanged(sent[key], shown[key]) for key in sent.keys() & shown)
     if isinstance(sent, list) and isinstance(shown, list):
         by_id = {str(each.get("id")): each for each in shown}
         return all(

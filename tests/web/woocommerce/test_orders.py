@@ -191,9 +191,6 @@ class OrderTests(OrdersTestCase):
         ]
         self.assertTrue(0 < ids[0] == ids[1] != ids[2])
 
-        for line in last["line_items"]:
-            line["tax_class"] = ""
-        last["shipping_lines"][0]["instance_id"] = ""
         self.assertEqual(self.write(4, **last), "on-hold")
 
     def test_line_without_a_class_gets_that_of_its_rate(self):
