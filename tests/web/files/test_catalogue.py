@@ -10,7 +10,6 @@ from unittest.mock import patch
 import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import HTTP_BODY_BYTES_MAX, IMPORT_FILE_BYTES_MAX
 from cartnet.config.shop import ShopConfig
@@ -320,9 +319,6 @@ class CatalogueFileTests(SynchronousTestCase):
     def use_jobs(self) -> None:
         """Make even the smallest import a job."""
         self.patch(importer, "SMALL_CATALOGUE_ITEMS_MAX", 0)
-        next(iter(self.console.shop.inventory.members.values())).require_version(
-            versions.V7
-        )
 
     def job(self, method: str, path: str, body: object = None) -> Any:
         return self.console.api(
