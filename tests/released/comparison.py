@@ -252,7 +252,7 @@ def _missing_text(request: str, at: str, released: str, today: str) -> list[str]
         summary, _, advice = released.partition("\n")
         missing = _missing_lines(summary, today.partition("\n")[0])
         data = ("\n".join(DATA.findall(text)) for text in (released, today))
-        return missing + _missing_lines(*data) + _missing_prose(advice, today)
+        return missing + _missing_lines(*data) or _missing_prose(advice, today)
     if "\n" in released:
         return _missing_lines(released, today)
     return [] if released == today else [released]
