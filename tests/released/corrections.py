@@ -22,7 +22,15 @@ from typing import Any, Final
 
 from tests.released.comparison import NO_RESPONSE, Difference
 
-INTENDED: Final[Sequence[Difference]] = []
+INTENDED: Final[Sequence[Difference]] = [
+    # This optional field was sent only at formats below 11, which are no longer served.
+    Difference(
+        request="curl /api/v1/openapi.json",
+        at="body.schemas.DescribedItems.refuses_variant_positions",
+        released="there",
+        today="(missing)",
+    ),
+]
 """The deliberate differences from the latest release. Each release starts with none."""
 
 
