@@ -93,6 +93,7 @@ class RunTests(SynchronousTestCase):
                 requires_former=minimum > 0,
                 faults=("crash leader",),
                 faults_while_forming=False,
+                target="s1",
                 sizes=DEFAULTS.sizes,
                 users=2,
             )

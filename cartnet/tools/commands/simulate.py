@@ -73,8 +73,7 @@ def add_parser(commands: Subparsers) -> None:
         type=Path,
         metavar="FOLDER",
         help="test an upgrade: a third of the simulated clusters start on the "
-        "release in FOLDER (the source of any earlier one) and are upgraded "
-        "while they run",
+        "previous release, whose source is in FOLDER, and are upgraded while they run",
     )
     parser.add_argument(
         "--trace",

@@ -115,7 +115,7 @@ class _Finder(MetaPathFinder):
         names: Sequence[str] = (),
         level: int = 0,
     ) -> ModuleType:
-        """Implement ``import`` so that ``cartnet`` refers to the older release."""
+        """Implement ``import`` so that ``cartnet`` refers to the previous release."""
         package, dot, rest = name.partition(".")
         if package == PACKAGE:
             name = self._package + dot + rest

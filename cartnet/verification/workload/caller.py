@@ -236,7 +236,7 @@ class WorkloadClient:
         if operation.outcome not in ("ok", "refused"):
             return None
         if _error_code(operation) == "bad_request":
-            # An older release that does not know this call rejected it.
+            # The call was rejected before its key could be stored.
             return None
         chance = self.random.random()
         if chance < probability:

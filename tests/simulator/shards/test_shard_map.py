@@ -34,7 +34,8 @@ class JoiningTests(ShopTestCase):
 
         self.add()
         self.assertEqual(self.new_homes(), {"s1", "s2"})
-        self.assertEqual(self.shop.replicas["s2r0"].versions().minimum, versions.V7)
+        minimum = self.shop.replicas["s2r0"].versions().minimum
+        self.assertEqual(minimum, versions.OLDEST_SERVED)
 
         self.call("close_shard", name="s1")
         self.assertEqual(self.new_homes(), {"s2"})

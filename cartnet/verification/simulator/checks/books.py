@@ -146,9 +146,6 @@ class LedgerChecker:
             self._tally.reached["an invoice series was started"] += 1
 
     def _draw(self, entry: dict[str, Any]) -> str:
-        if entry.get("series") == "legacy":
-            self._tally.reached["an older order's document was numbered"] += 1
-            return str(entry["number"])
         series = "test" if entry.get("test") else self._series
         self._next_counts[series] += 1
         prefix = "TEST-" if series == "test" else series

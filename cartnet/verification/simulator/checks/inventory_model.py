@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.base.limits import STOCK_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.verification import price_model
@@ -408,12 +407,13 @@ class InventoryModel(LogModel):
     def _may_grow_to(self, table: Table) -> bool:
         """Return whether the catalogue may grow to ``table``.
 
-        It may become large only once the group's minimum format version is 7 or higher.
+        It may become large only once the group has a minimum format version. A new shop
+        of the previous release has none.
         """
         if self.is_small(table):
             return True
         sql = "SELECT minimum_version FROM machine"
-        return bool(self.outcome.cursor.execute(sql).fetchone()[0] >= versions.V7)
+        return bool(self.outcome.cursor.execute(sql).fetchone()[0])
 
     def _may_change(self, session: str | None) -> bool:
         if session is None or session in self._sessions:
