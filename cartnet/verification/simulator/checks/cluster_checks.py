@@ -14,7 +14,9 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from cartnet.base import versions
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import digest
+from cartnet.replication.storage.apply import migrate
 from cartnet.verification import ledger_checks, table_checks
 from cartnet.verification.report import CheckReport
 from cartnet.verification.shop_checks import ReplayedGroup
@@ -338,7 +340,12 @@ class ClusterChecks:
             if books_checker is not None:
                 books_checker.check_entry(cursor, msgspec.json.decode(command)[1])
 
-        return replay(committed_log, self._tally, applied)
+        cursor = replay(committed_log, self._tally, applied)
+        # In a stuck run, a group may never have got the columns that the checks read.
+        replayed = Tables(cursor)
+        migrate(replayed, versions.OLDEST_SERVED)
+        replayed.flush()
+        return cursor
 
     def _check_tables(self, group: Group, replayed: Any) -> None:
         """Compare each replica's rows with those from a full replay of the log.
