@@ -128,7 +128,7 @@ CAUSES: Final = (
     # The catalogue
     Cause(
         "put_item change_item change_items import_items add_import_items",
-        "shop.catalogue.fields:check_expected_prices",
+        "shop.catalogue.expected_prices:check",
         "An item's price is not its `expected_price`. `details.items` names the first"
         " few such items",
     ),

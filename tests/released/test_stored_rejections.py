@@ -24,7 +24,7 @@ NEWER_CALLS = {
     "carts/rules.py": 3,
     "carts/texts.py": 2,
     "catalogue/bulk_changes.py": 6,
-    "catalogue/fields.py": 1,
+    "catalogue/expected_prices.py": 1,
     "catalogue/import_jobs.py": 2,
     "catalogue/renaming/rename_rules.py": 2,
     "catalogue/renaming/renames.py": 2,

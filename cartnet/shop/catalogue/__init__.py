@@ -9,13 +9,15 @@ Read in this order::
     net_content.py      the amount that an item contains
     commands.py         the commands that change items and stock
     results.py          items as the API returns them
-    fields.py           checks a change's expected price, and applies it to a row
+    fields.py           applies a change to an item's row
+    expected_prices.py  refuses a change that expects another price
     sale_prices.py      computes the prices of items during dated sales
     price_history.py    records earlier prices, and finds an item's prior price
     sale_periods.py     finds the period of an item's running or next sale
     view.py             reads items and revisions, also in the middle of an import
     size.py             the size of the catalogue, and its limits
     rules.py            changes items and stock in the state machine
+    low_stock.py        queues a notice when a sale makes stock run low
     bulk_changes.py     changes, adds and removes several items in one log entry
     imports.py          stages a small import, and applies it in one log entry
     renaming/           renames a category, and follows renamed groups

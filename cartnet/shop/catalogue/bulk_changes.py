@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 from cartnet.base.limits import ITEM_IDS_MAX, STOCK_MAX
 from cartnet.replication.objects import group
 from cartnet.shop.accounts.tables import ApiTokenRow
-from cartnet.shop.catalogue import fields, sale_prices, size, view
+from cartnet.shop.catalogue import expected_prices, fields, sale_prices, size, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem, given_fields
 from cartnet.shop.catalogue.renaming import emptied_groups
@@ -58,7 +58,7 @@ def apply(tables: Tables, index: int, command: ChangeItems) -> CommandRejected |
         if rejection := _check(old, change, is_new=change.item in command.add):
             return rejection
         after = after.with_change(old, fields.updated(old, change, index))
-    if rejection := fields.check_expected_prices(rows, changes):
+    if rejection := expected_prices.check(rows, changes):
         return rejection
     if rejection := check_positions(tables, changes, [row.item for row in removed]):
         return rejection

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
@@ -12,15 +12,8 @@ from cartnet.base.limits import LABEL_CHARACTERS_MAX, STOCK_MAX
 from cartnet.config.shop import format_tax_rate, parse_tax_rate
 from cartnet.shop.catalogue.details import DETAILS, ItemChange
 from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow
-from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.settings.entries import STANDARD_CLASS
 
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
-
-    from cartnet.replication.objects.commands import CommandRejected
-
-_NAMED_ITEMS_MAX: Final = 10
 _BLANK: Final = ItemRow("", "", 0, 0, 0, 0, 0, 0)
 _NO_DESCRIPTION: Final = DescriptionRow("", "")
 _COLUMNS: Final = tuple((each.name, each.column) for each in DETAILS)
@@ -38,32 +31,6 @@ def if_present(row: ItemRow | None) -> ItemRow | None:
 def is_incomplete(old: ItemRow | None, change: ItemChange) -> bool:
     """Return whether a change would create an item without a name or a price."""
     return if_present(old) is None and (not change.name or change.price is None)
-
-
-def has_expected_price(row: ItemRow | None, change: ItemChange) -> bool:
-    price = None if row is None or row.removed else row.price
-    return change.expected_price in (None, price)
-
-
-def check_expected_prices(
-    rows: Mapping[str, ItemRow | None], changes: Iterable[ItemChange]
-) -> CommandRejected | None:
-    """Return a rejection that names the first items with an unexpected price."""
-    ids = [
-        each.item
-        for each in changes
-        if not has_expected_price(rows.get(each.item), each)
-    ]
-    if not ids:
-        return None
-    named = ids[:_NAMED_ITEMS_MAX]
-    more = f" and {len(ids) - len(named)} more" if ids != named else ""
-    return stored_rejection(
-        "conflict",
-        f"The price of {', '.join(named)}{more} is not the expected one, so nothing"
-        " was changed. Check the prices, and try again.",
-        {"items": named},
-    )
 
 
 def updated(

@@ -21,7 +21,14 @@ from cartnet.base.categories import category_path
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import minimum_version
-from cartnet.shop.catalogue import fields, price_history, sale_prices, size, view
+from cartnet.shop.catalogue import (
+    expected_prices,
+    fields,
+    price_history,
+    sale_prices,
+    size,
+    view,
+)
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
@@ -240,7 +247,7 @@ def _add(
         sale_prices.report_write_back(tables, old, change.price)
         unchanged += catalogue.is_unchanged(tables, old, change)
         job = size.counted(job, old, change)
-    if rejection := fields.check_expected_prices(existing, changes):
+    if rejection := expected_prices.check(existing, changes):
         return rejection
     job = replace(
         job, staged=job.staged + len(rows), unchanged=job.unchanged + unchanged

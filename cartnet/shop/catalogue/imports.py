@@ -9,6 +9,7 @@ import msgspec
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import (
+    expected_prices,
     fields,
     import_jobs,
     sale_prices,
@@ -120,9 +121,7 @@ def _dry_run(
         new = fields.updated(old, item, 0)
         new_size = new_size.with_change(None if command.replace else old, new)
         unchanged += catalogue.is_unchanged(tables, old, item)
-    rejection = fields.check_expected_prices(existing, items) or size.check(
-        tables, new_size
-    )
+    rejection = expected_prices.check(existing, items) or size.check(tables, new_size)
     # A dry run ignores a rejection that only asks for a newer format version, because
     # the caller would then require that version, and older releases could no longer
     # run.

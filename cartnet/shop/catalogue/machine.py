@@ -23,7 +23,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.catalogue import (
     bulk_changes,
-    fields,
+    expected_prices,
     import_jobs,
     imports,
     sale_prices,
@@ -156,9 +156,7 @@ def _change_catalogue(
             if isinstance(command, ChangeItem) and find(tables, command.item) is None:
                 return ITEM_UNKNOWN
             old = view.get(tables, command.item)
-            if rejection := fields.check_expected_prices(
-                {command.item: old}, [command]
-            ):
+            if rejection := expected_prices.check({command.item: old}, [command]):
                 return rejection
             if rejection := bulk_changes.check_positions(tables, [command]):
                 return rejection

@@ -21,7 +21,7 @@ from cartnet.base.limits import (
     SMALL_CATALOGUE_ITEMS_MAX,
 )
 from cartnet.replication.objects.group import minimum_version, version
-from cartnet.shop.catalogue import fields, sale_prices, view
+from cartnet.shop.catalogue import expected_prices, fields, sale_prices, view
 from cartnet.shop.catalogue.details import SALES_DETAILS
 from cartnet.shop.catalogue.renaming import renames
 from cartnet.shop.catalogue.tables import (
@@ -289,7 +289,7 @@ def _recount_in_job(
     if imported is not None and imported.change is not None:
         change = view.decode_change(imported.change)
         job = counted(counted(job, old, change, -1), new, change)
-        if not fields.has_expected_price(new, change):
+        if not expected_prices.is_met(new, change):
             reason = f"the price of {new.item} is no longer the expected one"
             job = replace(job, state="cancelled", reason=reason)
             tables.put(replace(stored(tables), discard_until=job.number))

@@ -8,7 +8,6 @@ Read in this order::
     results.py        the results that start a saga, and those of a batch
     units.py          counts the units of an allocation after its swaps
     allocation.py     allocates stock in the inventory's state machine
-    low_stock.py      queues a notice when a sale makes stock run low
     restocks.py       puts allocated units back into stock
     exchange_restocks.py  restocks an exchange's returned units only once
     machine.py        lists the tables, and passes each command to its rule

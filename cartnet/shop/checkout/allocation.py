@@ -15,10 +15,9 @@ from msgspec.structs import replace
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.carts.texts import TextLimits, find_problem
+from cartnet.shop.catalogue import low_stock, view
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.fields import line_name
-from cartnet.shop.checkout import low_stock
 from cartnet.shop.checkout.commands import (
     Allocated,
     AllocatedLine,

@@ -14,11 +14,10 @@ from msgspec.structs import replace
 
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.carts.texts import TextLimits
+from cartnet.shop.catalogue import low_stock, view
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.fields import line_name
 from cartnet.shop.catalogue.tables import ItemRow
-from cartnet.shop.checkout import low_stock
 from cartnet.shop.checkout.commands import OutOfStock, Shortage
 from cartnet.shop.checkout.tables import (
     AllocationRow,

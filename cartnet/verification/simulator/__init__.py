@@ -26,7 +26,6 @@ Read in this order::
     options.py           the options of a run, drawn from its seed
     faults/              fault injection
     checks/              invariants and reference models
-    resources.py         finds leaked timers and connections
     rare_paths.py        counts rare code paths by their log messages
     run.py               one run: inject faults, heal them, check the results
 

@@ -40,6 +40,7 @@ from cartnet.verification.simulator.checks import (
     shipping_holds,
 )
 from cartnet.verification.simulator.checks.cluster_checks import ClusterChecks
+from cartnet.verification.simulator.checks.resources import find_leak
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.faults.nemesis import Nemesis
 from cartnet.verification.simulator.faults.rollout import Rollout
@@ -54,7 +55,6 @@ from cartnet.verification.simulator.product_reviews import SimulatedReviews
 from cartnet.verification.simulator.rare_paths import count_rare_paths
 from cartnet.verification.simulator.release import current_module, load
 from cartnet.verification.simulator.release_adapter import Importer
-from cartnet.verification.simulator.resources import find_leak
 from cartnet.verification.simulator.visits import HOSTS, SimulatedVisits
 from cartnet.verification.simulator.withdrawals import SimulatedWithdrawals
 from cartnet.verification.simulator.world import EPOCH

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue import low_stock, view
 from cartnet.shop.catalogue.fields import line_name
-from cartnet.shop.checkout import low_stock
 from cartnet.shop.notifications.mails.mail_layout import MailMessage, Row, Table
 from cartnet.shop.notifications.mails.mail_parts import owner_letterhead, shop_link
 

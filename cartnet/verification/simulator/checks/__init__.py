@@ -36,5 +36,6 @@ Read in this order::
     effect_times.py     when inventory entries took effect, relative to calls
     operations.py       customers' responses against the logs
     convergence.py      work that is still outstanding once the faults have ended
+    resources.py        leaked timers and connections
     cluster_checks.py   connects all of these checks to a cluster
 """

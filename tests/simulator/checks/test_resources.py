@@ -5,8 +5,8 @@ from __future__ import annotations
 from twisted.internet.protocol import Factory, Protocol
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.verification.simulator.checks.resources import find_leak
 from cartnet.verification.simulator.cluster import SimulatedCluster
-from cartnet.verification.simulator.resources import find_leak
 
 
 class ResourcesTests(SynchronousTestCase):
