@@ -19,9 +19,12 @@ OTHER_PURE_CODE = (
     "cartnet.replication.raft.**",
     "cartnet.shop.*.results",
     "cartnet.shop.assembly.machines",
+    "cartnet.shop.catalogue.picture_copies",
     "cartnet.shop.catalogue.stock_ledger",
     "cartnet.shop.checkout.messages",
     "cartnet.shop.machines.**",
+    "cartnet.shop.notifications.confirmations",
+    "cartnet.shop.orders.next_number",
     "cartnet.shop.orders.views",
 )
 """Modules that are gated even if no feature's state machine imports them."""

@@ -32,6 +32,7 @@ from cartnet.shop.catalogue.calls import (
     BEGIN_IMPORT,
     CANCEL_IMPORT,
     COMMIT_IMPORT,
+    FIND_PICTURE_COPIES,
     GET_IMPORT,
     GET_ITEM,
     IMPORT_ITEMS,
@@ -39,7 +40,6 @@ from cartnet.shop.catalogue.calls import (
     STAGE_ITEMS,
 )
 from cartnet.shop.catalogue.results import DescribedItems, Imported
-from cartnet.shop.picture_copies.calls import FIND_PICTURE_COPIES
 from cartnet.shop.sales.calls import LIST_SALES
 from cartnet.shop.settings.entries import ShippingMethod
 

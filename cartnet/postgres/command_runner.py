@@ -38,7 +38,7 @@ from cartnet.shop.checkout import allocation, messages
 from cartnet.shop.checkout.commands import Decision, FinishRestock
 from cartnet.shop.checkout.coordinator import SagaBegun
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
-from cartnet.shop.order_numbers.machine import SetNextOrderNumber
+from cartnet.shop.orders.next_number import SetNextOrderNumber
 from cartnet.shop.orders.tables import InventoryCountersRow, ShardCountersRow
 from cartnet.shop.swaps import messages as swap_messages
 from cartnet.shop.swaps.commands import SwapBegun, SwapDecision

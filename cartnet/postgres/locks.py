@@ -27,6 +27,7 @@ from cartnet.shop.catalogue.tables import (
     ItemRow,
     SalesRow,
 )
+from cartnet.shop.checkout.closing import TrialLinkRow
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.checkout.tables import (
     AllocationRow,
@@ -35,7 +36,6 @@ from cartnet.shop.checkout.tables import (
     StockSwapRow,
 )
 from cartnet.shop.checkout.units import units_of
-from cartnet.shop.closing.machine import TrialLinkRow
 from cartnet.shop.discounts.tables import DiscountRow
 from cartnet.shop.documents import rules as documents
 from cartnet.shop.documents.tables import BooksRow, DocumentRow

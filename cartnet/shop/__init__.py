@@ -24,7 +24,6 @@ Products::
     pictures/       product pictures and their thumbnails
     catalogue/      items, stock and imports
     search/         search and listing, from an index of the catalogue
-    picture_copies/ uploaded copies of the pictures that items linked to
     redirects/      redirects from the addresses of an earlier shop
 
 Prices::
@@ -38,19 +37,16 @@ Buying::
 
     carts/          shopping carts
     checkout/       stock allocation and the checkout saga
-    closing/        a closed shop, and its trial orders
     orders/         orders, fulfilment and order events
     payments/       card payments, and payments that match no order
     refunds/        partial refunds
     swaps/          replaces items of an unshipped order
-    confirmations/  sends an order's confirmation again
     staff_orders/   orders that staff enter
     preorders/      lists and releases the orders that wait for goods
 
 Managing orders and customers::
 
     order_index/    the index in which an exact value finds its orders
-    order_numbers/  lets staff raise the next order number
     overview/       the owner's overview of revenue, open orders and low stock
     visits/         counts visits, and names the sources of visits and orders
     restores/       the review of unpaid and unshipped orders after a restore

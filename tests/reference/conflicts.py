@@ -366,13 +366,15 @@ CAUSES: Final = (
     ),
     Cause(
         "resend_confirmation",
-        "shop.confirmations.machine:CANCELLED shop.confirmations.machine:ERASED",
+        "shop.notifications.confirmations:CANCELLED"
+        " shop.notifications.confirmations:ERASED",
         "The order is cancelled, or its customer has been erased",
         "cancelled erased",
     ),
     Cause(
         "resend_confirmation",
-        "shop.confirmations.machine:NO_EMAIL shop.confirmations.routes:_require_mail",
+        "shop.notifications.confirmations:NO_EMAIL"
+        " shop.notifications.confirmation_handlers:_require_mail",
         "The order has no email address, or the shop has no mail server",
         "no_email mail_off",
     ),
@@ -571,7 +573,7 @@ CAUSES: Final = (
     ),
     Cause(
         "set_next_order_number",
-        "shop.order_numbers.machine:_skip_to",
+        "shop.orders.next_number:_skip_to",
         "The number is below `details.lowest`",
     ),
     Cause(

@@ -38,20 +38,16 @@ from cartnet.shop.carts import machine as carts_machine
 from cartnet.shop.carts.handlers import CartHandlers
 from cartnet.shop.catalogue import calls as catalogue_calls
 from cartnet.shop.catalogue import machine as catalogue_machine
+from cartnet.shop.catalogue import picture_copies
 from cartnet.shop.catalogue.handlers import CatalogueHandlers
 from cartnet.shop.catalogue.routes import CatalogueRoutes
 from cartnet.shop.checkout import calls as checkout_calls
+from cartnet.shop.checkout import closing
 from cartnet.shop.checkout import machine as checkout_machine
 from cartnet.shop.checkout.allocation_handlers import AllocationHandlers
+from cartnet.shop.checkout.closing_routes import ClosingRoutes
 from cartnet.shop.checkout.handlers import CheckoutHandlers
 from cartnet.shop.checkout.routes import CheckoutRoutes
-from cartnet.shop.closing import calls as closing_calls
-from cartnet.shop.closing import machine as closing_machine
-from cartnet.shop.closing.routes import ClosingRoutes
-from cartnet.shop.confirmations import calls as confirmations_calls
-from cartnet.shop.confirmations import machine as confirmations_machine
-from cartnet.shop.confirmations.handlers import ConfirmationHandlers
-from cartnet.shop.confirmations.routes import ConfirmationRoutes
 from cartnet.shop.customers import calls as customers_calls
 from cartnet.shop.customers import machine as customers_machine
 from cartnet.shop.customers.guest_handlers import GuestHandlers
@@ -62,7 +58,12 @@ from cartnet.shop.discounts import machine as discounts_machine
 from cartnet.shop.discounts.handlers import DiscountHandlers
 from cartnet.shop.machines import common
 from cartnet.shop.notifications import calls as notifications_calls
+from cartnet.shop.notifications import confirmations
 from cartnet.shop.notifications import machine as notifications_machine
+from cartnet.shop.notifications.confirmation_handlers import (
+    ConfirmationHandlers,
+    ConfirmationRoutes,
+)
 from cartnet.shop.notifications.handlers import SubscriberHandlers
 from cartnet.shop.notifications.jobs import (
     make_document_job,
@@ -78,10 +79,9 @@ from cartnet.shop.order_index.job import OrderIndexJob
 from cartnet.shop.order_lists import calls as order_lists_calls
 from cartnet.shop.order_lists.key_cache import KeyCache
 from cartnet.shop.order_lists.routes import OrderListRoutes
-from cartnet.shop.order_numbers import calls as numbers_calls
-from cartnet.shop.order_numbers import machine as numbers_machine
 from cartnet.shop.orders import calls as orders_calls
 from cartnet.shop.orders import machine as orders_machine
+from cartnet.shop.orders import next_number
 from cartnet.shop.orders.feed_handlers import OffsetHandlers
 from cartnet.shop.orders.handlers import OrderHandlers
 from cartnet.shop.orders.holds import calls as holds_calls
@@ -100,8 +100,6 @@ from cartnet.shop.payments.handlers import (
 )
 from cartnet.shop.payments.routes import PaymentRoutes
 from cartnet.shop.payments.stripe.job import make_stripe_job
-from cartnet.shop.picture_copies import calls as picture_copies_calls
-from cartnet.shop.picture_copies import machine as picture_copies_machine
 from cartnet.shop.pictures import calls as pictures_calls
 from cartnet.shop.preorders import calls as preorders_calls
 from cartnet.shop.preorders import delays as preorder_delays
@@ -359,8 +357,8 @@ FEATURES: Final = (
     ),
     Feature(
         "orders",
-        confirmations_calls.CALLS,
-        shard=confirmations_machine.SHARD,
+        notifications_calls.CONFIRMATION_CALLS,
+        shard=confirmations.SHARD,
         in_shard=lambda s: ConfirmationHandlers(s.dispatcher),
         in_router=lambda r: ConfirmationRoutes(r.routes, r.shard_ids),
     ),
@@ -395,8 +393,8 @@ FEATURES: Final = (
     ),
     Feature(
         "settings",
-        closing_calls.CALLS,
-        inventory=closing_machine.INVENTORY,
+        checkout_calls.CLOSING_CALLS,
+        inventory=closing.INVENTORY,
         in_router=lambda r: ClosingRoutes(r.routes, r.settings, r.environment),
     ),
     Feature("orders", refunds_calls.CALLS, shard=refunds_machine.SHARD),
@@ -419,7 +417,7 @@ FEATURES: Final = (
         in_router=lambda r: RestoreReviewRoutes(r.routes),
         jobs=[RestoreReviewJob],
     ),
-    Feature("orders", numbers_calls.CALLS, inventory=numbers_machine.INVENTORY),
+    Feature("orders", orders_calls.NUMBER_CALLS, inventory=next_number.INVENTORY),
     Feature(
         "orders",
         books_calls.CALLS,
@@ -542,8 +540,8 @@ FEATURES: Final = (
     ),
     Feature(
         "catalogue",
-        picture_copies_calls.CALLS,
-        inventory=picture_copies_machine.INVENTORY,
+        catalogue_calls.PICTURE_COPY_CALLS,
+        inventory=picture_copies.INVENTORY,
     ),
     Feature(
         "shopping",

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from typing import Annotated, Final, Protocol
 
+from msgspec import Meta
 from typing_extensions import override
 
 from cartnet.base.categories import category_path
 from cartnet.base.limits import (
     IMPORT_JOB_PART_ITEMS_MAX,
     ITEM_IDS_MAX,
+    PICTURE_CHARACTERS_MAX,
     STAGED_ITEMS_MAX,
 )
 from cartnet.replication.rpc.arguments import Arguments
@@ -36,6 +38,7 @@ from cartnet.shop.api.field_types import (
     Total,
 )
 from cartnet.shop.carts.calls import FIND_ITEM
+from cartnet.shop.catalogue import picture_copies
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
     BeginImport,
@@ -73,6 +76,8 @@ from cartnet.shop.catalogue.results import (
 )
 from cartnet.shop.catalogue.stock_ledger import Balance
 from cartnet.shop.catalogue.view import LISTED_CLASSES_MAX, shipping_classes
+from cartnet.shop.pictures.links import LINK, LINKS_PER_CALL_MAX
+from cartnet.shop.pictures.names import NAME
 
 SHARED_CHANGES_MAX: Final = 500
 """The most entries in the argument ``items`` of ``change_items``."""
@@ -651,3 +656,59 @@ CALLS: Final[tuple[AnyCall, ...]] = (
     SET_STOCK,
     CONSERVATION,
 )
+
+
+ITEMS_PER_COPY_MAX: Final = 200
+"""The most items in which one call replaces a linked picture with its copy."""
+
+PictureUrl = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A{LINK.pattern}\Z",
+        max_length=PICTURE_CHARACTERS_MAX,
+        description="an http:// or https:// URL",
+    ),
+]
+UploadedName = Annotated[
+    str,
+    Meta(pattern=rf"\A{NAME.pattern}\Z", description="the name of an uploaded picture"),
+]
+
+
+class FindPictureCopiesArgs(Arguments, frozen=True):
+    urls: Annotated[tuple[PictureUrl, ...], list_of(LINKS_PER_CALL_MAX, "URLs")]
+
+
+class UsePictureCopyArgs(Arguments, frozen=True):
+    url: PictureUrl
+    picture: Logged[UploadedName]
+    items: Annotated[tuple[ItemId, ...], list_of(ITEMS_PER_COPY_MAX, "item ids")]
+    by: Trusted[SingleLine] | None = None
+
+
+FIND_PICTURE_COPIES: Final = Call(
+    "find_picture_copies",
+    FindPictureCopiesArgs,
+    "staff",
+    "Find the uploaded pictures that are copies of the pictures at `urls`",
+    picture_copies.PictureCopies,
+    http="POST /picture-copies/find",
+    right="catalogue",
+    is_large=True,
+    group="inventory",
+    query=lambda tables, args: picture_copies.find(tables, args.urls),
+)
+
+USE_PICTURE_COPY: Final = Call(
+    "use_picture_copy",
+    UsePictureCopyArgs,
+    "staff",
+    "Record that an uploaded `picture` is a copy of `url`. Each of the `items` that"
+    " still links to `url` gets the uploaded picture instead",
+    http="POST /picture-copies",
+    right="catalogue",
+    group="inventory",
+    command=picture_copies.UsePictureCopy,
+)
+
+PICTURE_COPY_CALLS: Final = (FIND_PICTURE_COPIES, USE_PICTURE_COPY)

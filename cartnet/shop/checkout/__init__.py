@@ -8,6 +8,7 @@ Read in this order::
     results.py        the results that start a saga, and those of a batch
     units.py          counts the units of an allocation after its swaps
     allocation.py     allocates stock in the inventory's state machine
+    closing.py        lets only staff and trial orders through in a closed shop
     restocks.py       puts allocated units back into stock
     exchange_restocks.py  restocks an exchange's returned units only once
     machine.py        lists the tables, and passes each command to its rule
@@ -23,5 +24,6 @@ Read in this order::
     handlers.py       handles a checkout in a shard
     allocation_handlers.py  handles the saga's calls in the inventory
     routes.py         forwards a checkout from a balancer
+    closing_routes.py  creates trial links, and keeps a closed shop's unpaid orders
     failures.py       notices when a step of a purchase keeps failing
 """

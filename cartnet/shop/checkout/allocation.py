@@ -18,6 +18,7 @@ from cartnet.shop.carts.texts import TextLimits, find_problem
 from cartnet.shop.catalogue import low_stock, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.fields import line_name
+from cartnet.shop.checkout import closing
 from cartnet.shop.checkout.commands import (
     Allocated,
     AllocatedLine,
@@ -36,7 +37,6 @@ from cartnet.shop.checkout.tables import (
     RejectedAllocationRow,
     ShardProgressRow,
 )
-from cartnet.shop.closing import machine as closing
 from cartnet.shop.discounts import once
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.tables import CodeUseRow

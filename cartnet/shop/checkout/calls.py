@@ -11,7 +11,7 @@ from msgspec.structs import astuple
 from cartnet.base.contact import Contact
 from cartnet.base.limits import CART_LINES_MAX, JSON_DELIMITERS_MAX
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.replication.rpc.field_types import Index
+from cartnet.replication.rpc.field_types import Hash, Index
 from cartnet.shop.addresses.calls import AddressField, check_email
 from cartnet.shop.api.annotations import (
     Trusted,
@@ -29,6 +29,7 @@ from cartnet.shop.api.field_types import (
     Total,
 )
 from cartnet.shop.carts.results import CHECKOUT_TAKES
+from cartnet.shop.checkout.closing import CreateTrialLink
 from cartnet.shop.checkout.commands import (
     RequestedLine,
 )
@@ -283,3 +284,36 @@ TAKE_BATCH: Final = Call(
 TAKE_BACK: Final = Call("take_back", RestockArgs, "replica", group="inventory")
 
 CALLS: Final = (CHECKOUT, TAKE, TAKE_BATCH, TAKE_BACK)
+
+
+class CreateTrialLinkArgs(Arguments, frozen=True):
+    digest: Trusted[Hash] | None = None
+    by: Trusted[SingleLine] | None = None
+
+
+class TrialLink(msgspec.Struct, frozen=True):
+    """The permission to place one order in a closed shop.
+
+    :ivar trial: The secret, for the argument ``trial`` of ``checkout``.
+    :ivar path: The storefront's address that gives a browser the secret.
+    """
+
+    trial: str
+    path: str
+
+
+CREATE_TRIAL_LINK: Final = Call(
+    "create_trial_link",
+    CreateTrialLinkArgs,
+    "staff",
+    "Create a link with which one order can be placed while the shop is closed. It is"
+    " valid for an hour, and replaces any earlier link. The order is a real one",
+    TrialLink,
+    http="POST /trial-link 201",
+    errors=("conflict",),
+    right="settings",
+    group="inventory",
+    command=CreateTrialLink,
+)
+
+CLOSING_CALLS: Final = (CREATE_TRIAL_LINK,)

@@ -16,8 +16,10 @@ Read in this order::
     mail_limit.py       the hourly limit on mails about unpaid orders
     backlog.py          finds the oldest mail that is waiting
     alert_rules.py      the problems that the owner has been told about
+    confirmations.py    records that staff want an order's confirmation sent again
     machine.py          lists the tables, and passes each command to its rule
     handlers.py         handles subscriber and mail calls in the inventory
+    confirmation_handlers.py  routes and handles the call that resends a confirmation
     subscriber_list.py  registers the configured subscribers in the log
     errors.py           the ways in which a delivery can fail
     subscribers.py      creates the configured subscribers

@@ -1,9 +1,10 @@
-"""API calls and their arguments for order feed subscribers and undelivered mail."""
+"""API calls and their arguments for order feed subscribers and for mail."""
 
 from __future__ import annotations
 
 from typing import Final
 
+from cartnet.base.limits import RESENDS_MAX
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.accounts import login_changes
 from cartnet.shop.accounts.commands import RemoveLoginChanges
@@ -14,6 +15,7 @@ from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Email, OrderId, SingleLine
 from cartnet.shop.machines import owner_notices
 from cartnet.shop.notifications import document_rules
+from cartnet.shop.notifications.confirmations import ResendConfirmation
 from cartnet.shop.notifications.results import (
     MailCheck,
     MailPreview,
@@ -21,6 +23,7 @@ from cartnet.shop.notifications.results import (
     Recipient,
     UndeliveredMails,
 )
+from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.settings.entries import MailTextKey
 from cartnet.shop.settings.field_types import Text
 
@@ -220,3 +223,26 @@ CALLS: Final = (
     LIST_LOGIN_CHANGES,
     REMOVE_LOGIN_CHANGES,
 )
+
+
+class ResendConfirmationArgs(Arguments, frozen=True):
+    order: Logged[OrderId]
+    by: Trusted[SingleLine] | None = None
+
+
+RESEND_CONFIRMATION: Final = Call(
+    "resend_confirmation",
+    ResendConfirmationArgs,
+    "staff",
+    "Email an order's confirmation again, to its present address. An `unpaid` order"
+    " gets the request to pay instead. The call needs an idempotency key, and works"
+    f" {RESENDS_MAX} times for each order",
+    PlacedOrder,
+    http="POST /orders/{id=order}/confirmation",
+    errors=("not_found", "conflict", "too_large"),
+    right="orders",
+    group="order",
+    command=ResendConfirmation,
+)
+
+CONFIRMATION_CALLS: Final = (RESEND_CONFIRMATION,)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Annotated, Final, Literal, get_args
 
 import msgspec
+from msgspec import Meta
 
 from cartnet.base.limits import CART_LINES_MAX
 from cartnet.replication.rpc.arguments import Arguments
@@ -48,6 +49,7 @@ from cartnet.shop.orders.commands import (
     ReleaseOrder,
     ShipOrder,
 )
+from cartnet.shop.orders.next_number import SetNextOrderNumber
 from cartnet.shop.orders.results import (
     EventOrders,
     OffsetRanges,
@@ -702,3 +704,32 @@ CALLS: Final = (
     WATCH_PLACES,
     LIST_EVENTS,
 )
+
+
+NEXT_ORDER_NUMBER_MAX: Final = 100_000_000
+"""The highest number that staff can choose for the next order."""
+
+_NUMBER_RANGE: Final = f"an integer from 1 to {NEXT_ORDER_NUMBER_MAX}"
+
+
+class SetNextOrderNumberArgs(Arguments, frozen=True):
+    number: Annotated[
+        int, Meta(ge=1, le=NEXT_ORDER_NUMBER_MAX, description=_NUMBER_RANGE)
+    ]
+    by: Trusted[SingleLine] | None = None
+
+
+SET_NEXT_ORDER_NUMBER: Final = Call(
+    "set_next_order_number",
+    SetNextOrderNumberArgs,
+    "staff",
+    "Raise the number of the next order. A lower number is a `conflict`, whose detail"
+    " `lowest` is the next number at present",
+    http="PUT /order-numbers/next",
+    errors=("conflict",),
+    right="settings",
+    group="inventory",
+    command=SetNextOrderNumber,
+)
+
+NUMBER_CALLS: Final = (SET_NEXT_ORDER_NUMBER,)

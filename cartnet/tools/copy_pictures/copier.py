@@ -14,10 +14,10 @@ import msgspec
 
 from cartnet.base.timeouts import gather
 from cartnet.shop.api.sender import send, send_raw
-from cartnet.shop.catalogue.calls import LIST_ITEMS
-from cartnet.shop.picture_copies.calls import (
+from cartnet.shop.catalogue.calls import (
     FIND_PICTURE_COPIES,
     ITEMS_PER_COPY_MAX,
+    LIST_ITEMS,
     USE_PICTURE_COPY,
 )
 from cartnet.shop.pictures.links import in_batches, links_of

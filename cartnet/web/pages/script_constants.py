@@ -38,7 +38,7 @@ from cartnet.shop.catalogue.details import (
 )
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
 from cartnet.shop.catalogue.view import LOW_STOCK_MAX
-from cartnet.shop.closing.machine import TRIAL_SECONDS
+from cartnet.shop.checkout.closing import TRIAL_SECONDS
 from cartnet.shop.discounts.calls import DISCOUNT_CODE_CHARACTERS_MAX
 from cartnet.shop.notifications.backlog import MAIL_BACKLOG_SECONDS
 from cartnet.shop.notifications.handlers import MAILS_LISTED_MAX

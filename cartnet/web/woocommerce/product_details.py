@@ -8,8 +8,8 @@ from typing import Any, Final
 from urllib.parse import quote
 
 from cartnet.base.limits import ITEM_PICTURES_MAX
+from cartnet.shop.catalogue.calls import FIND_PICTURE_COPIES
 from cartnet.shop.catalogue.details import EXTRA_CATEGORIES_MAX
-from cartnet.shop.picture_copies.calls import FIND_PICTURE_COPIES
 from cartnet.shop.pictures.links import LINK
 from cartnet.shop.pictures.names import NAME
 from cartnet.shop.product_ids.calls import GET_CATEGORY_PATHS

@@ -8,7 +8,7 @@ from cartnet.base import versions
 from cartnet.base.limits import ORDER_NUMBERS_SKIPPED_MIN
 from cartnet.config.shop import Terms
 from cartnet.shop.carts.commands import AddToCart
-from cartnet.shop.order_numbers.machine import SetNextOrderNumber
+from cartnet.shop.orders.next_number import SetNextOrderNumber
 from cartnet.shop.orders.tables import InventoryCountersRow
 from cartnet.tools.backup.database import read_database
 from cartnet.tools.backup.pending_orders import rebuild_counters

@@ -5,7 +5,10 @@ from __future__ import annotations
 from cartnet.base.contact import Contact
 from cartnet.base.limits import RESENDS_MAX
 from cartnet.shop.checkout.commands import BeginCheckout
-from cartnet.shop.confirmations.machine import RESENT_TOO_OFTEN, ResendConfirmation
+from cartnet.shop.notifications.confirmations import (
+    RESENT_TOO_OFTEN,
+    ResendConfirmation,
+)
 from cartnet.shop.orders import contacts
 from tests.postgres.two_processes import TwoProcessTestCase, concurrently
 

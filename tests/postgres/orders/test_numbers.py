@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.shop.order_numbers.machine import SetNextOrderNumber
+from cartnet.shop.orders.next_number import SetNextOrderNumber
 from tests.postgres.copied_shop import CopiedShop
 from tests.postgres.two_processes import TwoProcessTestCase, check_out, concurrently
 

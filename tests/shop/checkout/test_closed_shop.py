@@ -3,7 +3,7 @@
 import pytest
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.closing.machine import TRIAL_SECONDS
+from cartnet.shop.checkout.closing import TRIAL_SECONDS
 from tests.shop.market import Market
 
 CONTACT = {"email": "ada@example.com"}

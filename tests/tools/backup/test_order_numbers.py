@@ -14,7 +14,7 @@ import pytest
 from cartnet.base import versions
 from cartnet.config.configuration import Configuration
 from cartnet.ops.backups import raise_order_number
-from cartnet.shop.order_numbers.machine import SetNextOrderNumber
+from cartnet.shop.orders.next_number import SetNextOrderNumber
 from cartnet.shop.unsubscribes.commands import FinishUnsubscribe, RecordUnsubscribe
 from cartnet.tools.backup import backup
 from cartnet.tools.backup.order_numbers import find_highest_in_later_backups

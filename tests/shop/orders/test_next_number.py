@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.order_numbers.calls import NEXT_ORDER_NUMBER_MAX
+from cartnet.shop.orders.calls import NEXT_ORDER_NUMBER_MAX
 from tests.shop.market import Market
 
 

@@ -1,4 +1,7 @@
-"""The command that resends a confirmation, and its rule in a shard's state machine."""
+"""The command that resends a confirmation, and its rule in a shard's state machine.
+
+The command only records an order event. The mail is sent like that of any other event.
+"""
 
 from __future__ import annotations
 

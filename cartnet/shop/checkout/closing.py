@@ -1,4 +1,8 @@
-"""The inventory's rules for a closed shop, and for its trial link."""
+"""The inventory's rules for a closed shop, and for the link that allows a trial order.
+
+The inventory's log decides whether a checkout comes before or after the closing, so no
+customer gets stock once ``change_settings`` has returned.
+"""
 
 from __future__ import annotations
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from cartnet.shop.api.new_secret import new_secret
 from cartnet.shop.api.sender import send
-from cartnet.shop.closing import calls
+from cartnet.shop.checkout import calls
 from cartnet.shop.orders.calls import CANCEL_ORDER, GET_ORDER, CancelOrderArgs
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.sessions.tokens import hash_token

@@ -1,4 +1,4 @@
-"""A balancer's route for ``resend_confirmation``."""
+"""A balancer's route and a shard's handler for ``resend_confirmation``."""
 
 from __future__ import annotations
 
@@ -7,14 +7,16 @@ from typing import TYPE_CHECKING
 from cartnet.base.errors import ApiError
 from cartnet.config.notifications import CUSTOMERS
 from cartnet.shop.api.sender import send
-from cartnet.shop.confirmations.calls import RESEND_CONFIRMATION
-from cartnet.shop.notifications.calls import LIST_RECEIVERS
+from cartnet.shop.notifications.calls import LIST_RECEIVERS, RESEND_CONFIRMATION
+from cartnet.shop.orders.results import PlacedOrder, as_placed
+from cartnet.shop.orders.views import for_staff
 
 if TYPE_CHECKING:
     from msgspec import Raw
 
+    from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.confirmations.calls import ResendConfirmationArgs
+    from cartnet.shop.notifications.calls import ResendConfirmationArgs
     from cartnet.shop.orders.shard_ids import ShardIds
     from cartnet.shop.routing.routes import Routes
 
@@ -48,3 +50,14 @@ class ConfirmationRoutes:
                 "This shop sends no email. Add a [mail] section to cartnet.ini.",
                 {"reason": "mail_off"},
             )
+
+
+class ConfirmationHandlers:
+    """Proposes the command, and returns the order as staff may see it."""
+
+    def __init__(self, dispatcher: Dispatcher) -> None:
+        self._dispatcher = dispatcher
+        dispatcher.serve(RESEND_CONFIRMATION, self._resend)
+
+    async def _resend(self, context: RequestContext) -> PlacedOrder:
+        return as_placed(for_staff(await self._dispatcher.propose_command(context)))

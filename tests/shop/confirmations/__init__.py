@@ -1,1 +1,0 @@
-"""Tests of sending an order's confirmation again."""
