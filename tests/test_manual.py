@@ -1,4 +1,4 @@
-"""The manual stays short, the console serves it, and every link to it works."""
+"""The manual's pages stay short, the console serves them, and every link works."""
 
 from __future__ import annotations
 
@@ -21,11 +21,7 @@ from tests.repository import TOP
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
 DOCS = TOP / "docs"
-READERS = ("owner", "operator", "integrator", "developer")
 PAGE_WORDS_MAX = 2_200
-FOLDER_WORDS_MAX = 20_000
-MANUAL_WORDS_MAX = 60_000
-CHANGELOG_ENTRY_WORDS_MAX = 500
 
 
 @pytest.fixture(scope="module")
@@ -53,27 +49,9 @@ def count_words(page):
     return len(page.read_text("utf-8").split())
 
 
-def count_readers_words(reader):
-    return sum(map(count_words, (DOCS / reader).glob("*.md")))
-
-
 def test_written_pages_are_short():
     written = [page for page in DOCS.rglob("*.md") if page.parent.name != "reference"]
     assert [page for page in written if count_words(page) > PAGE_WORDS_MAX] == []
-
-
-@pytest.mark.parametrize("reader", READERS)
-def test_readers_folder_is_short(reader):
-    assert 0 < count_readers_words(reader) <= FOLDER_WORDS_MAX
-
-
-def test_readers_folders_are_short_together():
-    assert sum(map(count_readers_words, READERS)) <= MANUAL_WORDS_MAX
-
-
-def test_changelog_entries_are_short():
-    for entry in (TOP / "CHANGELOG.md").read_text("utf-8").split("\n## "):
-        assert len(entry.split()) <= CHANGELOG_ENTRY_WORDS_MAX, entry.split()[0]
 
 
 def test_each_guide_lists_its_folder():

@@ -55,31 +55,6 @@ class ApiError(Exception):
         self.message = message
         self.details: dict[str, Any] = details or {}
 
-    @property
-    def is_from_older_release(self) -> bool:
-        """True if an older release refused a call or an argument that it does not know.
-
-        Invalid arguments have the same code, so this holds only for a call whose
-        arguments are known to be valid.
-        """
-        return self.code == "bad_request"
-
-    @property
-    def may_be_unknown_call(self) -> bool:
-        """True if an older release may have refused a valid call.
-
-        This includes ``not_found``, which HTTP returns for an unknown route, but which
-        can also mean a missing item or order.
-        """
-        return self.is_from_older_release or self.code == "not_found"
-
-    @property
-    def needs_upgrade(self) -> bool:
-        """True if a valid call was refused by an older release, or by a group that has
-        not yet been upgraded to the format version that the call needs.
-        """
-        return self.is_from_older_release or bool(self.details.get("upgrading"))
-
     @override
     def __str__(self) -> str:
         return self.message

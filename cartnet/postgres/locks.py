@@ -192,9 +192,6 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
             tables.queue_get(UnmatchedPaymentRow, key, lock=True)()
         case Lock.ITEM:
             _lock_items(tables, [command.item])
-        case Lock.ALL_ITEMS:
-            if tables.get(CatalogueRow, 1) is None:
-                _lock_and_cache_items(tables, "TRUE", [])
         case Lock.SUBSCRIBER:
             cursor.execute(
                 "SELECT name FROM receivers WHERE name = ? FOR UPDATE", (command.name,)

@@ -78,7 +78,6 @@ def make_handlers(
                 timeout,
                 logger,
                 local_locator(store, environment.clock),
-                lambda: store.version,
                 settings,
                 configuration.can_mail_links,
                 shard_map,

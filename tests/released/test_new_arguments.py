@@ -12,7 +12,7 @@ import pytest
 
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Advertised, Needs, Omittable, annotated_fields
+from cartnet.shop.api.annotations import Needs, Omittable, annotated_fields
 from cartnet.shop.api.argument_versions import list_arguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.assembly.definitions import ROUTED
@@ -30,7 +30,7 @@ def unmarked(call, released):
         return
     known = {each.path: each.values for each in list_arguments(released.arguments)}
     # The other annotations make an argument wait for an upgrade, but shut nobody out.
-    kinds = [Omittable] if call.is_staff_write else [Omittable, Needs, Advertised]
+    kinds = [Omittable] if call.is_staff_write else [Omittable, Needs]
     added = [
         (name,)
         for kind in kinds

@@ -133,16 +133,13 @@ def minimum_version(tables: Tables) -> int:
     return _group(tables).minimum_version
 
 
-def read_versions(tables: Tables) -> tuple[int, int]:
-    """Return the group's first and minimum format version, or zeros before version 11.
+def read_minimum_version(tables: Tables) -> int:
+    """Return the group's minimum format version from its table.
 
     This bypasses the cached row, which on PostgreSQL misses other processes' changes.
     """
-    if version(tables) < versions.V11:
-        return 0, 0
-    tables.cursor.execute("SELECT first_version, minimum_version FROM machine")
-    first, minimum = tables.cursor.fetchone()
-    return first, minimum
+    tables.cursor.execute("SELECT minimum_version FROM machine")
+    return int(tables.cursor.fetchone()[0])
 
 
 def writers_version(tables: Tables) -> int:
@@ -154,7 +151,7 @@ def writers_version(tables: Tables) -> int:
     if not tables.is_shared:
         return version(tables)
     cached = minimum_version(tables)
-    return cached if cached >= versions.NEWEST else read_versions(tables)[1]
+    return cached if cached >= versions.NEWEST else read_minimum_version(tables)
 
 
 def require_version(tables: Tables, minimum: int) -> None:

@@ -124,9 +124,7 @@ def is_due(index: int, command: bytes, version: int = versions.FIRST) -> bool:
     entry when it is elected, and also when its group is idle, so that idle replicas
     still compare digests.
     """
-    interval = (
-        DIGEST_ENTRIES if version < versions.V6_BATCHED_LOG else DIGEST_ENTRIES_BATCHED
-    )
+    interval = DIGEST_ENTRIES if version < versions.V6 else DIGEST_ENTRIES_BATCHED
     return index % interval == 0 or command == journal.NULL_COMMAND
 
 

@@ -280,7 +280,7 @@ def check_member_names(cursor: Cursor, owner: Owner, path: str) -> None:
         return
     # A mismatch is allowed if the other replicas may have changed the members without
     # this one. That requires other replicas, and a format that supports such changes.
-    if len(names) == 1 or int(meta["format"]) < versions.V6_MEMBERSHIP:
+    if len(names) == 1 or int(meta["format"]) < versions.V6:
         raise _members_mismatch(path, meta, owner)
 
 

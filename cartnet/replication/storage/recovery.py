@@ -97,10 +97,10 @@ def force_single_voter(
         raise StartError(
             f"cannot recover from {name}: its database is new and still empty"
         )
-    if group.version(Tables(cursor)) < versions.V6_MEMBERSHIP:
+    if group.version(Tables(cursor)) < versions.V6:
         raise StartError(
             f"cannot recover from {name}: its tables have a format version "
-            f"below {versions.V6_MEMBERSHIP}; see "
+            f"below {versions.V6}; see "
             f"{cite_manual('operator/repair', 'Repairing a stopped group')}"
         )
     tables, founders = Tables(cursor), owner.founders(meta)

@@ -4,7 +4,7 @@ An annotation is metadata in an ``Annotated`` type. Decoding ignores it::
 
     slug: Logged[Slug]
     by: Trusted[SingleLine] | None = None
-    reloads: Annotated[Trusted[Flag], Omittable(versions.V7)] = False
+    reloads: Annotated[Trusted[Flag], Omittable(VERSION)] = False
 """
 
 from __future__ import annotations
@@ -55,18 +55,6 @@ class Needs:
 
     since: int
     noun: str
-
-
-@dataclass(frozen=True)
-class Advertised:
-    """Marks an argument whose availability is announced to clients in responses.
-
-    A response lists the argument (as a cart does in ``checkout_takes``) once every
-    process has the format version ``since``. Clients that must work during an upgrade
-    send the argument only once it is listed.
-    """
-
-    since: int
 
 
 @dataclass(frozen=True)

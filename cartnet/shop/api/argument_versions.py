@@ -1,10 +1,10 @@
 """Derives the format version that a request needs from its arguments' annotations.
 
-From format version 12 on, a new argument has the annotation ``Since``, at any depth. So
-does a new value of an existing one::
+A new argument has the annotation ``Since``, at any depth. So does a new value of an
+existing one::
 
-    texts: Annotated[Texts, Since(versions.V12)] | None = None
-    kind: Literal["post", "pickup"] | Annotated[Literal["drone"], Since(versions.V12)]
+    texts: Annotated[Texts, Since(VERSION)] | None = None
+    kind: Literal["post", "pickup"] | Annotated[Literal["drone"], Since(VERSION)]
 
 A request uses a new argument only if it gives a value that is neither the default nor
 empty. Otherwise the argument is dropped on the way to an older process or group, which
@@ -27,7 +27,7 @@ from typing import (
 
 import msgspec
 
-from cartnet.base import versions
+from cartnet.base.versions import OLDEST_SERVED
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.api.annotations import (
     ClearedByZero,
@@ -38,9 +38,6 @@ from cartnet.shop.api.arguments import struct_fields
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
-
-FIRST_DERIVED: Final = versions.V12
-"""Older calls and arguments have hand-written rules; see ``Call.shuts_out_older``."""
 
 _ANY_KEY: Final = "*"
 _EMPTY: Final[tuple[object, ...]] = (None, "", [], {})
@@ -84,14 +81,14 @@ class Argument(NamedTuple):
 
 
 class ArgumentVersions:
-    """The arguments of one call that have annotations of ``FIRST_DERIVED`` or later.
+    """The arguments of one call that are newer than the previous release.
 
     :ivar newest: The highest version in those annotations, or 0 if there are none.
     """
 
     def __init__(self, arguments: type) -> None:
         every = list_arguments(arguments)
-        self._marked = [each for each in every if each.newest >= FIRST_DERIVED]
+        self._marked = [each for each in every if each.newest > OLDEST_SERVED]
         self.newest = max((each.newest for each in self._marked), default=0)
 
     def required_version(self, args: object) -> int:
@@ -105,7 +102,7 @@ class ArgumentVersions:
             for argument in self._marked
             for parent in _find_parents(given, argument.path)
         ]
-        return max((each for each in needed if each >= FIRST_DERIVED), default=0)
+        return max((each for each in needed if each > OLDEST_SERVED), default=0)
 
     def drop_unused(self, args: object, version: int) -> Any:
         """Return JSON arguments without the unused ones newer than ``version``."""

@@ -17,7 +17,7 @@ from cartnet.shop.api.decoder import ArgumentDecoder
 from cartnet.shop.machines.commands import KeyedCommand
 
 if TYPE_CHECKING:
-    from cartnet.base.errors import ApiError, Code
+    from cartnet.base.errors import Code
     from cartnet.replication.cluster.topology import Kind
     from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.tables import Tables
@@ -108,14 +108,6 @@ class Call(Generic[A, R, P]):
         arguments of the same names.
     :ivar query: Computes its response from the group's tables and the arguments.
     :ivar since: The format version that its group needs; by default, its command's.
-    :ivar too_early: Builds the error to raise if the call's group has not reached the
-        format version ``since``. It applies only to a call without a ``command``. If it
-        is None, the default error is raised.
-    :ivar shuts_out_older: A hand-written rule for a feature before format version 12;
-        later ones need none. It says whether processes below the format version
-        ``since`` would misread the data that the call writes. The call's first use then
-        makes all groups refuse those processes. If that depends on the arguments, this
-        field is a function that returns the version to require, or 0.
     :ivar audit: How the audit log records the call, or None if it does not. The default
         for a command by staff is ``staff``.
     :ivar is_audited: Decides from a request's arguments whether ``audit`` applies to
@@ -140,8 +132,6 @@ class Call(Generic[A, R, P]):
     command: type[Command] | None = None
     query: Callable[[Tables, A], R] | None = None
     since: int = versions.FIRST
-    too_early: Callable[[], ApiError] | None = None
-    shuts_out_older: bool | Callable[[A], int] = False
     audit: AuditKind | None = None
     is_audited: Callable[[A], bool] | None = None
     is_export: bool = False
@@ -162,7 +152,7 @@ class Call(Generic[A, R, P]):
             assert "by" in self.trusted_fields, (
                 f"{self.name} must annotate by as Trusted"
             )
-        if self.access == "staff" or self.shuts_out_older is True:
+        if self.access == "staff":
             assert self.right is not None, f"{self.name} must name a right"
         if self.query is not None:
             has_session = self.direct or self.group in ("session", "account")

@@ -213,7 +213,7 @@ class Dispatcher:
 
     async def _check_version(self, handler: Handler, context: RequestContext) -> Any:
         if self.store.version < context.call.since:
-            raise (context.call.too_early or self._still_upgrading)()
+            raise self._still_upgrading()
         return await handler(context)
 
     async def _check_arguments(

@@ -34,7 +34,7 @@ class KnownGroups(msgspec.Struct, frozen=True):
 
 
 class InventoryVersions(msgspec.Struct):
-    """The inventory group's format versions. All are 0 if it runs an older release.
+    """The inventory group's format versions.
 
     :ivar version: The format version at which the shop was created, or 0 if that was
         below 7.

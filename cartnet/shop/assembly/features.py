@@ -257,9 +257,7 @@ FEATURES: Final = (
         "shopping",
         carts_calls.CALLS,
         shard=carts_machine.SHARD,
-        in_shard=lambda s: CartHandlers(
-            s.dispatcher, s.carts, checkout_calls.checkout_arguments
-        ),
+        in_shard=lambda s: CartHandlers(s.dispatcher, s.carts),
     ),
     Feature(
         "settings",

@@ -11,7 +11,7 @@ from cartnet.replication.objects.group import (
     NOT_BOOTSTRAPPED,
     first_version,
     group_id,
-    read_versions,
+    read_minimum_version,
 )
 from cartnet.shop.accounts.operator import OperatorAccount
 from cartnet.shop.api.calls import GET_ORIGIN
@@ -210,5 +210,5 @@ class InventoryHandlers:
 
     async def _get_versions(self, context: RequestContext) -> InventoryVersions:
         first = await self._first_version(context.deadline)
-        _, minimum = await self._dispatcher.read(context, read_versions)
+        minimum = await self._dispatcher.read(context, read_minimum_version)
         return InventoryVersions(first, self._dispatcher.store.version, minimum)

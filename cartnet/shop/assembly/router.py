@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from twisted.internet.defer import Deferred, ensureDeferred, fail
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.accounts.calls import CREATE_GUEST
@@ -23,7 +22,6 @@ from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.assembly.purchase_steps import SHARD_STEPS, SHOP_STEPS
 from cartnet.shop.assembly.rate_limits import CallRateLimits
 from cartnet.shop.catalogue.cache_tracker import ItemTracker
-from cartnet.shop.checkout.calls import checkout_arguments
 from cartnet.shop.checkout.failures import CheckoutFailures
 from cartnet.shop.discounts.guess_limit import GuessLimit
 from cartnet.shop.orders.feed import OrderFeed
@@ -64,8 +62,6 @@ class Router:
     :param request_timeout: The time limit for a request, in seconds.
     :param locate_locally: Looks a username up in this balancer's own copy of the
         username-to-shard directory.
-    :param version: Returns the format version that all balancers support. The web
-        server, which has no peers, uses the newest.
     :param settings: This process's copy of the shop's settings.
     :param mail: Whether the shop mails password reset links.
     :param shard_map: This process's copy of the shard map; None on PostgreSQL.
@@ -82,7 +78,6 @@ class Router:
         request_timeout: float,
         logger: Logger,
         locate_locally: LocalLookup | None = None,
-        version: Callable[[], int] = lambda: versions.NEWEST,
         settings: SettingsCache | None = None,
         mail: bool = False,
         shard_map: ShardMap | None = None,
@@ -101,9 +96,7 @@ class Router:
         ids = ShardIds(forwarder.shards, shard_map)
         self._feed = OrderFeed(inventory, ids, clock, request_timeout)
         self.tracker = ItemTracker(catalogue, inventory, clock)
-        self.pricer = CartPricer(
-            self.tracker, settings, lambda: checkout_arguments(version())
-        )
+        self.pricer = CartPricer(self.tracker, settings)
         records = PaymentRecords(inventory, ids, clock, request_timeout)
         self.stripe = make_stripe_service(
             environment,

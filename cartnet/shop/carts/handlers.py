@@ -42,12 +42,7 @@ class _FoundItem(msgspec.Struct):
 class CartHandlers(Listener):
     """Handles the calls that read, watch and change a cart."""
 
-    def __init__(
-        self,
-        dispatcher: Dispatcher,
-        proposer: CartProposer,
-        _checkout_arguments: object,
-    ) -> None:
+    def __init__(self, dispatcher: Dispatcher, proposer: CartProposer) -> None:
         self._dispatcher = dispatcher
         self._store = dispatcher.store
         self._proposer = proposer

@@ -129,7 +129,7 @@ class ChangeItems(StaffCommand, frozen=True, tag="change_items"):
 
     call = "change_items"
     key_fields = ("items", "add", "remove")
-    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *CHANGES_ANY_ITEM, Lock.ALL_ITEMS)
+    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *CHANGES_ANY_ITEM)
 
     items: tuple[SharedChange, ...] = ()
     add: tuple[str, ...] = ()
@@ -171,7 +171,7 @@ class ImportItems(StaffCommand, frozen=True, tag="import_items"):
 
     call = "import_items"
     key_fields = ("batch", "parts", "replace", "check")
-    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *CHANGES_ANY_ITEM, Lock.ALL_ITEMS)
+    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *CHANGES_ANY_ITEM)
 
     batch: str
     parts: int
@@ -282,6 +282,6 @@ class ResetInventory(StaffCommand, frozen=True, tag="reset_inventory"):
     """Reset the catalogue to its initial demo items, and remove all other items."""
 
     call = "reset_inventory"
-    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *CHANGES_ANY_ITEM, Lock.ALL_ITEMS)
+    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *CHANGES_ANY_ITEM)
 
     by: str | None = None

@@ -40,7 +40,7 @@ class UsePictureCopy(KeyedCommand, frozen=True, tag="use_picture_copy"):
     """
 
     call = "use_picture_copy"
-    locks = (Lock.SETTINGS, Lock.CATALOGUE, Lock.ALL_ITEMS)
+    locks = (Lock.SETTINGS, Lock.CATALOGUE)
 
     url: str
     picture: str

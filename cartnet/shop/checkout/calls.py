@@ -28,7 +28,6 @@ from cartnet.shop.api.field_types import (
     SingleLine,
     Total,
 )
-from cartnet.shop.carts.results import CHECKOUT_TAKES
 from cartnet.shop.checkout.closing import CreateTrialLink
 from cartnet.shop.checkout.commands import (
     RequestedLine,
@@ -146,11 +145,6 @@ def _count_set_fields(*objects: msgspec.Struct | None) -> int:
     """Count the fields that are not None. Each stands for a key in the JSON request."""
     fields = [astuple(each) for each in objects if each is not None]
     return sum([len(values) - values.count(None) for values in fields])
-
-
-def checkout_arguments(_version: int) -> tuple[str, ...]:
-    """Return the ``checkout`` arguments that a cart lists in ``checkout_takes``."""
-    return CHECKOUT_TAKES
 
 
 class _Lines(msgspec.Struct, array_like=True):

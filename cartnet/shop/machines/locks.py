@@ -74,12 +74,6 @@ class Lock(IntEnum):
     ITEM = auto()
     """Lock the item named in the command's ``item``."""
 
-    ALL_ITEMS = auto()
-    """Lock every item, but only while processes of older releases may be selling items.
-
-    The locks on single items are the only ones that those releases respect.
-    """
-
     SUBSCRIBER = auto()
     """Lock the order feed subscriber named in the command's ``name``."""
 

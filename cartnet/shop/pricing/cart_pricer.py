@@ -25,9 +25,7 @@ FETCH_SECONDS_MAX: Final = 2.0
 class CartPricer:
     """Adds names, prices and the total to the carts that shards return."""
 
-    def __init__(
-        self, tracker: ItemTracker, settings: SettingsCache, _offered: object
-    ) -> None:
+    def __init__(self, tracker: ItemTracker, settings: SettingsCache) -> None:
         self._tracker = tracker
         self._catalogue = tracker.cache
         self._settings = settings

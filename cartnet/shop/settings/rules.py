@@ -42,7 +42,7 @@ def sale_notice_days(tables: Tables) -> int | None:
     settings = saved(tables)
     if settings is not None and settings.sale_notice_days is not None:
         return settings.sale_notice_days
-    is_new_shop = versions.SALE_NOTICE.is_available(group.first_version(tables))
+    is_new_shop = group.first_version(tables) >= versions.V11
     return _SALE_NOTICE_DAYS if is_new_shop else None
 
 

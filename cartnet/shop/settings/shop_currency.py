@@ -77,9 +77,7 @@ class ShopCurrency:
         if self._currency is None:
             is_old = (
                 self._shop.decimals is None
-                and not versions.CURRENCIES.is_available(
-                    await self._get_first_version(deadline)
-                )
+                and await self._get_first_version(deadline) < versions.V7
             )
             self._currency = configured_currency(self._shop, created_before_v7=is_old)
         return self._currency

@@ -1,13 +1,13 @@
 """Shuts out processes of older releases before the shop uses a feature they lack.
 
 A replica group upgrades its format version without waiting for its clients, such as web
-servers. A client on an older release would ignore the saved settings, or misread
-refunds. So the first call that needs the new format version waits until no older
-process is left, and then makes every group refuse such processes permanently.
+servers. A client on an older release would ignore a new setting, or misread new data.
+So the first call that needs the new format version waits until no older process is
+left, and then makes every group refuse such processes permanently.
 
 A write by staff or a program needs the version of its call, and that of the arguments
 which it uses (:mod:`cartnet.shop.api.argument_versions`). Reads and customers' calls
-shut nobody out. Features before format version 12 have rules of their own.
+shut nobody out.
 """
 
 from __future__ import annotations
@@ -21,7 +21,6 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.replication.objects.store import Versions
-from cartnet.shop.api.argument_versions import FIRST_DERIVED
 from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.calls import GET_VERSIONS, REQUIRE_VERSION
 from cartnet.shop.api.errors import still_upgrading
@@ -92,7 +91,7 @@ class ReleaseGate:
         :param is_staff: Returns whether the caller is staff, or raises if the caller
             may not make the call.
         """
-        if call.shuts_out_older or call.is_staff_write:
+        if call.is_staff_write:
             return partial(self._call, handler, is_staff)
         return handler
 
@@ -115,9 +114,7 @@ class ReleaseGate:
         await self.require(version, context.deadline)
         return await handler(context)
 
-    async def require(
-        self, version: int, deadline: float, *, wait: bool = True
-    ) -> None:
+    async def require(self, version: int, deadline: float) -> None:
         """Make all groups refuse processes that do not support a format version.
 
         Nothing happens if they already do. Otherwise this first looks for connected
@@ -125,7 +122,6 @@ class ReleaseGate:
         may miss a process that connects later, or is connected only to an unresponsive
         replica. Each replica disconnects such a process when it applies the change.
 
-        :param wait: Whether to give an upgrade a moment to finish.
         :raises ApiError: ``unavailable`` if a group is down or not upgraded, or an
             older process is still running.
         """
@@ -133,7 +129,7 @@ class ReleaseGate:
             return
         reports = await self._ask_members(self._inventory, deadline)
         if _highest_minimum(reports) < version:
-            await self._await_upgrade(version, reports, deadline, wait)
+            await self._await_upgrade(version, reports, deadline)
             for group in self._groups:
                 await _require_version(group, version, deadline)
         self._minimum = max(self._minimum, version)
@@ -187,17 +183,13 @@ class ReleaseGate:
         await _require_version(shard, minimum, deadline)
 
     async def _await_upgrade(
-        self,
-        version: int,
-        inventory_reports: list[Versions],
-        deadline: float,
-        wait: bool,
+        self, version: int, inventory_reports: list[Versions], deadline: float
     ) -> None:
         give_up_at = min(deadline, self._clock.seconds() + GATE_SECONDS_MAX)
         reports = await self._ask_groups(self._groups[:-1], deadline)
         reports[self._inventory.group.name] = inventory_reports
         while blocker := _find_blocker(version, reports):
-            if not wait or self._clock.seconds() + POLL_SECONDS >= give_up_at:
+            if self._clock.seconds() + POLL_SECONDS >= give_up_at:
                 release = versions.RELEASES[version]
                 raise still_upgrading(
                     "the shop",
@@ -236,16 +228,9 @@ class ReleaseGate:
 
 def _required_version(context: RequestContext) -> int:
     """Return the format version that every process needs for a request, or 0."""
-    call, rule = context.call, context.call.shuts_out_older
-    needed = 0
-    if callable(rule):
-        needed = rule(context.args)
-    elif rule:
-        needed = call.since
-    if not call.is_staff_write:
-        return needed
-    for_call = call.since if call.since >= FIRST_DERIVED else 0
-    return max(needed, for_call, call.argument_versions.required_version(context.args))
+    call = context.call
+    for_call = call.since if call.since > versions.OLDEST_SERVED else 0
+    return max(for_call, call.argument_versions.required_version(context.args))
 
 
 def _are_all_silent(outcomes: list[msgspec.Raw | ApiError]) -> bool:

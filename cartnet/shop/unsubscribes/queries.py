@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.shop.orders.contacts import fold_email
 from cartnet.shop.unsubscribes.results import Unsubscribe, Unsubscribes
 from cartnet.shop.unsubscribes.tables import IS_PENDING, UnsubscribeRow
@@ -15,11 +13,6 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.results import Order
 
 UNSUBSCRIBES_PER_PAGE: Final = 500
-
-
-def has_tables(tables: Tables) -> bool:
-    """Return whether a backup's inventory is new enough to hold records."""
-    return group.version(tables) >= versions.V14
 
 
 def to_result(row: UnsubscribeRow) -> Unsubscribe:

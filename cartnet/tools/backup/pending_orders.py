@@ -51,7 +51,6 @@ from cartnet.shop.refunds.rules import cancels_by_refund
 from cartnet.shop.refunds.tables import RefundRow
 from cartnet.shop.restores import rules as reviews
 from cartnet.shop.sessions.users import OPERATOR
-from cartnet.shop.unsubscribes import queries as unsubscribes
 from cartnet.tools.backup import allocations, order_changes
 
 if TYPE_CHECKING:
@@ -281,10 +280,9 @@ def rebuild_counters(shop: ShopCopy) -> None:
     (number,) = inventory.column("SELECT COALESCE(MAX(number), 0) FROM takings")
     if (review := reviews.latest(objects)) and review.next_number:
         number = max(number, review.next_number - 1)  # Lost orders may have had those.
-    if unsubscribes.has_tables(objects):
-        # A record would void the consent of a new order that got one of these numbers.
-        query = "SELECT COALESCE(MAX(last_number), 0) FROM unsubscribes"
-        number = max(number, *inventory.column(query))
+    # A record would void the consent of a new order that got one of these numbers.
+    query = "SELECT COALESCE(MAX(last_number), 0) FROM unsubscribes"
+    number = max(number, *inventory.column(query))
     counts = objects.get(InventoryCountersRow, 1) or InventoryCountersRow()
     if number > counts.numbers:
         objects.put(replace(counts, numbers=number))

@@ -54,7 +54,6 @@ from cartnet.shop.sessions.users import is_guest
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.settings.tables import SettingsRow
 from cartnet.shop.staff_orders.machine import BeginStaffOrder
-from cartnet.shop.unsubscribes import queries as unsubscribes
 from cartnet.shop.unsubscribes.tables import UnsubscribeRow
 from cartnet.tools.backup.allocations import (
     Withdrawal,
@@ -264,9 +263,8 @@ def _skip_order_numbers(
 def _repeat_unsubscribes(inventory: GroupCopy) -> None:
     """Mark unsubscribes as pending, since restored orders may hold void consents."""
     objects = inventory.objects
-    if unsubscribes.has_tables(objects):
-        for row in objects.select(UnsubscribeRow, "is_pending = 0"):
-            objects.put(replace(row, is_pending=1))
+    for row in objects.select(UnsubscribeRow, "is_pending = 0"):
+        objects.put(replace(row, is_pending=1))
 
 
 def _request_reload(inventory: GroupCopy) -> None:

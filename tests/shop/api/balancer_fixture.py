@@ -6,7 +6,6 @@ from typing import Any
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.config.shop import ShopConfig
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.topology import Topology
@@ -82,7 +81,6 @@ class BalancerFixture:
         self.topology = Topology(CLUSTER, tuple(group.group for group in groups))
         self.catalogue = CatalogueCache(self.clients["it"])
         self.settings = SettingsCache(ShopConfig())
-        self.version = versions.NEWEST
         self.router = Router(
             self.topology,
             self.clients,
@@ -90,7 +88,6 @@ class BalancerFixture:
             self.environment,
             REQUEST_TIMEOUT,
             quiet(),
-            version=lambda: self.version,
             settings=self.settings,
         )
         self.inventory.answer = lambda request: ok()

@@ -99,7 +99,6 @@ CONFIRM_TOTP: Final = Call(
     http="POST /account/totp/confirm",
     errors=("conflict", "rate_limited"),
     group="session",
-    shuts_out_older=lambda _: 0,  # The group demands it once the code is correct.
     audit="staff",
 )
 
