@@ -19,7 +19,6 @@ from pathlib import Path
 from tempfile import mkdtemp
 from typing import Final
 
-from cartnet import __version__
 from cartnet.base import versions
 from tests.bytecode import compile_package
 

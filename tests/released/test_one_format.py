@@ -20,13 +20,11 @@ from tests.repository import TOP
 pytestmark = pytest.mark.standard
 
 READERS_OF_OLD_DATA: Final = {
-    "base.contact": "The versions date the fields of stored contacts.",
     "ops.backups.go_back": "The copy before an upgrade can be of any release.",
-    "replication.objects.group": "An upgrade records `first_version`.",
     "replication.storage.digest": "Stored logs hold digests at fixed intervals.",
     "replication.storage.owner": "Old files do not record their group's members.",
     "replication.storage.recovery": "Old files do not record their group's members.",
-    "shop.catalogue.details": "The stored size of a catalogue counts newer fields.",
+    "shop.settings.rules": "`first_version` decides the default notice of sales.",
     "shop.settings.shop_currency": "`first_version` decides a currency's decimals.",
     "verification.simulator.checks.inventory_model": "It models the rules.",
 }

@@ -31,7 +31,7 @@ EXTENDING = (ROOT / "docs/developer/extending.md").read_text("utf-8")
 RECIPES = {
     ("shop/settings/model.py", "Settings"): r"motto: .*",
     ("base/contact.py", "Contact"): r"gift_message: Annotated\[\n(?:.*\n)+? *\] = None",
-    ("shop/checkout/calls.py", "ContactArgs"): r"gift_message: Note[^`]*",
+    ("shop/checkout/calls.py", "ContactArgs"): r"gift_message: Annotated\[Note[^`]*",
     ("shop/catalogue/details.py", "ItemDetails"): r"barcode: Label[^`]*",
     ("shop/catalogue/tables.py", "ItemRow"): r"barcode: Annotated[^`]*",
 }
