@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final, assert_never
 
+from cartnet.base import versions
 from cartnet.postgres import backlog
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command, InitGroup, RecordClockSkew
@@ -39,7 +40,7 @@ from cartnet.shop.checkout.units import units_of
 from cartnet.shop.discounts.tables import DiscountRow
 from cartnet.shop.documents import rules as documents
 from cartnet.shop.documents.tables import BooksRow, DocumentRow
-from cartnet.shop.machines import idempotency, old_rules
+from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.orders import events as order_events
@@ -225,7 +226,7 @@ def lock_for_checkout(inventory: TransactionObjects, begun: CheckoutBegun) -> No
     # Draw after the lock, which staff hold while they set the next number.
     fetch_number = inventory.cursor.queue_nextval("order_number")
     kinds: list[type[Any]] = [SettingsRow, SalesRow, TaxTableRow]
-    if not old_rules.BOOKS.is_available(group.first_version(inventory)):
+    if group.first_version(inventory) < versions.V8:
         kinds.append(BooksRow)
     fetches = [inventory.queue_get(kind, 1) for kind in kinds]
     if begun.choice is not None and begun.choice.trial is not None:

@@ -21,6 +21,7 @@ pytestmark = pytest.mark.standard
 
 READERS_OF_OLD_DATA: Final = {
     "ops.backups.go_back": "The copy before an upgrade can be of any release.",
+    "postgres.locks": "`first_version` decides whether a checkout reads the books.",
     "replication.storage.digest": "Stored logs hold digests at fixed intervals.",
     "replication.storage.owner": "Old files do not record their group's members.",
     "replication.storage.recovery": "Old files do not record their group's members.",

@@ -37,6 +37,12 @@ RECIPES = {
 }
 """The field that ``extending.md`` appends to each class, as a pattern."""
 
+IMPORTS = {
+    "shop/checkout/calls.py": r"the imports .*\n.*",
+    "shop/catalogue/tables.py": r"needs `from .*",
+}
+"""The passage of ``extending.md`` that lists the imports to add to each file."""
+
 
 def find(pattern: str, page: str) -> str:
     (text,) = re.findall(f"(?m){pattern}", page)
@@ -180,11 +186,11 @@ def test_recipes_work_and_can_be_undone(checkout, cluster):
     apply_patches(EXTENDING, checkout)
     for (file, struct), pattern in RECIPES.items():
         append_field(checkout / "cartnet" / file, struct, find(pattern, EXTENDING))
-    tables = checkout / "cartnet/shop/catalogue/tables.py"
-    addition = find(r"needs `(from .*)`", EXTENDING)
-    tables.write_text(
-        tables.read_text().replace("\nfrom cartnet", f"\n{addition}\nfrom cartnet", 1)
-    )
+    for file, pattern in IMPORTS.items():
+        module = checkout / "cartnet" / file
+        added = "\n".join(re.findall(r"`(from .*?)`", find(pattern, EXTENDING)))
+        first = "\nfrom cartnet"
+        module.write_text(module.read_text().replace(first, f"\n{added}{first}", 1))
     start_and_log_in(cluster, versions.NEWEST + 1)
 
     with cluster.operator() as operator:
