@@ -245,8 +245,6 @@ class Simulation:
             self.withdrawals.add_to(patches)
         if self.reviews is not None:
             self.reviews.add_to(patches)
-        if self.visits is not None:
-            self.visits.add_to(patches)
         if self.backup is not None:
             self.backup.add_to(patches)
         if self.cluster.old_release is not None:
@@ -298,6 +296,8 @@ class Simulation:
             patches.addPatch(schedule, "FLUSH_TURN_ENTRIES_PER_TICK", 1)
         if options.catalogue is not None:
             options.catalogue.add_to(patches, module)
+        if self.visits is not None:
+            self.visits.add_to(patches, module)
 
     def _count_rare_events(self) -> None:
         count_rare_paths(self.cluster.logs.lines, self.tally)

@@ -13,7 +13,6 @@ from datetime import date, timedelta
 from typing import TYPE_CHECKING, Any, Final, cast
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.visits import rules
 from cartnet.shop.visits import tally as visit_tally
 from cartnet.shop.visits.sources import DIRECT, Source
 from cartnet.verification.simulator.visit_model import SIMULATED_SOURCES
@@ -28,6 +27,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.visits.calls import RecordVisitsArgs
     from cartnet.verification.simulator.cluster import SimulatedCluster
+    from cartnet.verification.simulator.release_adapter import Importer
     from cartnet.verification.simulator.visit_model import VisitModel
     from cartnet.verification.workload.findings import Tally
 
@@ -106,9 +106,10 @@ class SimulatedVisits:
         self._killed: list[_WebServer] = []
         self._is_healed = False
 
-    def add_to(self, patches: MonkeyPatcher) -> None:
-        """Add the patches that shorten the time between batches, and lower a limit."""
-        patches.addPatch(visit_tally, "FLUSH_SECONDS", FLUSH_SECONDS)
+    def add_to(self, patches: MonkeyPatcher, module: Importer) -> None:
+        """Shorten the time between batches, and lower a limit, in one release."""
+        patches.addPatch(module("shop.visits.tally"), "FLUSH_SECONDS", FLUSH_SECONDS)
+        rules = module("shop.visits.rules")
         patches.addPatch(rules, "SOURCES_PER_DAY_MAX", SIMULATED_SOURCES)
 
     def start(self) -> None:

@@ -32,8 +32,10 @@ def test_leaders_and_web_servers_die() -> None:
 
 
 def test_upgrade() -> None:
+    """Both releases count visits, under the same limit of sources."""
     assert_reached(
         "visits were counted",
+        "a day had too many sources",
         former=source(LATEST),
         sizes={"lb": 1, "s1": 1, "it": 3},
         faults=(),
