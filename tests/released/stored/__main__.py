@@ -1,24 +1,26 @@
-"""Run the release, fill its shop, and write what it stores into the archive."""
+"""Run the latest release, and write those of its two archives that are missing."""
 
 from __future__ import annotations
 
 import copy
 import re
 import shutil
-import tarfile
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
-from tests import released
 from tests.postgres import server as postgresql
-from tests.released import LATEST
-from tests.released.stored.record import Record
+from tests.released import LATEST, extract
+from tests.released.stored.killing import write_killed
+from tests.released.stored.record import Record, install
+from tests.released.stored.releases import archive_path, write_archive
+from tests.released.stored.rows import record_changes, rows_in
 from tests.released.stored.shop import Shop, patched, shop_in
 from tests.released.stored.version_13 import REQUEST_FLAG
-from tests.released.stored.version_13 import Version13 as LatestHistory
-from tests.released.write_files import lose_file, without_owner
+from tests.released.stored.version_14 import LINK_RECIPIENT, TOKEN_FILE
+from tests.released.stored.version_14 import Version14 as LatestHistory
 from tests.system.backups.offsite_shop import wait_until_uploaded
+from tests.system.clusters import ProcessCluster
 from tests.system.conditions import eventually
 
 DAYS_AGO: Final = 15
@@ -57,13 +59,28 @@ requests.find_due = find_none
 """
 """A patch that keeps the requests for reviews in their queue."""
 
+LINKED: Final = f"""
+from pathlib import Path
+from cartnet.shop.product_reviews.requests.job import ReviewRequestJob
+from cartnet.shop.unsubscribes.tokens import make_token
+
+async def prepare(self):
+    await self._settings.when_loaded()
+    token = await make_token(self._store, self._environment, "{LINK_RECIPIENT}")
+    Path("{TOKEN_FILE}").write_text(token)
+
+ReviewRequestJob.prepare = prepare
+"""
+"""A patch that makes an unsubscribe link, although no request for a review is sent."""
+
 HURRIED: Final = """
 from cartnet.shop.payments.stripe import job as stripe
+from cartnet.shop.visits import tally
 from cartnet.supervisor.alerts import job as alerts
 
-stripe.STRIPE_REPLAY_SECONDS = alerts.CHECK_SECONDS = 1
+stripe.STRIPE_REPLAY_SECONDS = alerts.CHECK_SECONDS = tally.FLUSH_SECONDS = 1
 """
-"""A patch that reads Stripe's events and looks for problems every second."""
+"""A patch that reads Stripe's events, seeks problems and saves visits every second."""
 
 UNFINISHED: Final = """
 from cartnet.shop.checkout.coordinator import Coordinator
@@ -114,6 +131,17 @@ def replace_member(shop: Shop) -> None:
     shop.set_members(without="s1r0")
 
 
+def lose_file(cluster: ProcessCluster, name: str) -> None:
+    """Delete a replica's file, and wait until the group has admitted a new one."""
+    cluster.admin_command(f"kill {name}")
+    for path in cluster.folder.glob(f"db/{name}.db*"):
+        path.unlink()
+    cluster.admin_command(f"start {name}")
+    log = cluster.folder / "logs" / f"{name}.log"
+    admitted = f"registered the new file of {name}"
+    eventually(lambda: admitted in log.read_text(), admitted)
+
+
 def write_replicas(shop: Shop, kept: Path) -> Record:
     """Write the folder ``replicas`` and both backups; return the backups' record."""
     cluster = shop.cluster
@@ -126,7 +154,7 @@ def write_replicas(shop: Shop, kept: Path) -> Record:
     bucket = kept / "offsite" / "bucket"
     bucket.mkdir(parents=True)
     with shop.using_bucket(bucket), shop.answering_at_its_url():
-        shop.start(wrapper=patched(UNMERGED, UNSENT, UNASKED, HURRIED))
+        shop.start(wrapper=patched(UNMERGED, UNSENT, UNASKED, LINKED, HURRIED))
         lose_file(cluster, "it1")
         # it2 keeps its write-ahead log, and will need a snapshot.
         cluster.admin_command("kill it2")
@@ -160,7 +188,7 @@ def write_postgresql(shop: Shop, kept: Path) -> None:
     """Write the folder ``postgresql``."""
     history = open_shop(shop)
     with shop.answering_at_its_url():
-        shop.start(wrapper=patched(UNMERGED, UNSENT, UNASKED, HURRIED))
+        shop.start(wrapper=patched(UNMERGED, UNSENT, UNASKED, LINKED, HURRIED))
     history.sell()
     history.use_features()
     history.leave_loose_ends()
@@ -201,27 +229,40 @@ def record_answers(shop: Shop, record: Record, folder: Path) -> None:
     print(f"{folder.name}: {len(record.questions)} questions")
 
 
-def write(folder: Path) -> None:
-    """Write the archive, with ``folder`` as scratch space."""
+def write_changed_rows(folder: Path, release: str) -> None:
+    """Record the rows that the release changes when it reopens its archived files."""
+    extract(f"shop-{release}", folder / "stored")
+    stored = folder / "stored" / "replicas"
+    with shop_in(folder / "shop", release) as shop:
+        record = install(shop, stored)
+        shop.use_release()
+        shop.start()
+        record.verify(shop)
+        shop.cluster.stop()
+        reopened = rows_in(shop.cluster.folder / "db")
+    record_changes(release, rows_in(stored / "db"), reopened)
+
+
+def write(folder: Path, release: str) -> None:
+    """Write the stored shop's archive, with ``folder`` as scratch space."""
     kept = folder / "kept"
     kept.mkdir()
-    with shop_in(folder / "replicas", LATEST) as shop:
+    with shop_in(folder / "replicas", release) as shop:
         backed_up = write_replicas(shop, kept)
     for name in ("backup", "offsite"):
-        with shop_in(folder / name, LATEST, restored=True) as shop:
+        with shop_in(folder / name, release, restored=True) as shop:
             write_restored(shop, backed_up, kept / name)
     with (
         postgresql.running() as server,
-        shop_in(folder / "database", LATEST, server) as shop,
+        shop_in(folder / "database", release, server) as shop,
     ):
         write_postgresql(shop, kept)
-    path = Path(released.__file__).with_name(f"shop-{LATEST}.tar.xz")
-    with tarfile.open(path, "w:xz", preset=9) as archive:
-        for each in sorted(kept.iterdir()):
-            archive.add(each, each.name, filter=without_owner)
-    print(f"{path}: {path.stat().st_size:,} bytes")
+    write_archive(f"shop-{release}", kept)
+    write_changed_rows(folder / "reopened", release)
 
 
 if __name__ == "__main__":
-    with TemporaryDirectory() as temporary:
-        write(Path(temporary))
+    for name, writer in (("shop", write), ("killed", write_killed)):
+        if not archive_path(f"{name}-{LATEST}").exists():
+            with TemporaryDirectory() as temporary:
+                writer(Path(temporary), LATEST)

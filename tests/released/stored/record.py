@@ -33,7 +33,8 @@ CONTACT: Final = {
 
 _STAFF: Final = ("operator", "clerk", "provider")
 _NEXT_NUMBER: Final = r'("next_number": "R-)[\d-]+'
-_RESTORED_HOLD: Final = r'(, )?\{"kind": "restored", "level": "warning"\}'
+_RESTORED_HOLD: Final = r'\{"kind": "restored", "level": "warning"\}'
+_CONTACT_TAKEN: Final = r'("checkout_takes": \["version"), "contact"'
 _SET_WHEN_DECIDED: Final = frozenset({"placed_at", "pay_by", "first_tried_at"})
 """The times of a pending order, and of its mail if that is held back."""
 
@@ -60,6 +61,7 @@ class Record(msgspec.Struct):
     :ivar totp_secrets: the secret of each second factor, by username.
     :ivar recovery_codes: the unused recovery codes of each second factor, by username.
     :ivar trial: the secret of an unused trial link.
+    :ivar unsubscribe_token: the token of an unused unsubscribe link.
     :ivar questions: requests that change nothing. ``as`` names the user who sends one.
         For the user ``app``, ``call`` is a path in WooCommerce's API.
     :ivar answers: the response to each of those requests.
@@ -79,6 +81,7 @@ class Record(msgspec.Struct):
     totp_secrets: dict[str, str] = {}
     recovery_codes: dict[str, list[str]] = {}
     trial: str = ""
+    unsubscribe_token: str = ""
     questions: list[dict[str, Any]] = []
     answers: list[dict[str, Any]] = []
 
@@ -139,8 +142,10 @@ class Record(msgspec.Struct):
 
     def current_answers(self, shop: Shop) -> list[dict[str, Any]]:
         """Wait for background work to finish, then send all the recorded requests."""
-        eventually(lambda: len(self.feed(shop)) >= self.events, "the feed is complete")
-        self.wait_for_notifications(shop)
+        if shop.format >= 4:
+            eventually(lambda: len(self.feed(shop)) >= self.events, "a complete feed")
+        if shop.format >= 5:
+            self.wait_for_notifications(shop)
         if "bounced" in self.orders:
             eventually(partial(self._has_bounced, shop), "the queued mails bounce")
         if self.import_job:
@@ -173,7 +178,11 @@ class Record(msgspec.Struct):
             both = json.loads(re.sub(_NEXT_NUMBER, r"\1", json.dumps(both)))
         if shop.server is not None and not restored:
             # The release answered before its dump was loaded, which opens a review.
-            both = json.loads(re.sub(_RESTORED_HOLD, "", json.dumps(both)))
+            in_list = f"{_RESTORED_HOLD}, |(, )?{_RESTORED_HOLD}"
+            both = json.loads(re.sub(in_list, "", json.dumps(both)))
+        if shop.format < 4:
+            # A cart lists the arguments of a checkout, which have since gained one.
+            both = json.loads(re.sub(_CONTACT_TAKEN, r"\1", json.dumps(both)))
         for question, today, released in zip(self.questions, *both, strict=True):
             if not shop.runs_release:
                 is_export = question["call"] == "export_guest"

@@ -17,10 +17,10 @@ from uuid import uuid4
 
 from typing_extensions import override
 
-from cartnet.base import versions
 from tests.postgres.server import Server
-from tests.released import BEFORE_V7, FORMATS, clock, releases_from, source
+from tests.released import clock, source
 from tests.released.files import reserved_ports, send_with_retry
+from tests.released.stored.releases import FORMATS, fixed_ports
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import (
     ProcessCluster,
@@ -31,10 +31,12 @@ from tests.system.conditions import eventually
 from tests.system.surroundings import shop_timeout
 from tests.system.webhooks import ScriptedWebhook
 
-STORED_RELEASES: Final = releases_from(BEFORE_V7)
 OPERATOR_PASSWORD: Final = "of the operator"
 GROUPS: Final = {"lb": 1, "s1": 4, "s2": 1, "it": 3}
 """Shard s1 has three members at a time: s1r3 replaces s1r0."""
+
+EARLY_GROUPS: Final = {**GROUPS, "s1": 3}
+"""The groups below format version 6, whose members could not change."""
 
 LOCK_PORT, ADDED_SHARD_PORT, WEBHOOK_PORT = range(19_520, 19_523)
 """The added shard s3 and a paused webhook have fixed ports, which the data names."""
@@ -42,21 +44,29 @@ LOCK_PORT, ADDED_SHARD_PORT, WEBHOOK_PORT = range(19_520, 19_523)
 UNKNOWN_ADDRESS: Final = "gone@example.org"
 FULL_MAILBOX: Final = "full@example.org"
 
-SETTINGS: Final = """chaos = yes
+SETTINGS: Final = {
+    3: """chaos = yes
 [timing]
 log_kept = 20
 [operator]
 password = {password}
-[shop]
+[console]
+listen = tcp:{console}:interface=127.0.0.1
+""",
+    9: """proxies = 127.0.0.1
+private_webhooks = yes
+""",
+    4: """[shop]
 name = Teehaus
 url = https://shop.example
-currency = CHF
 shipping = 590
 tax = 8.1
 payment = outside
 payment_minutes = 20160
+""",
+    6: "idle_minutes = 43000\n",
+    5: """currency = CHF
 payment_text = IBAN CH93 0076 2011 6238 5295 7
-idle_minutes = 43000
 [webhook:books]
 url = http://127.0.0.1:{books}/
 secret = whsec_C2FVsBQIhrscChlQIMV+b5sSYspob7oD
@@ -69,21 +79,23 @@ port = {mail}
 tls = none
 from = shop@example.org
 owner = owner@example.org
-[console]
-listen = tcp:{console}:interface=127.0.0.1
-"""
-
-APP_SETTINGS: Final = """proxies = 127.0.0.1
-private_webhooks = yes
-"""
-"""Further keys of ``[console]``, since release 0.8.0."""
+""",
+    7: """[stripe]
+secret_key = sk_live_fake
+api_base = http://127.0.0.1:{stripe}
+""",
+}
+"""The parts of the configuration in order, by the format version that added them."""
 
 PROXY_HEADERS: Final = {"X-Forwarded-Proto": "https", "X-Forwarded-For": "192.0.2.7"}
-
-STRIPE_SETTINGS: Final = """[stripe]
-secret_key = sk_live_fake
-api_base = http://127.0.0.1:{port}
-"""
+BROWSER_HEADERS: Final = {
+    "User-Agent": "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Firefox/140.0",
+    "Accept": "text/html",
+    "Accept-Language": "de-CH",
+    "Sec-Fetch-Dest": "document",
+    "Sec-Fetch-Mode": "navigate",
+    "Sec-Fetch-Site": "cross-site",
+}
 
 BUCKET_SETTINGS: Final = f"""[backup]
 bucket = file://{{folder}}
@@ -108,6 +120,22 @@ holds_job.PASS_SECONDS = 86_400
 def patched(*patches: str) -> tuple[str, ...]:
     """Return a wrapper command that runs the shop with these patches."""
     return sys.executable, "-c", "".join([*patches, _RUN_THE_REST])
+
+
+def set_database_clock(server: Server, database: str, offset: float) -> None:
+    """Put a database's clock ``offset`` seconds ahead of the real time."""
+    # Each database has its own catalogue, so this affects no other one.
+    server.sql(
+        f"""
+        DO $$ BEGIN
+            ALTER FUNCTION pg_catalog.clock_timestamp RENAME TO real_timestamp;
+        EXCEPTION WHEN duplicate_function THEN NULL;
+        END $$;
+        CREATE OR REPLACE FUNCTION pg_catalog.clock_timestamp() RETURNS timestamptz
+        RETURN real_timestamp() + make_interval(secs => {offset});
+        """,
+        database,
+    )
 
 
 class MailServer(SmtpServer):
@@ -138,7 +166,8 @@ class Shop:
     Stripe.
 
     :ivar books_port: where a test may start a receiver for ``books``.
-    :ivar mail: the mail server, which the shop of release 0.5.0 lacks.
+    :ivar format: the format version of the release.
+    :ivar mail: the mail server, which the shops before release 0.6.0 lack.
     :ivar stripe_port: where a test may start the fake Stripe.
     :param release: the release that stored the shop.
     :param server: the PostgreSQL server that has ``database``, if the shop uses one.
@@ -152,28 +181,28 @@ class Shop:
         database: str,
     ) -> None:
         self.cluster, self.release = cluster, release
+        self.format = FORMATS[release]
         self.server, self.database = server, database
         self.books_port, self.stripe_port, warehouse_port, mail_port = free_ports(4)
         self.warehouse = ScriptedWebhook(warehouse_port)
-        self.mail = None if release == BEFORE_V7 else MailServer()
-        self._settings = SETTINGS.format(
+        self.mail = None if self.format < 7 else MailServer()
+        parts = [text for since, text in SETTINGS.items() if since <= self.format]
+        self._settings = "".join(parts).format(
             password=OPERATOR_PASSWORD,
             books=self.books_port,
             warehouse=warehouse_port,
             mail=mail_port if self.mail is None else self.mail.port,
             console=cluster.console_port,
+            stripe=self.stripe_port,
         )
-        if FORMATS[release] >= versions.V9:
-            self._settings += APP_SETTINGS
-        if release != BEFORE_V7:
-            self._settings += STRIPE_SETTINGS.format(port=self.stripe_port)
+        if self.format >= 7:
             cluster.warnings.append(r"warning  cartnet.ini: \[shop\] .+\n")
         self._console = f"http://127.0.0.1:{cluster.console_port}"
         self._addresses = dict(cluster.addresses)
         self._offset = 0.0
         self.runs_release = False
-        self.runs_holds_job = FORMATS[release] >= versions.V13
-        self.set_members(without="s1r0")
+        self.runs_holds_job = self.format >= 13
+        self.set_members(without="s1r0" if self.format >= 6 else "")
 
     def close(self) -> None:
         self.warehouse.end()
@@ -230,20 +259,8 @@ class Shop:
     def set_clock(self, now: float) -> None:
         """Set the Unix time of the database, and of processes that start later."""
         self._offset = now - time.time()
-        if self.server is None:
-            return
-        # Each database has its own catalogue, so this affects no other one.
-        self.server.sql(
-            f"""
-            DO $$ BEGIN
-                ALTER FUNCTION pg_catalog.clock_timestamp RENAME TO real_timestamp;
-            EXCEPTION WHEN duplicate_function THEN NULL;
-            END $$;
-            CREATE OR REPLACE FUNCTION pg_catalog.clock_timestamp() RETURNS timestamptz
-            RETURN real_timestamp() + make_interval(secs => {self._offset});
-            """,
-            self.database,
-        )
+        if self.server is not None:
+            set_database_clock(self.server, self.database, self._offset)
 
     def start(self, *options: str, wrapper: Sequence[str] = ()) -> None:
         """Start the cluster in one process, and wait until it is serving."""
@@ -276,6 +293,10 @@ class Shop:
         """Get a path from the console, or post a picture to it."""
         headers = {"Authorization": f"Bearer {session}", "Content-Type": "image/gif"}
         return self._fetch(path, picture, headers)
+
+    def visit(self, path: str) -> None:
+        """Open a page as a browser that comes from another site."""
+        self._fetch(path, None, BROWSER_HEADERS)
 
     def post_through_proxy(self, path: str, session: str, body: object) -> Any:
         """Post JSON as a customer who has an address on the internet."""
@@ -319,19 +340,24 @@ def shop_in(
 
     :param restored: configure every shard of the backup, as a restore demands.
     """
-    has_added_shard = release != BEFORE_V7
-    groups = {**GROUPS, "s3": 1} if has_added_shard and restored else GROUPS
+    is_early, has_added_shard = FORMATS[release] < 6, FORMATS[release] >= 7
+    groups = EARLY_GROUPS if is_early else GROUPS
+    if has_added_shard and restored:
+        groups = {**groups, "s3": 1}
     if server:
         shards = [name for name in groups if restored and name.startswith("s")]
         groups = {"lb": 1, **dict.fromkeys(shards, 0)}
-    needs_fixed_port = has_added_shard and not restored and not server
+    needs_fixed_ports = (is_early or has_added_shard) and not restored and not server
+    lock, *ports = (
+        fixed_ports(release) if is_early and needs_fixed_ports else [LOCK_PORT]
+    )
     database = f"stored_{uuid4().hex}"
     engine = server.database(database) if server else ""
     with (
-        reserved_ports(LOCK_PORT) if needs_fixed_port else nullcontext(),
+        reserved_ports(lock) if needs_fixed_ports else nullcontext(),
         # A login that times out may use up its recovery code, so its retry would fail.
         shop_timeout(is_real=False),
-        temporary_cluster(folder, groups, engine=engine) as cluster,
+        temporary_cluster(folder, groups, ports=ports, engine=engine) as cluster,
         closing(Shop(cluster, release, server, database)) as shop,
     ):
         yield shop

@@ -6,9 +6,11 @@ import os
 import re
 import shlex
 import signal
+import sqlite3
 import subprocess
 import sys
 import sysconfig
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -16,13 +18,9 @@ import pytest
 from cartnet import __version__
 from cartnet.base.versions import NEWEST
 from cartnet.ops.backups.upgrade_copy import COPY_NAME, SKIP_NAME
-from tests.released import BEFORE_V7, FIRST, LATEST, clock, extract, files, source
+from tests.released import LATEST, clock, extract, files, source
 from tests.released.stored.record import CONTACT, install
-from tests.released.stored.shop import (
-    ADDED_SHARD_PORT,
-    STORED_RELEASES,
-    shop_in,
-)
+from tests.released.stored.shop import ADDED_SHARD_PORT, shop_in
 from tests.system.clusters import BOOKS_WARNINGS, free_ports, temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.customers import RetryingClient
@@ -104,15 +102,14 @@ def orders(cluster):
     return orders
 
 
-@pytest.mark.parametrize("release", STORED_RELEASES)
-def test_stored_shop(release, tmp_path):
+def test_stored_shop(tmp_path):
     """The release gives its recorded responses again, and reuses no order number.
 
-    The shop has pictures, tokens, a replaced member and a recovered group. Since
-    0.6.0, it also has a shard that is not in the configuration.
+    The shop has pictures, tokens, a replaced member, a recovered group, and a shard
+    that is not in the configuration.
     """
-    extract(f"shop-{release}", tmp_path / "stored")
-    with shop_in(tmp_path / "shop", release) as shop:
+    extract(f"shop-{LATEST}", tmp_path / "stored")
+    with shop_in(tmp_path / "shop", LATEST) as shop:
         cluster, record = shop.cluster, install(shop, tmp_path / "stored" / "replicas")
         shop.start()
         cluster.wait_until_upgraded()
@@ -124,10 +121,9 @@ def test_stored_shop(release, tmp_path):
         for folder in cluster.folder.glob("db/*pictures"):
             folder.rename(tmp_path / folder.name)
 
-        if release != BEFORE_V7:
-            # The stored map has other addresses, so the restore asks for this section.
-            with (cluster.folder / "cartnet.ini").open("a") as file:
-                file.write(f"[shard:s3]\nreplicas = 127.0.0.1:{ADDED_SHARD_PORT}\n")
+        # The stored map has other addresses, so the restore asks for this section.
+        with (cluster.folder / "cartnet.ini").open("a") as file:
+            file.write(f"[shard:s3]\nreplicas = 127.0.0.1:{ADDED_SHARD_PORT}\n")
         shop.use_release()
         shop.set_clock(shop.now() + 60)
         script = Path(sysconfig.get_path("scripts"), "cartnet")
@@ -139,7 +135,7 @@ def test_stored_shop(release, tmp_path):
         assert done.returncode == 0, done
         shop.start()
 
-        assert cluster.out("all").rpartition("\ncartnet ")[2].startswith(release)
+        assert cluster.out("all").rpartition("\ncartnet ")[2].startswith(LATEST)
         record.log_in(shop)
         restored = record.call(shop, "provider", "find_orders")["orders"]
         assert {*record.orders.values()} <= {order["id"] for order in restored}
@@ -345,7 +341,7 @@ def test_full_disk(cluster, orders, is_full):
 
 
 def test_release_without_restore(tmp_path):
-    """Release 0.1.0 is started on the copy itself."""
+    """Release 0.1.0 must start on the copy itself, so the copy must be unchanged."""
     with (
         files.reserved_ports(),
         temporary_cluster(tmp_path / "shop", ports=files.PORTS) as cluster,
@@ -354,16 +350,16 @@ def test_release_without_restore(tmp_path):
         files.start(cluster, recording.stopped_at)
         cluster.wait_until_upgraded()
         cluster.stop()
-        (options,) = re.findall(rf"{FIRST}, and start it with (.+)", cluster.out("all"))
 
-        use(cluster, FIRST)
-        cluster.warnings.append(r"operator password in /.+\n")
-        dated = [sys.executable, clock.__file__, str(recording.stopped_at)]
-        cluster.start("all", *shlex.split(options), wrapper=dated)
+    (options,) = re.findall(r"0\.1\.0, and start it with (.+)", cluster.out("all"))
+    option, copy = shlex.split(options)
+    assert option == "--data"
+    files.unpack(tmp_path / "released")
+    for name in cluster.addresses:
+        released = dump(tmp_path / "released" / "db" / f"{name}.db")
+        assert dump(cluster.folder / copy / f"{name}.db") == released
 
-        questions = recording.questions
-        responses = files.responses_to(
-            cluster, [(q.group, q.request) for q in questions]
-        )
-        answers = [question.answer for question in questions]
-        assert files.without_new_fields(responses, answers) == answers
+
+def dump(path):
+    with closing(sqlite3.connect(path)) as file:
+        return list(file.iterdump())

@@ -2,12 +2,7 @@
 
 from __future__ import annotations
 
-import json
-import sqlite3
-import subprocess
-import sys
 from collections.abc import Iterator
-from contextlib import closing
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -15,25 +10,22 @@ from uuid import uuid4
 
 import pytest
 
-from cartnet.base import versions
+from cartnet.ops.backups.upgrade_copy import COPY_NAME
 from cartnet.shop.notifications.mails import notice_mail
 from tests.postgres.server import Server
-from tests.released import (
-    BEFORE_V7,
-    BEFORE_V8,
-    BEFORE_V9,
-    BEFORE_V10,
-    BEFORE_V13,
-    FORMATS,
-    LATEST,
-    extract,
-    releases_from,
-    source,
-)
+from tests.released import LATEST, extract
 from tests.released.stored.features import ONE_TEA
 from tests.released.stored.record import Record, install
-from tests.released.stored.shop import STORED_RELEASES, Shop, shop_in
-from tests.released.stored.version_9 import APP, MUG_PRICE, STAGED_BATCH, WEBHOOK_SECRET
+from tests.released.stored.releases import releases_since
+from tests.released.stored.rows import lasting_rows, rows_in
+from tests.released.stored.shop import Shop, shop_in
+from tests.released.stored.version_9 import (
+    APP,
+    MUG_PRICE,
+    POST,
+    STAGED_BATCH,
+    WEBHOOK_SECRET,
+)
 from tests.released.stored.version_10 import PHONE_ORDER, RAISED_NUMBER, WELCOME_CODE
 from tests.released.stored.version_11 import EXPIRING_TOKEN, PREORDER_DATE, TEXT_IN_CART
 from tests.released.stored.version_12 import (
@@ -49,14 +41,13 @@ from tests.released.stored.version_13 import (
     WITHDRAWING_BUYER,
     is_announced_as_held,
 )
+from tests.released.stored.version_14 import LINK_RECIPIENT, SURCHARGE, UNSUBSCRIBED
 from tests.system.clusters import free_ports
 from tests.system.conditions import eventually
 from tests.system.webhooks import ScriptedWebhook
 
-Rows = dict[tuple[str, str], list[dict[str, Any]]]
-"""The rows of each table, by group and table name."""
-
-EARLY_TABLES_MODULES = {BEFORE_V7: "shop.state", BEFORE_V8: "shop.machines.tables"}
+STORED_RELEASES = releases_since(3)
+"""``../test_files.py`` opens the files of format version 2."""
 
 LATEST_IS_STANDARD = pytest.mark.parametrize(
     "release",
@@ -94,47 +85,23 @@ def empty_shop(
         yield shop
 
 
-def released_tables(release: str) -> list[str]:
-    """Return the names of the release's state machine tables."""
-    module = EARLY_TABLES_MODULES.get(release, "shop.assembly.machines")
-    code = (
-        f"import json; from cartnet.{module} import TABLES;"
-        " print(json.dumps(list(TABLES)))"
-    )
-    output = subprocess.check_output([sys.executable, "-c", code], cwd=source(release))
-    return list(json.loads(output))
-
-
-def rows_in(folder: Path, release: str) -> Rows:
-    """Read the tables of one replica of each group."""
-    rows: Rows = {}
-    tables = released_tables(release)
-    added = [] if release == BEFORE_V7 else ["s3r0"]
-    for name in ("lb0", "s1r1", "s2r0", *added, "it0"):
-        with closing(sqlite3.connect(folder / f"{name}.db")) as file:
-            file.row_factory = sqlite3.Row
-            for (table,) in file.execute("SELECT name FROM sqlite_master").fetchall():
-                if table in tables:
-                    found = file.execute(f"SELECT * FROM {table}")
-                    rows[name, table] = [dict(row) for row in found]
-    return rows
-
-
 def test_archive_fills_every_table(release: str, stored: Path) -> None:
     """The other tests would prove nothing about a table without rows."""
-    rows = rows_in(stored / "replicas" / "db", release)
+    rows = rows_in(stored / "replicas" / "db")
 
     filled = {table for (_, table), found in rows.items() if found}
-    assert filled == set(released_tables(release))
+    # The shop of 0.3.0 has no webhook or mail server, whose progress this table keeps.
+    unused = {"receivers"} if release == "0.3.0" else set()
+    assert {table for _, table in rows} - filled == unused
 
 
 @LATEST_IS_STANDARD
 def test_replica_files(release: str, stored: Path, tmp_path: Path) -> None:
     """Old replica files open, and the shop can carry on trading.
 
-    They include a replaced member, a recovered group, a replica that needs a snapshot,
-    and two interrupted checkouts. Since 0.6.0, they also have a shard that is not in
-    the configuration, and an import job that is committed but not merged.
+    They include a replica that needs a snapshot. Since 0.5.0, they also have a replaced
+    member, a recovered group and two interrupted checkouts, and since 0.6.0 a shard
+    that is not in the configuration, and an import job that is not merged.
     """
     with shop_in(tmp_path / "shop", release) as shop:
         record = install(shop, stored / "replicas")
@@ -152,8 +119,8 @@ def test_replica_files(release: str, stored: Path, tmp_path: Path) -> None:
 
 
 def test_stored_withdrawals_and_exchanges_become_holds(tmp_path: Path) -> None:
-    extract(f"shop-{BEFORE_V13}", tmp_path / "stored")
-    with shop_in(tmp_path / "shop", BEFORE_V13) as shop:
+    extract("shop-0.11.0", tmp_path / "stored")
+    with shop_in(tmp_path / "shop", "0.11.0") as shop:
         record = install(shop, tmp_path / "stored" / "replicas")
         shop.runs_holds_job = True
         shop.start()
@@ -183,25 +150,24 @@ def test_stored_withdrawals_and_exchanges_become_holds(tmp_path: Path) -> None:
 def test_replica_files_keep_their_rows(
     release: str, stored: Path, tmp_path: Path
 ) -> None:
-    """Opening old files preserves every stored value, even those no response shows."""
-    rows = {}
-    for version in ("release", "today"):
-        with shop_in(tmp_path / version, release) as shop:
-            record = install(shop, stored / "replicas")
-            if version == "release":
-                shop.use_release()
-            shop.start()
-            if version == "today":
-                shop.cluster.wait_until_upgraded()
-            record.verify(shop)
-            shop.cluster.stop()
-            rows[version] = rows_in(shop.cluster.folder / "db", release)
+    """Opening old files preserves every stored value, even those no response shows.
 
+    The copy that is kept for going back has exactly the stored rows.
+    """
+    with shop_in(tmp_path / "shop", release) as shop:
+        record = install(shop, stored / "replicas")
+        shop.start()
+        shop.cluster.wait_until_upgraded()
+        record.verify(shop)
+        shop.cluster.stop()
+        opened = rows_in(shop.cluster.folder / "db")
+
+    before = rows_in(stored / "replicas" / "db")
+    assert rows_in(shop.cluster.folder / "db" / COPY_NAME) == before
     # Rows that opening changes have times and log indexes that differ from run to run.
-    for place, before in rows_in(stored / "replicas" / "db", release).items():
-        untouched = [row for row in before if row in rows["release"][place]]
+    for place, untouched in lasting_rows(release, before).items():
         if place[1] not in CHANGED_BY_OPENING:
-            today = [row.items() for row in rows["today"][place]]
+            today = [row.items() for row in opened[place]]
             for row in untouched:
                 for column in FILLED_BY_OPENING.get(place[1], ()):
                     if column in row and row[column] is None:
@@ -214,7 +180,7 @@ def test_replica_files_keep_their_rows(
                     del row["sent_at"]  # A slow run lasts until a mail's next attempt.
                 if place[1] == "alarms" and row["name"] == "problems":
                     del row["state"]  # A slow run lasts until a check for problems.
-                if place[1] == "catalogue_reload" and release == BEFORE_V10:
+                if place[1] == "catalogue_reload" and release == "0.8.0":
                     del row["revision"]  # New rules for prior prices cause a reload.
                 assert any(row.items() <= each for each in today), (place, row)
 
@@ -235,8 +201,8 @@ def test_postgresql_database(
 @pytest.mark.parametrize(
     ("release", "kind"),
     [
-        *[(release, "backup") for release in STORED_RELEASES],
-        *[(release, "offsite") for release in releases_from(BEFORE_V9)],
+        *[(release, "backup") for release in releases_since(5)],
+        *[(release, "offsite") for release in releases_since(8)],
     ],
 )
 def test_backup(kind: str, stored: Path, empty_shop: Shop) -> None:
@@ -259,13 +225,19 @@ def test_backup(kind: str, stored: Path, empty_shop: Shop) -> None:
 
 def continue_trading(shop: Shop, record: Record) -> None:
     """Complete the import, checkout, orders, webhook and reset that were left open."""
+    if shop.format < 4:  # It had no payments or deliveries.
+        check_out_stored_cart(shop, record)
+        return
+    if shop.format < 5:  # It had no imports, guests, webhooks or resets.
+        finish_orders(shop, record)
+        return
     imported = record.call(shop, "clerk", "import_items", batch="half", parts=1)
     assert imported["added"] == 1
     order = record.call(shop, "guest", "checkout", **record.terms)
     assert [line["item"] for line in order["lines"]] == ["shirt-m"]
     finish_orders(shop, record)
     resume_webhook(shop, record)
-    if FORMATS[shop.release] >= versions.V9:
+    if shop.format >= 9:
         switch = {"batch": STAGED_BATCH, "rows": 1}
         assert record.call(shop, "operator", "switch_tax_table", **switch)["rows"] == 1
 
@@ -273,6 +245,20 @@ def continue_trading(shop: Shop, record: Record) -> None:
     reset = {"username": "ann", "reset_token": record.reset_token, "password": password}
     record.call(shop, "", "reset_password", **reset)
     record.log_in(shop, "ann")
+
+
+def check_out_stored_cart(shop: Shop, record: Record) -> None:
+    """Buy a stored cart at its stored version, and ship a stored order."""
+    (cart,) = [
+        answer["ok"]
+        for question, answer in zip(record.questions, record.answers, strict=True)
+        if (question["as"], question["call"]) == ("ann", "get_cart")
+    ]
+    order = record.call(shop, "ann", "checkout", version=cart["version"])
+    assert order["total"] == cart["total"]
+    shipped = {"order": record.orders["as seen"], "delivery": "shipped"}
+    marked = record.call(shop, "operator", "mark_order", **shipped)
+    assert marked["delivery"] == "shipped"
 
 
 def finish_orders(shop: Shop, record: Record) -> None:
@@ -300,26 +286,31 @@ def finish_orders(shop: Shop, record: Record) -> None:
     new = record.call(shop, "ann", "checkout", **record.terms)
     assert new["number"] > max(order["number"] for order in known)
     assert new["id"] not in {order["id"] for order in known}
-    if shop.release != BEFORE_V7:
+    if shop.format >= 7:
         finish_refunds(shop, record)
-    if FORMATS[shop.release] >= versions.V13:
+    if shop.format >= 13:
         end_holds(shop, record)  # The next step resolves every withdrawal.
-    if shop.release not in (BEFORE_V7, BEFORE_V8):
+    if shop.format >= 8:
         continue_books(shop, record)
-    if FORMATS[shop.release] >= versions.V9:
+    if shop.format >= 9:
         continue_selling(shop, record)
         continue_with_apps(shop, record)
-    if FORMATS[shop.release] >= versions.V10:
+    if shop.format >= 10:
         continue_staff_orders(shop, record)
-    if FORMATS[shop.release] >= versions.V11:
+    if shop.format >= 11:
         continue_preorders(shop, record)
         continue_follow_ups(shop, record)
-    if FORMATS[shop.release] >= versions.V12:
+    if shop.format >= 12:
         continue_delays(shop, record)
         continue_late_payments(shop, record)
         settle_exchanges(shop, record)
-    if FORMATS[shop.release] >= versions.V13:
+    if shop.format >= 13:
         continue_product_reviews(shop, record)
+    if shop.format >= 14:
+        continue_order_changes(shop, record)
+        continue_shipping_classes(shop, record)
+        use_unsubscribe_link(shop, record)
+    if shop.format >= 13:
         use_trial_link(shop, record)
 
 
@@ -573,6 +564,46 @@ def continue_product_reviews(shop: Shop, record: Record) -> None:
         ),
         "the review request",
     )
+
+
+def continue_order_changes(shop: Shop, record: Record) -> None:
+    """Restock a swap's new item, and an exchange's returned unit only once."""
+    call = partial(record.call, shop, "operator")
+
+    def stock() -> list[int]:
+        return [call("get_item", item=item)["stock"] for item in ("sock-s", "sock-l")]
+
+    small, large = stock()
+    call("cancel_order", order=record.orders["swapped"])
+    assert stock() == [small + 1, large + 1]
+    call("cancel_order", order=record.orders["restocked"])
+    assert stock() == [small + 2, large + 1]
+
+    holds = call("get_order", order=record.orders["added to"])["shipping_holds"]
+    assert [each["order"] for each in holds] == [record.orders["addition"]]
+
+
+def continue_shipping_classes(shop: Shop, record: Record) -> None:
+    """Sell with the stored surcharge and delivery time, and record the source."""
+    record.call(shop, "ann", "add_to_cart", item="table", quantity=1)
+    terms = {**record.terms, "arrival": {"query": "utm_source=news"}}
+    placed = record.call(shop, "ann", "checkout", **terms)
+    order = record.call(shop, "operator", "get_order", order=placed["id"])
+    method = order["shipping_method"]
+    assert (method["min_days"], method["max_days"]) == (12, 14)
+    assert order["shipping"] == POST["price"] + SURCHARGE
+    assert order["source"] == {"name": "news"}
+
+
+def use_unsubscribe_link(shop: Shop, record: Record) -> None:
+    """Check that a link from before the upgrade voids a stored consent."""
+    call = partial(record.call, shop, "operator")
+    get_order = partial(call, "get_order", order=record.orders["subscribed"])
+    assert "marketing_consent" in get_order()
+    record.call(shop, "", "unsubscribe", unsubscribe_token=record.unsubscribe_token)
+    eventually(lambda: "marketing_consent" not in get_order(), "the consent is void")
+    listed = {each["email"] for each in call("list_unsubscribes")["unsubscribes"]}
+    assert listed == {*UNSUBSCRIBED, LINK_RECIPIENT}
 
 
 def use_trial_link(shop: Shop, record: Record) -> None:
