@@ -1,95 +1,88 @@
-"""An upgraded shop keeps the invoices that release 0.6.0 printed in the browser."""
+"""An upgraded shop keeps the invoices and address labels that release 0.6.0 printed.
+
+``printed-0.6.0.tar.xz`` has a German shop of that release on each engine. Its orders
+are in every state that decides their documents, and its date differed from that in UTC.
+``printed.json`` has the figures that the release's script printed for each order in a
+browser, and a checkout with a Spanish address. ``labels.json`` has addresses in every
+country, with the release's labels.
+"""
 
 from __future__ import annotations
 
+import json
+import shutil
+import sys
+import time
 from collections.abc import Iterator
-from datetime import UTC, date, datetime
+from datetime import date
 from pathlib import Path
 from typing import Any
+from uuid import uuid4
 
+import msgspec
 import pytest
-from playwright.sync_api import sync_playwright
+from typing_extensions import override
 
-from tests.browser.conftest import CHROMIUM, launch
-from tests.released import BEFORE_V8, source
-from tests.released.operator_calls import failure
-from tests.shop.books.bookshop import ADDRESS
-from tests.system.bookkeeping import OPERATOR, Bookkeeper, bookkeeper, running
-from tests.system.clusters import ProcessCluster, temporary_cluster
-from tests.system.conditions import eventually
+from cartnet.shop.addresses import countries
+from cartnet.shop.addresses.model import PostalAddress
+from tests.released import clock, extract
+from tests.released.stored.shop import set_database_clock
+from tests.system.bookkeeping import OPERATOR, PASSWORD, Bookkeeper
+from tests.system.clusters import BOOKS_WARNINGS, temporary_cluster
+from tests.system.line_clients import ErrorResponse
 
-PRINT = r"""async (orders) => {
-    const main = document.querySelector("[type=module]").src;
-    const release = await import(new URL("../lib/invoice.js", main));
-    const shop = await (await fetch("/api/v1/shop")).json();
-    const read = (sheet) => {
-        const all = (selector) => [...sheet.querySelectorAll(selector)];
-        const amounts = (selector) =>
-            all(selector).map((cell) => Number(cell.textContent.replace(/\D/g, "")));
-        const [number, date] = all("dd").map((each) => each.textContent);
-        return {
-            number,
-            date,
-            total: amounts(".invoice-lines tfoot td").at(-1),
-            net: amounts(".invoice-taxes td:nth-of-type(1)"),
-            tax: amounts(".invoice-taxes td:nth-of-type(2)"),
-        };
-    };
-    return orders.map((order) => release.hasInvoice(order) ? [
-        release.invoice(order, shop),
-        ...(order.refunds ?? []).map((each) => release.creditNote(order, each, shop)),
-    ].map(read) : []);
-}"""
-"""Renders each order's invoice and credit notes with the release's own script."""
+ARCHIVE = "printed-0.6.0"
+
+
+class Operator(Bookkeeper):
+    """Sends random idempotency keys, since numbered ones may repeat the stored ones."""
+
+    @override
+    def call(
+        self, call: str, args: dict[str, Any] | None = None, **fields: Any
+    ) -> dict[str, Any]:
+        return super().call(call, args, **{"key": uuid4().hex, **fields})
 
 
 @pytest.fixture(params=["replicas", "postgresql"])
-def cluster(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[ProcessCluster]:
-    options: dict[str, Any] = {"groups": {"lb": 1, "s1": 1, "s2": 1, "it": 1}}
-    if request.param == "postgresql":
-        engine = request.getfixturevalue("server").database(tmp_path.name)
-        options = {"groups": {"lb": 2}, "engine": engine}
+def stored(request: pytest.FixtureRequest, tmp_path: Path) -> Path:
+    """The unpacked folder of each engine."""
+    extract(ARCHIVE, tmp_path / "stored")
+    return tmp_path / "stored" / str(request.param)
+
+
+@pytest.fixture
+def record(stored: Path) -> Any:
+    return json.loads((stored / "printed.json").read_text("utf-8"))
+
+
+@pytest.fixture
+def shop(
+    request: pytest.FixtureRequest, stored: Path, record: Any, tmp_path: Path
+) -> Iterator[Bookkeeper]:
+    """The operator of the upgraded shop, which runs at the date of the archive."""
+    groups, engine = {"lb": 1, "s1": 1, "s2": 1, "it": 1}, ""
+    if stored.name == "postgresql":
+        server, database = request.getfixturevalue("server"), tmp_path.name
+        groups, engine = {"lb": 1}, server.database(database)
+        server.sql((stored / "dump.sql").read_text("utf-8"), database)
+        set_database_clock(server, database, record["stopped_at"] - time.time())
     folder = tmp_path / "shop"
-    with temporary_cluster(folder, console=True, extra=OPERATOR, **options) as cluster:
-        yield cluster
-
-
-def start_release(cluster: ProcessCluster, name: str, *options: str) -> None:
-    cluster.environment = {"PYTHONPATH": str(source(BEFORE_V8))}
-    cluster.start(name, *options)
-    cluster.environment = {}
-
-
-def trade(shop: Bookkeeper) -> list[str]:
-    """Bring orders into every state that decides their documents; return their ids."""
-    shop.open_shop()
-    # In this zone, today's date differs from that in UTC.
-    is_morning = datetime.now(UTC).hour < 11
-    shop.change_settings(timezone="Etc/GMT+12" if is_morning else "Etc/GMT-14")
-    unpaid, abandoned, paid, refunded, cancelled = [shop.buy() for _ in range(5)]
-    export = shop.buy(address={**ADDRESS, "country": "CH", "postcode": "8001"})
-    for order in (paid, refunded, cancelled, export):
-        shop.pay(order)
-    for item in ("mug", "book"):
-        shop.refund(refunded, item)
-    shop.refund(export)
-    for order in (abandoned, cancelled, export):
-        shop.staff("cancel_order", order=order["id"])
-    return [o["id"] for o in (paid, unpaid, abandoned, refunded, cancelled, export)]
-
-
-def print_in_browser(cluster: ProcessCluster, orders: list[Any]) -> Any:
-    with sync_playwright() as playwright:
-        browser = launch(playwright)
-        page = browser.new_page(locale="en-US")
-        page.goto(f"http://127.0.0.1:{cluster.console_port}/")
-        printed = page.evaluate(PRINT, orders)
-        browser.close()
-    return printed
+    with temporary_cluster(folder, groups, engine=engine, extra=OPERATOR) as cluster:
+        if engine:
+            cluster.warnings += BOOKS_WARNINGS  # Loading a dump is a restore.
+        else:
+            shutil.copytree(stored / "db", folder / "db")
+        dated = [sys.executable, clock.__file__, str(record["stopped_at"])]
+        cluster.start("all", wrapper=dated)
+        with Operator("operator", cluster.balancers, PASSWORD) as operator:
+            operator.log_in()
+            yield operator
+        cluster.stop()
 
 
 def as_printed(document: dict[str, Any]) -> dict[str, Any]:
-    """Return a stored document's figures in the form that ``PRINT`` reads."""
+    """Return a stored document's figures in the form of ``printed.json``."""
     day = date.fromisoformat(document["date"])
     taxes = [each for each in document["taxes"] if each.get("rate") is not None]
     return {
@@ -101,71 +94,46 @@ def as_printed(document: dict[str, Any]) -> dict[str, Any]:
     }
 
 
-def start_series(shop: Bookkeeper) -> None:
+def test_printed_documents_are_kept(shop: Bookkeeper, record: Any) -> None:
+    printed = record["documents"]
+    assert [len(each) for each in printed.values()] == [1, 1, 0, 3, 2, 3, 1]
+    paid = shop.staff("get_order", order=next(iter(printed)))
+    assert "documents" not in paid
+
     shop.staff("start_invoice_series", prefix="R-", first=100)
 
-
-@pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium here")
-def test_printed_documents_are_kept(cluster: ProcessCluster) -> None:
-    start_release(cluster, "all")
-    with bookkeeper(cluster) as shop:
-        ids = trade(shop)
-        orders = [shop.staff("get_order", order=each) for each in ids]
-        printed = print_in_browser(cluster, orders)
-    cluster.stop()
-    assert [len(each) for each in printed] == [1, 1, 0, 3, 2, 3]
-
-    with running(cluster) as shop:
-        assert "documents" not in shop.staff("get_order", order=ids[0])
-        start_series(shop)
-
-        stored = [list(map(as_printed, shop.documents(each))) for each in ids]
-
-        assert stored == printed
-        numbers = [each["number"] for of_order in printed for each in of_order]
-        assert sorted(shop.numbers()) == sorted(numbers)
-        shop.refund(orders[0])
-        invoice, credit_note = shop.documents(ids[0])
-        assert as_printed(invoice) == printed[0][0]
-        assert credit_note["number"] == "R-100"
-        assert credit_note["invoice"]["number"] == invoice["number"]
-        assert shop.sell()["number"] == "R-101"
+    kept = {order: list(map(as_printed, shop.documents(order))) for order in printed}
+    assert kept == printed
+    numbers = [each["number"] for of_order in printed.values() for each in of_order]
+    assert sorted(shop.numbers()) == sorted(numbers)
+    shop.refund(paid)
+    invoice, credit_note = shop.documents(paid["id"])
+    assert [as_printed(invoice)] == printed[paid["id"]]
+    assert credit_note["number"] == "R-100"
+    assert credit_note["invoice"]["number"] == invoice["number"]
+    assert shop.sell()["number"] == "R-101"
 
 
-def test_series_shuts_out_the_release(cluster: ProcessCluster) -> None:
-    """A process of the release would change orders without writing their documents."""
-    start_release(cluster, "all")
-    with bookkeeper(cluster) as shop:
-        shop.open_shop()
-    cluster.stop()
-    has_replicas = "it" in cluster.groups
-    older = ["--role", "console"] if has_replicas else ["--replica", "lb1"]
-    newer = [f"--replica={name}" for name in cluster.addresses if name != "lb1"]
-    cluster.start("newer", *newer, "--console", "none")
-    cluster.wait_for_output("newer", "serving after")
-    start_release(cluster, "older", *older, "--admin", "none")
-    cluster.wait_for_output("older", "serving after")
-    refusal = "the shop uses features of format version 8"
+def test_retried_checkout(shop: Bookkeeper, record: Any) -> None:
+    """The stored idempotency key covers the label, which is printed otherwise today."""
+    checkout = record["checkout"]
+    args, fields = checkout["args"], {k: checkout[k] for k in ("session", "key")}
 
-    with bookkeeper(cluster) as shop:
-        if has_replicas:
-            cluster.wait_until_upgraded()
-            args = {"prefix": "R-"}
-            error = failure(
-                cluster.balancers[0], "start_invoice_series", args, shop.session
-            )
-            assert "an older release still runs" in error.message
-            cluster.stop("older")
-            start_series(shop)
-            start_release(cluster, "older", *older, "--admin", "none")
-        else:
-            with bookkeeper(cluster, 1) as at_older:
-                order = at_older.buy()
-            start_series(shop)
-            args = {"order": order["id"], "amount": order["total"], "reference": "x"}
-            error = failure(cluster.balancers[1], "confirm_payment", args, shop.session)
-            assert error.code == "unavailable"
+    order = shop.call("checkout", args, **fields)
 
-        eventually(lambda: refusal in cluster.logs(), "the release is refused")
-        assert shop.sell()["number"] == "R-100"
-    cluster.stop()
+    assert order["id"] == checkout["order"]
+    assert "Getafe M\n" in order["contact"]["address"]
+    elsewhere = {**args, "address": {**args["address"], "line1": "Other"}}
+    with pytest.raises(ErrorResponse, match="This key was used before"):
+        shop.call("checkout", elsewhere, **fields)
+    assert "Getafe Madrid\n" in shop.buy(**args)["contact"]["address"]
+
+
+def test_legacy_labels_are_those_of_the_release(tmp_path: Path) -> None:
+    extract(ARCHIVE, tmp_path)
+    labels = json.loads((tmp_path / "labels.json").read_text("utf-8"))
+
+    assert labels
+    for fields, label in labels:
+        address = msgspec.convert(fields, PostalAddress)
+        assert countries.format_address(address, is_legacy=True) == label
