@@ -2,8 +2,7 @@
 
 ``files-0.1.0.tar.xz`` holds the folder of a stopped cluster: ``cartnet.ini`` and
 ``db/``. Its ``told.json`` lists requests, with the responses that the release gave
-after reopening these files. ``write_files.py`` created the archive. It never changes: a
-later release adds its own.
+after reopening these files. The archive never changes.
 """
 
 from __future__ import annotations

@@ -29,7 +29,7 @@ from tests.released.stored.killed import (
     host_options,
 )
 from tests.released.stored.record import CONTACT
-from tests.released.stored.releases import FORMATS, write_archive
+from tests.released.stored.releases import write_archive
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
@@ -49,11 +49,8 @@ class _Killed(Exception):
 class Load:
     """Customers who keep buying, and an operator who keeps raising a price."""
 
-    def __init__(self, cluster: ProcessCluster, release: str) -> None:
-        self._format = FORMATS[release]
-        self.acknowledged = Acknowledged(
-            {"contact": CONTACT} if self._format > 3 else {}
-        )
+    def __init__(self, cluster: ProcessCluster) -> None:
+        self.acknowledged = Acknowledged({"contact": CONTACT})
         self._cluster = cluster
         self._rush, self._killed = Event(), Event()
 
@@ -115,11 +112,7 @@ class Load:
 
     def _raise_price(self, operator: RetryingClient) -> None:
         for price in count(self.acknowledged.price + 1):
-            if self._format > 2:
-                operator.call("change_item", {"item": REPRICED, "price": price})
-            else:
-                whole = {"item": REPRICED, "name": REPRICED, "stock": STOCK}
-                operator.call("put_item", {**whole, "price": price})
+            operator.call("change_item", {"item": REPRICED, "price": price})
             self.acknowledged.price = price
             self._rush.wait(PAUSE_SECONDS)
 
@@ -160,7 +153,7 @@ def write_killed(folder: Path, release: str) -> None:
                 cluster.start(f"host{host}", *host_options(cluster, host))
             cluster.wait_until_serving()
             assert f"cartnet {release}," in cluster.out("host0")
-            load = Load(cluster, release)
+            load = Load(cluster)
             load.run()
         copy_files(cluster.folder / "db", kept / "db")
         if weaknesses := find_weaknesses(cluster.folder / "db"):
