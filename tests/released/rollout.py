@@ -2,103 +2,124 @@
 
 from __future__ import annotations
 
-from functools import partial
+from collections.abc import Iterator, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import contextmanager
+from threading import Event
 from typing import Any
 
-from cartnet import __version__
-from tests.released import source
+from tests.postgres.copied_orders import events
+from tests.released import LATEST, source
 from tests.released.files import without_new_fields
-from tests.released.stored.record import CONTACT
+from tests.released.rolling_shop import (
+    OPERATOR,
+    PASSWORD,
+    start_host,
+    wait_until_started,
+)
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 
-PASSWORD = "of the operator"
-SETTINGS = f"""[operator]
-password = {PASSWORD}
-[shop]
+SETTINGS = f"""{OPERATOR}[shop]
 currency = CHF
 shipping = 590
 tax = 8.1
 payment = outside
 """
+STOCK = 100_000
+PAUSE_SECONDS = 0.2
+"""The pause between a seller's orders, which leaves CPU time for starting hosts."""
 
 
 class Rollout:
     """Hosts that each run one replica of every group, and the orders sold through them.
 
+    The hosts begin with the previous release.
+
     :ivar orders: the staff's last view of each order, by id.
     """
 
-    def __init__(self, cluster: ProcessCluster, release: str) -> None:
+    def __init__(self, cluster: ProcessCluster) -> None:
         self.cluster = cluster
-        self._release = release
         self.orders: dict[str, dict[str, Any]] = {}
+        self._sellers: list[Future[None]] = []
+        self._sold = [0] * len(cluster.balancers)
         for host in range(len(cluster.balancers)):
-            self._start(host, {"PYTHONPATH": str(source(release))})
-            if "it" not in cluster.groups:
-                # Processes of 0.5.0 log errors if they create the tables concurrently.
-                cluster.wait_for_output(f"host{host}", "serving after")
-        cluster.wait_until_serving()
+            start_host(cluster, host, source(LATEST))
+        wait_until_started(cluster, *cluster.processes)
         with RetryingClient("operator", cluster.balancers, PASSWORD) as operator:
             operator.log_in()
+            operator.call("change_item", {"item": "A", "stock": STOCK})
             rights = {"name": "office", "rights": ["orders", "payments"]}
             self._token = operator.call("create_token", rights)["token"]
 
-    def _start(self, host: int, environment: dict[str, str]) -> None:
-        cluster = self.cluster
-        cluster.environment = environment
-        names = [cluster.members(group)[host] for group in cluster.groups]
-        options = [f"--replica={name}" for name in names]
-        cluster.start(f"host{host}", *options, "--admin", "none")
+    @contextmanager
+    def selling(self) -> Iterator[None]:
+        """Keep selling through every host until the block ends."""
+        stop = Event()
 
-    def replace(self, host: int) -> None:
-        """Run today's version on a host, and wait until it serves."""
-        name = f"host{host}"
-        self.cluster.wait_for_output(name, f"cartnet {self._release},")
-        self.cluster.stop(name)
-        self._start(host, {})
+        def keep_selling(host: int) -> None:
+            while not stop.wait(PAUSE_SECONDS):
+                self._sell(host)
+                self._sold[host] += 1
 
-        def serves() -> bool:
-            self.cluster.check_running()
-            output = self.cluster.out(name).partition(f"cartnet {__version__},")[2]
-            return "serving after" in output
+        hosts = range(len(self._sold))
+        with ThreadPoolExecutor(len(hosts)) as pool:
+            self._sellers = [pool.submit(keep_selling, host) for host in hosts]
+            try:
+                yield
+            finally:
+                stop.set()
+        for seller in self._sellers:
+            seller.result()
 
-        eventually(serves, f"{name} serves")
+    def wait_for_sales(self) -> None:
+        """Wait until every host has begun and completed another sale."""
+        before = list(self._sold)
 
-    def _staff(self, balancer: str) -> RetryingClient:
-        staff = RetryingClient("", [balancer])
+        def have_sold() -> bool:
+            for seller in filter(Future.done, self._sellers):
+                seller.result()
+            pairs = zip(self._sold, before, strict=True)
+            return all(now >= then + 2 for now, then in pairs)
+
+        eventually(have_sold, "every host sells")
+
+    def _balancers_from(self, host: int) -> Sequence[str]:
+        return self.cluster.balancers[host:] + self.cluster.balancers[:host]
+
+    def _staff(self, host: int) -> RetryingClient:
+        staff = RetryingClient("", self._balancers_from(host))
         staff.session = self._token
         return staff
 
-    def sell(self) -> None:
-        """Through each balancer, sell to a guest; ship through the next balancer."""
-        balancers = self.cluster.balancers
-        for shop_at, ship_at in zip(
-            balancers, [*balancers[1:], balancers[0]], strict=True
+    def _sell(self, host: int) -> None:
+        """Sell to a guest through one host, and ship through the next."""
+        with (
+            RetryingClient("", self._balancers_from(host)) as guest,
+            self._staff(host + 1) as staff,
         ):
-            with RetryingClient("", [shop_at]) as guest, self._staff(ship_at) as staff:
-                guest.session = guest.call("create_guest")["session"]
-                cart = guest.call("add_to_cart", {"item": "A", "quantity": 1})
-                terms = {"version": cart["version"], "contact": CONTACT}
-                order = guest.call("checkout", terms)
-                assert (order["status"], order["total"]) == ("unpaid", 690)
-                named = {"order": order["id"]}
-                payment = {"amount": 690, "reference": order["id"]}
-                staff.call("confirm_payment", {**named, **payment})
-                parcel = {"delivery": "shipped", "tracking": "T-1", "note": "By post"}
-                staff.call("mark_order", {**named, **parcel})
-                assert guest.call("get_order", named)["tracking"] == "T-1"
-                self.orders[order["id"]] = staff.call("get_order", named)
+            guest.session = guest.call("create_guest")["session"]
+            cart = guest.call("add_to_cart", {"item": "A", "quantity": 1})
+            contact = {"email": "guest@example.org"}
+            terms = {"version": cart["version"], "contact": contact}
+            order = guest.call("checkout", terms)
+            assert (order["status"], order["total"]) == ("unpaid", 690)
+            named = {"order": order["id"]}
+            payment = {"amount": 690, "reference": order["id"]}
+            staff.call("confirm_payment", {**named, **payment})
+            parcel = {"delivery": "shipped", "tracking": "T-1", "note": "By post"}
+            staff.call("mark_order", {**named, **parcel})
+            assert guest.call("get_order", named)["tracking"] == "T-1"
+            self.orders[order["id"]] = staff.call("get_order", named)
 
     def verify(self) -> None:
         """Check that every order is unchanged, has its stock and has three events."""
-        with self._staff(self.cluster.balancers[0]) as staff:
-            found = {each["id"]: each for each in staff.call("find_orders")["orders"]}
-            assert found.keys() == self.orders.keys()
-            assert without_new_fields(found, self.orders) == self.orders
-            assert staff.call("get_item", {"item": "A"})["stock"] == 100 - len(found)
-            feed = partial(staff.call, "list_order_events")
-            eventually(lambda: len(feed()["events"]) >= 3 * len(found), "a whole feed")
-            ids = [event["order"]["id"] for event in feed()["events"]]
-            assert sorted(ids) == sorted(3 * list(found))
+        sold = self.orders
+        with self._staff(0) as staff:
+            found = {each: staff.call("get_order", {"order": each}) for each in sold}
+            assert without_new_fields(found, sold) == sold
+            assert staff.call("get_item", {"item": "A"})["stock"] == STOCK - len(sold)
+            eventually(lambda: len(events(staff)) >= 3 * len(sold), "a whole feed")
+            assert sorted(order for _, order in events(staff)) == sorted(3 * list(sold))

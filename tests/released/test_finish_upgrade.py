@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import http.client
 import sys
 from contextlib import closing
 
@@ -10,11 +9,21 @@ import pytest
 
 from cartnet import __version__
 from cartnet.postgres.older_releases import DECOY_SHARD
-from tests.released import BEFORE_V11, LATEST, source
-from tests.released.operator_calls import failure
-from tests.released.rolling_shop import OPERATOR, PASSWORD, as_operator
+from tests.released import LATEST, source
+from tests.released.rolling_shop import (
+    ONE_REPLICA_EACH,
+    OPERATOR,
+    PASSWORD,
+    back_up,
+    get,
+    replace_host,
+    start,
+    start_host,
+    wait_for_readiness,
+    wait_until_started,
+)
 from tests.system.clusters import BOOKS_WARNINGS, free_ports, temporary_cluster
-from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
+from tests.system.conditions import eventually
 from tests.system.shoppers import ShopperGroup
 
 UNFINISHED = "the upgrade is not finished"
@@ -31,55 +40,24 @@ runpy.run_path(sys.argv[0], run_name="__main__")
 """A wrapper whose process finishes an upgrade after five seconds without older ones."""
 
 
-def start(cluster, name, *options, release=None, wrapper=()):
-    """Start a process of a release or of today's code, and wait until it serves."""
-    out = cluster.folder / f"{name}.out"
-    earlier = cluster.out(name).count("serving after") if out.exists() else 0
-    cluster.environment = {"PYTHONPATH": str(source(release))} if release else {}
-    cluster.start(name, *options, wrapper=wrapper)
-    cluster.environment = {}
-    return lambda: eventually(
-        lambda: cluster.out(name).count("serving after") > earlier, f"{name} serves"
-    )
+def start_all(cluster, *options, code=None, wrapper=()):
+    start(cluster, "all", *options, code=code, wrapper=wrapper)
+    wait_until_started(cluster, "all")
 
 
-def start_host(cluster, host, release=None):
-    """Start one replica of each group. Only the first host has an admin port."""
-    options = [f"--replica={cluster.members(group)[host]}" for group in cluster.groups]
-    admin = ("--admin", "none") if host else ()
-    return start(cluster, f"host{host}", *options, *admin, release=release)
-
-
-def replace_host(cluster, host, release=None):
-    cluster.stop(f"host{host}")
-    start_host(cluster, host, release)()
-
-
-def start_web_server(cluster, release=None):
+def start_web_server(cluster, code=None):
     """Start a process that runs only a web server, and return its port.
 
     Today's code takes the configured port, and is ready when this returns.
     """
-    name, port = ("web", *free_ports(1)) if release else ("new", cluster.console_port)
+    name, port = ("web", *free_ports(1)) if code else ("new", cluster.console_port)
     console = f"tcp:{port}:interface=127.0.0.1"
     options = ("--role", "console", "--console", console, "--admin", "none")
-    start(cluster, name, *options, release=release)
+    start(cluster, name, *options, code=code)
     cluster.wait_for_output(name, f":{port}/")
-    if not release:
+    if not code:
         wait_for_readiness(port, 200)
     return port
-
-
-def get(port, path):
-    connection = http.client.HTTPConnection("127.0.0.1", port, CONDITION_SECONDS_MAX)
-    with closing(connection):
-        connection.request("GET", path)
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-
-
-def wait_for_readiness(port, status):
-    eventually(lambda: get(port, "/readyz")[0] == status, f"/readyz is {status}", 0.1)
 
 
 def metrics(cluster):
@@ -117,36 +95,27 @@ def open_crowd(cluster):
 
 
 def test_one_server_finishes_by_itself(tmp_path):
-    """It waits for an older web server, and then stores a new order of sizes."""
-    groups = {"lb": 1, "s1": 1, "it": 1}
+    """It first waits for an older web server."""
     with temporary_cluster(
-        tmp_path / "cluster", groups, console=True, extra=OPERATOR
+        tmp_path / "cluster", ONE_REPLICA_EACH, console=True, extra=OPERATOR
     ) as cluster:
-        start(cluster, "all", release=BEFORE_V11)()
+        start_all(cluster, code=source(LATEST))
         with open_crowd(cluster) as crowd:
-            cluster.stop("all")
-            start(cluster, "all", release=LATEST)()
             crowd.wait_for_progress()
-            port = start_web_server(cluster, LATEST)
+            port = start_web_server(cluster, source(LATEST))
             wait_for_readiness(port, 200)
             cluster.stop("all")
-            start(cluster, "all", wrapper=[sys.executable, "-c", IMPATIENT])()
+            start_all(cluster, wrapper=[sys.executable, "-c", IMPATIENT])
             crowd.wait_for_progress()
             cluster.wait_until_upgraded()
             wait_for_readiness(port, 200)  # It has connected again.
             assert "still runs on 127.0.0.1" in cluster.admin_command("finish-upgrade")
             assert_still_to_do(cluster)
-            size = {"ids": ["M"], "name": "M", "price": 1, "stock": 1}
-            edit = {"items": [size | {"variant_position": 1}], "add": ["M"]}
-            session = as_operator(cluster)
-            refusal = failure(cluster.balancers[0], "change_items", edit, session)
-            assert "finish-upgrade" in refusal.message
 
             cluster.stop("web")
             finished = f"the upgrade to {__version__} is finished"
             eventually(lambda: finished in cluster.logs(), finished, 0.1)
             assert_nothing_to_do(cluster)
-            as_operator(cluster, change_items=edit)
             crowd.wait_for_progress()
             crowd.verify()
         cluster.stop()
@@ -154,9 +123,10 @@ def test_one_server_finishes_by_itself(tmp_path):
 
 @pytest.mark.parametrize("options", [(), ("--processes",)])
 def test_a_new_shop_has_nothing_to_finish(tmp_path, options):
-    groups = {"lb": 1, "s1": 1, "it": 1}
-    with temporary_cluster(tmp_path / "cluster", groups, console=True) as cluster:
-        start(cluster, "all", *options)()
+    with temporary_cluster(
+        tmp_path / "cluster", ONE_REPLICA_EACH, console=True
+    ) as cluster:
+        start_all(cluster, *options)
         assert_nothing_to_do(cluster)
         assert FINISHED in cluster.admin_command("finish-upgrade")
         cluster.stop()
@@ -167,9 +137,10 @@ def test_three_hosts_with_a_forgotten_web_server(tmp_path):
     with temporary_cluster(
         tmp_path / "cluster", groups, console=True, extra=OPERATOR
     ) as cluster:
-        for serves in [start_host(cluster, host, LATEST) for host in range(3)]:
-            serves()
-        wait_for_readiness(start_web_server(cluster, LATEST), 200)
+        for host in range(3):
+            start_host(cluster, host, source(LATEST))
+        wait_until_started(cluster, *cluster.processes)
+        wait_for_readiness(start_web_server(cluster, source(LATEST)), 200)
         with open_crowd(cluster) as crowd:
             replace_host(cluster, 0)
             assert "has not finished" in cluster.admin_command("finish-upgrade")
@@ -186,25 +157,25 @@ def test_three_hosts_with_a_forgotten_web_server(tmp_path):
             cluster.stop("web")
             assert FINISHED in cluster.admin_command("finish-upgrade")
             assert_nothing_to_do(cluster)
-            assert_is_shut_out(cluster, start_web_server(cluster, LATEST))
+            assert_is_shut_out(cluster, start_web_server(cluster, source(LATEST)))
             crowd.wait_for_progress()
             crowd.verify()
         cluster.stop()
 
 
-@pytest.mark.parametrize("release", [BEFORE_V11, LATEST])
-def test_postgresql_goes_back_until_it_is_finished(tmp_path, server, release):
-    engine = server.database(f"finished_{release.replace('.', '_')}")
+def test_postgresql_goes_back_until_it_is_finished(tmp_path, server):
+    engine, previous = server.database("finished"), source(LATEST)
     with temporary_cluster(
         tmp_path / "cluster", {"lb": 2}, engine=engine, console=True, extra=OPERATOR
     ) as cluster:
         for host in range(2):
-            start_host(cluster, host, release)()
-        port = start_web_server(cluster, release)
+            start_host(cluster, host, previous)
+        wait_until_started(cluster, *cluster.processes)
+        port = start_web_server(cluster, previous)
         with open_crowd(cluster) as crowd:
-            for next_release in (None, release, None):
+            for code in (None, previous, None):
                 for host in range(2):
-                    replace_host(cluster, host, next_release)
+                    replace_host(cluster, host, code)
                     crowd.wait_for_progress()
             start_web_server(cluster)
             assert_still_to_do(cluster)
@@ -216,8 +187,7 @@ def test_postgresql_goes_back_until_it_is_finished(tmp_path, server, release):
             assert "ends the way back" in reply
             assert_nothing_to_do(cluster)
             assert_is_shut_out(cluster, port)
-            cluster.environment = {"PYTHONPATH": str(source(release))}
-            assert cluster.tool("backup", "incomplete").returncode == 1
+            assert back_up(cluster, "incomplete", previous) is not None
             crowd.wait_for_progress()
             crowd.verify()
         cluster.stop()
@@ -230,8 +200,8 @@ def test_postgresql_hosts_that_do_not_know_each_other(tmp_path, server):
         temporary_cluster(tmp_path / "a", {"lb": 1}, console=True, **options) as older,
         temporary_cluster(tmp_path / "b", {"lb": 1}, console=True, **options) as newer,
     ):
-        start(older, "all", release=LATEST)()
-        start(newer, "all")()
+        start_all(older, code=source(LATEST))
+        start_all(newer)
         wait_for_readiness(older.console_port, 200)
 
         assert FINISHED in newer.admin_command("finish-upgrade")
@@ -243,10 +213,11 @@ def test_postgresql_hosts_that_do_not_know_each_other(tmp_path, server):
         newer.stop()
 
 
-def test_a_dump_of_the_shops_schemas_still_stops_older_backups(tmp_path, server):
+def test_a_dump_of_the_shops_schemas_gets_the_decoy_back(tmp_path, server):
+    """Without it, the backups of releases before 0.10.0 would leave out data."""
     origin, target = server.database("dumped"), server.database("loaded")
     with temporary_cluster(tmp_path / "before", {"lb": 1}, engine=origin) as cluster:
-        start(cluster, "all")()
+        start_all(cluster)
         cluster.stop()
     dump = server.run(
         "pg_dump", *server.target, "-n", "lb|s1|it", "-e", "pg_trgm", "dumped"
@@ -256,9 +227,10 @@ def test_a_dump_of_the_shops_schemas_still_stops_older_backups(tmp_path, server)
 
     with temporary_cluster(tmp_path / "after", {"lb": 1}, engine=target) as cluster:
         cluster.warnings += BOOKS_WARNINGS
-        start(cluster, "all")()
-        cluster.environment = {"PYTHONPATH": str(source(BEFORE_V11))}
-        refused = cluster.tool("backup", "old")
-        assert refused.returncode == 1
-        assert "needs cartnet 0.10.0" in refused.stderr
+        start_all(cluster)
         cluster.stop()
+    tables = f"SELECT tablename FROM pg_tables WHERE schemaname = '{DECOY_SHARD}'"
+    assert set(server.sql(tables, "loaded").split()) == {
+        "cart_lines",
+        "remembered_keys",
+    }

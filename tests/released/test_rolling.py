@@ -1,4 +1,4 @@
-"""A release is replaced host by host, while orders are placed, paid and shipped."""
+"""The previous release is replaced host by host, while orders are sold and shipped."""
 
 from __future__ import annotations
 
@@ -6,28 +6,41 @@ from pathlib import Path
 
 import pytest
 
+from cartnet.base.versions import OLDEST_SERVED
 from tests.postgres.server import Server
-from tests.released import RELEASES
+from tests.released import LATEST, source
+from tests.released.rolling_shop import (
+    ONE_REPLICA_EACH,
+    database_minimums,
+    replace_host,
+    replica_minimums,
+    start,
+    start_replicas,
+    wait_until_started,
+)
 from tests.released.rollout import SETTINGS, Rollout
 from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
 
 
-@pytest.mark.parametrize("release", RELEASES[1:])
-def test_replicas(release: str, tmp_path: Path) -> None:
+def test_replicas(tmp_path: Path) -> None:
     """A rolling upgrade works with old leaders and then with new ones."""
     groups = {"lb": 3, "s1": 3, "it": 3}
     with temporary_cluster(tmp_path / "cluster", groups, extra=SETTINGS) as cluster:
-        rollout = Rollout(cluster, release)
-        rollout.sell()
-        for host in (1, 0, 2):
-            rollout.replace(host)
-            for group in groups:
-                cluster.wait_until_leads(cluster.members(group)[0])
-            rollout.sell()
-            for group in groups:
-                cluster.wait_until_caught_up(group)
-        cluster.wait_until_upgraded()
-        rollout.sell()
+        rollout = Rollout(cluster)
+        assert replica_minimums(cluster) == {0}
+        with rollout.selling():
+            rollout.wait_for_sales()
+            for host in (1, 0, 2):
+                replace_host(cluster, host)
+                for group in groups:
+                    cluster.wait_until_leads(cluster.members(group)[0])
+                rollout.wait_for_sales()
+                eventually(
+                    lambda: replica_minimums(cluster) == {OLDEST_SERVED}, "the minimum"
+                )
+            cluster.wait_until_upgraded()
+            rollout.wait_for_sales()
 
         rollout.verify()
         cluster.stop()
@@ -35,18 +48,60 @@ def test_replicas(release: str, tmp_path: Path) -> None:
         assert not list(cluster.folder.glob("db/*.set-aside-*"))
 
 
-@pytest.mark.parametrize("release", RELEASES[1:])
-def test_postgresql(release: str, tmp_path: Path, server: Server) -> None:
-    """An old and a new process share the database."""
-    engine = server.database(f"rolling_{release.replace('.', '_')}")
+@pytest.mark.parametrize("minimum", [0, OLDEST_SERVED])
+def test_postgresql(minimum: int, tmp_path: Path, server: Server) -> None:
+    """An old and a new process share the database.
+
+    The minimum version is 0 in a shop that has never finished an upgrade.
+    """
+    database = f"rolling_{minimum}"
     with temporary_cluster(
-        tmp_path / "cluster", {"lb": 2}, engine=engine, extra=SETTINGS
+        tmp_path / "cluster",
+        {"lb": 2},
+        engine=server.database(database),
+        extra=SETTINGS,
     ) as cluster:
-        rollout = Rollout(cluster, release)
-        rollout.sell()
-        for host in (0, 1):
-            rollout.replace(host)
-            rollout.sell()
+        rollout = Rollout(cluster)
+        server.sql(
+            f"SET cartnet.format_version = {OLDEST_SERVED};"
+            + "".join(
+                f"UPDATE {group}.machine SET minimum_version = {minimum};"
+                for group in ONE_REPLICA_EACH
+            ),
+            database,
+        )
+        with rollout.selling():
+            rollout.wait_for_sales()
+            assert database_minimums(server, database) == {minimum}
+            for host in (0, 1):
+                replace_host(cluster, host)
+                assert database_minimums(server, database) == {OLDEST_SERVED}
+                rollout.wait_for_sales()
 
         rollout.verify()
+        cluster.stop()
+
+
+def test_web_server_raises_the_minimum_version(tmp_path: Path) -> None:
+    """The previous release's leaders do not. A group that was down follows later."""
+    with temporary_cluster(
+        tmp_path / "cluster", ONE_REPLICA_EACH, console=True
+    ) as cluster:
+        start_replicas(cluster, "others", "lb0", "it0", code=source(LATEST))
+        start_replicas(cluster, "shard", "s1r0", code=source(LATEST))
+        wait_until_started(cluster, "others", "shard")
+        assert replica_minimums(cluster) == {0}
+        cluster.stop("shard")
+
+        start(cluster, "web", "--role", "console", "--admin", "none")
+
+        eventually(
+            lambda: replica_minimums(cluster, "lb0", "it0") == {OLDEST_SERVED},
+            "the running groups have the minimum",
+        )
+        start_replicas(cluster, "shard", "s1r0", code=source(LATEST))
+        wait_until_started(cluster, "shard")
+        eventually(
+            lambda: replica_minimums(cluster) == {OLDEST_SERVED}, "the shard has it too"
+        )
         cluster.stop()

@@ -1,4 +1,4 @@
-"""Rolling upgrades from a release to the current code, and rollbacks."""
+"""Rolling upgrades from the previous release to the current code, and rollbacks."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 import cartnet
 from cartnet import __version__
 from cartnet.base import versions
-from tests.released import RELEASES, source
+from tests.released import LATEST, source
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
@@ -22,14 +22,13 @@ LOG_KEPT = 20
 """A log this short, in entries, forces a snapshot for a replica without a file."""
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_any_order(release: str, tmp_path: Path) -> None:
+def test_any_order(tmp_path: Path) -> None:
     """Twelve processes can be upgraded one by one in any order.
 
     No call waits longer than a second, no write is lost or repeated, and all digests
     stay equal.
     """
-    outcome = upgrade(tmp_path / "cluster", random.randrange(10**6), release=release)
+    outcome = upgrade(tmp_path / "cluster", random.randrange(10**6))
     if outcome.machine.was_fast_enough:
         assert outcome.longest <= WAITED_SECONDS_MAX, "\n".join(outcome.lines)
 
@@ -43,7 +42,7 @@ class RollingTests(SynchronousTestCase):
         groups = {"lb": 1, "s1": 3, "it": 1}
         with temporary_cluster(Path(self.mktemp()), groups) as cluster:
             installed = cluster.folder / "installed"
-            installed.symlink_to(source())
+            installed.symlink_to(source(LATEST))
             cluster.environment = {"PYTHONPATH": str(installed)}
             cluster.start_all("--processes")
             cluster.wait_for_output("all", "serving")
@@ -60,14 +59,13 @@ class RollingTests(SynchronousTestCase):
                         cluster.wait_until_caught_up(group)
                 cluster.wait_until_upgraded()
                 cart = ada.call("add_to_cart", {"item": "A", "quantity": 1})
-                self.assertEqual(cart["checkout_takes"], ["version", "contact"])
                 order = ada.call("checkout", {"version": cart["version"]})
                 self.assertEqual(order["total"], 200)
             cluster.stop()
 
 
 class RollbackTests(SynchronousTestCase):
-    """Rolling back to release 0.1.0, and the limits of that."""
+    """Rolling back to the previous release, and the limits of that."""
 
     HOSTS = (("lb0", "s1r0"), ("lb1", "s1r1"), ("lb2", "s1r2", "it0"))
     """The replicas of each process."""
@@ -92,8 +90,8 @@ class RollbackTests(SynchronousTestCase):
                 self._roll_back(cluster)
                 self._wait_until_logged(cluster, "s1r1", "installed a snapshot")
                 for name in self.HOSTS[1]:
-                    admitted = f"the new file of {name} is admitted"
-                    self._wait_until_logged(cluster, name, admitted)
+                    registered = f"has registered the new file of {name}"
+                    self._wait_until_logged(cluster, name, registered)
 
                 self._replace(cluster, 1)
                 self._replace(cluster, 2)
@@ -103,9 +101,10 @@ class RollbackTests(SynchronousTestCase):
                     reason = (
                         f"group {name[:2]} is at format version {versions.NEWEST}, but"
                         f" the release of {name} supports only version"
-                        f" {versions.FIRST}: start {name} with cartnet {__version__}"
+                        f" {versions.OLDEST_SERVED}: start {name} with cartnet"
+                        f" {__version__}"
                     )
-                    self._wait_until_logged(cluster, name, f"it says: {reason}")
+                    self._wait_until_logged(cluster, name, f"other side: {reason}")
                     self._wait_until_logged(cluster, other, reason)
                 with RetryingClient("ada", [cluster.addresses["lb1"]]) as ada:
                     ada.sign_up()
@@ -115,7 +114,7 @@ class RollbackTests(SynchronousTestCase):
             cluster.stop()
 
     def _start(self, cluster: ProcessCluster, host: int, *, old: bool = False) -> None:
-        cluster.environment = {"PYTHONPATH": str(source())} if old else {}
+        cluster.environment = {"PYTHONPATH": str(source(LATEST))} if old else {}
         options = [f"--replica={name}" for name in self.HOSTS[host]]
         cluster.start(f"host{host}", *options, "--admin", "none")
 
@@ -129,13 +128,11 @@ class RollbackTests(SynchronousTestCase):
     def _roll_back(self, cluster: ProcessCluster) -> None:
         """Restart host1 with the old release, deleting the files it rejects."""
         cluster.stop("host1")
-        cluster.environment = {"PYTHONPATH": str(source())}
+        cluster.environment = {"PYTHONPATH": str(source(LATEST))}
         for name in self.HOSTS[1]:
-            self.assertEqual(
-                cluster.failed_start("--replica", name),
-                f"db/{name}.db has format {versions.NEWEST}, this release reads format"
-                f" {versions.FIRST}: start it with the release that made it",
-            )
+            error = cluster.failed_start("--replica", name)
+            self.assertIn(f"db/{name}.db has format {versions.NEWEST}, but", error)
+            self.assertIn(f"with cartnet {__version__}, or go back", error)
             for path in cluster.folder.glob(f"db/{name}.db*"):
                 path.unlink()
         self._start(cluster, 1, old=True)

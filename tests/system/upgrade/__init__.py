@@ -1,4 +1,4 @@
-"""A rolling upgrade from a release to the current code while customers shop.
+"""A rolling upgrade from the previous release while customers shop.
 
 It upgrades the processes in random order, and runs long enough for all tables to be
 scrubbed::

@@ -9,17 +9,17 @@ import tempfile
 import time
 from pathlib import Path
 
-from tests.released import LATEST, RELEASES
 from tests.system.upgrade.rolling_upgrade import WAITED_SECONDS_MAX, upgrade
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(
         prog="python -m tests.system.upgrade",
-        description="Upgrade the processes of a release to the current code one by"
-        " one, while shoppers and a live check use the cluster, and continue until all"
-        " tables have been scrubbed. The exit status is 0 if all checks pass. Otherwise"
-        " it is 1, and the folder is kept unless only the time limit was missed.",
+        description="Upgrade the previous release's processes to the current code one"
+        " by one, while shoppers and a live check use the cluster, and continue until"
+        " all tables have been scrubbed. The exit status is 0 if all checks pass."
+        " Otherwise it is 1, and the folder is kept unless only the time limit was"
+        " missed.",
     )
     parser.add_argument(
         "--minutes",
@@ -36,18 +36,10 @@ def main() -> int:
         help="the seed for the upgrade order and the faults; real timing varies, "
         "so it does not replay a run [default: the time]",
     )
-    parser.add_argument(
-        "--release",
-        choices=RELEASES,
-        default=LATEST,
-        help=f"the release to start with [default: {LATEST}]",
-    )
     options = parser.parse_args()
     folder = Path(tempfile.mkdtemp(prefix="upgrade-"))
     try:
-        outcome = upgrade(
-            folder / "cluster", options.seed, 60 * options.minutes, options.release
-        )
+        outcome = upgrade(folder / "cluster", options.seed, 60 * options.minutes)
     except AssertionError as error:
         print(f"BROKEN  {error}\nthe cluster's folder was kept: {folder / 'cluster'}")
         return 1

@@ -144,8 +144,8 @@ class HttpClient(TimedClient):
 class TwoWindows(Shopper):
     """A shopper with two browser windows on one cart.
 
-    It passes the cart's version to ``checkout`` if the release supports that. A
-    checkout from the window with the outdated cart must then be rejected.
+    It passes the cart's version to ``checkout``. A checkout from the window with the
+    outdated cart must be rejected.
 
     :ivar rejected_count: the number of such rejections.
     """
@@ -177,19 +177,15 @@ class TwoWindows(Shopper):
     def step(self, number: int) -> None:
         stale = self._add(self._second)
         cart = self._add(self.customer)
-        if _takes_version(stale):
-            error = _expect_error(
-                self._second, "checkout", {"version": stale["version"]}
-            )
-            assert error.code == "cart_changed", error
-            shown = error.details["cart"]
-            assert shown["version"] == cart["version"], (shown, cart)
-            assert shown["items"] == cart["items"], (shown, cart)
-            self.rejected_count += 1
-        named = {"version": cart["version"]} if _takes_version(cart) else {}
-        order = self.customer.call("checkout", named)
+        error = _expect_error(self._second, "checkout", {"version": stale["version"]})
+        assert error.code == "cart_changed", error
+        shown = error.details["cart"]
+        assert shown["version"] == cart["version"], (shown, cart)
+        assert shown["items"] == cart["items"], (shown, cart)
+        self.rejected_count += 1
+        order = self.customer.call("checkout", {"version": cart["version"]})
         assert order["lines"] == cart["items"], (order, cart)
-        assert order.get("cart_version") == named.get("version"), (order, cart)
+        assert order["cart_version"] == cart["version"], (order, cart)
         self.orders[order["id"]] = order
 
     def _add(self, window: RetryingClient) -> dict[str, Any]:
@@ -207,10 +203,6 @@ def _expect_error(
     except ErrorResponse as error:
         return error
     raise AssertionError(f"{call} {args} was not refused: {done}")
-
-
-def _takes_version(cart: dict[str, Any]) -> bool:
-    return "version" in cart.get("checkout_takes", ())
 
 
 class UpgradeWorkload(StormWorkload):

@@ -12,8 +12,9 @@ from random import Random
 from typing import Final
 
 from cartnet import __version__
+from cartnet.base import versions
 from cartnet.replication.replica.scrubber import SCRUB_INTERVAL_SECONDS
-from tests.released import FIRST, FORMATS, source
+from tests.released import LATEST, source
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.storm.cpu_meter import CpuMeter, MachineCapacity
@@ -81,17 +82,13 @@ class Outcome:
 
 
 class Upgrade:
-    """Upgrades a cluster from a release to the current code.
+    """Upgrades a cluster from the previous release to the current code.
 
     :param seconds: the minimum duration, including the next scrub. With 0 the upgrade
         runs as fast as possible and does not wait for a scrub.
-    :param release: the release that the cluster starts with.
     """
 
-    def __init__(
-        self, cluster: ProcessCluster, plan: Plan, seconds: float, release: str
-    ) -> None:
-        self._release = release
+    def __init__(self, cluster: ProcessCluster, plan: Plan, seconds: float) -> None:
         self._cluster = cluster
         self._plan = plan
         self._seconds = seconds
@@ -135,7 +132,7 @@ class Upgrade:
     def _start_old(self) -> None:
         """Start the old release, with a separate console process."""
         cluster = self._cluster
-        cluster.environment = {"PYTHONPATH": str(source(self._release))}
+        cluster.environment = {"PYTHONPATH": str(source(LATEST))}
         for name in cluster.addresses:
             self._start(name)
         cluster.start("console", "--role", "console", "--admin", "none")
@@ -154,7 +151,7 @@ class Upgrade:
         if not self._seconds:
             yield
             return
-        released = ["env", f"PYTHONPATH={source(self._release)}"]
+        released = ["env", f"PYTHONPATH={source(LATEST)}"]
         wrapper: list[str] = random.choice([released, []])
         print(f"live check: {'old release' if wrapper else 'current code'}", flush=True)
         seed = random.randrange(1_000_000)
@@ -180,7 +177,7 @@ class Upgrade:
                     self._start(name)
             groups.wait_until_healthy(groups.group_of(name))
             _pause_until(due)
-        groups.wait_until_blocked_by(absent, FORMATS[self._release])
+        groups.wait_until_blocked_by(absent, versions.OLDEST_SERVED)
         workload.wait_for_progress()
         self._start(absent)
         groups.wait_until_upgraded()
@@ -217,9 +214,7 @@ def _pause_until(due: float) -> None:
     time.sleep(max(0.0, due - time.monotonic()))
 
 
-def upgrade(
-    folder: Path, seed: int, seconds: float = 0, release: str = FIRST
-) -> Outcome:
+def upgrade(folder: Path, seed: int, seconds: float = 0) -> Outcome:
     """Print the plan and upgrade a new cluster in ``folder``.
 
     :raises AssertionError: a check failed. Slow calls are only reported in the outcome.
@@ -229,4 +224,4 @@ def upgrade(
         groups = {group: cluster.members(group) for group in cluster.groups}
         plan = Plan.draw(groups, random)
         print(f"seed {seed}: {plan}", flush=True)
-        return Upgrade(cluster, plan, seconds, release).run(random)
+        return Upgrade(cluster, plan, seconds).run(random)
