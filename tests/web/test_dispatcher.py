@@ -17,6 +17,7 @@ from cartnet.shop.api.audit import AUDIT_OTHERS_PER_MINUTE_MAX
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.responses import Done, LogTail
 from cartnet.shop.api.session_watch import OPERATOR_WATCH_SECONDS
+from cartnet.shop.sessions.users import RIGHTS
 from cartnet.web.cluster_rights import OPERATOR_TRUSTED_SECONDS, ClusterAuthorizer
 from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.dispatcher import ConsoleDispatcher
@@ -149,7 +150,7 @@ class ConsoleTestCase(SynchronousTestCase):
             return ok(user="ann", rights=[])
         if request["call"] == "whoami" and request["session"] != OPERATOR:
             return error("unauthenticated")
-        return ok(user="operator", shard=None)
+        return ok(user="operator", shard=None, rights=list(RIGHTS))
 
     def start_call(
         self, call: str, args: dict[str, Any] | None = None, **fields: Any
