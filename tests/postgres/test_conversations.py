@@ -17,6 +17,12 @@ REPLICA_REQUESTS = re.compile(
 )
 """Matches the requests that only make sense with replicas."""
 
+ORDER_NUMBER = re.compile(r"(ok|body)(\.orders\.\d+)?\.number")
+"""Matches the paths of order numbers, in which the engines leave different gaps.
+
+``test_programs_postgresql.py`` compares them with the release's on the same engine.
+"""
+
 
 def shop_requests(path: Path) -> list[Request]:
     """Return the requests of a conversation that are not about replicas."""
@@ -42,5 +48,6 @@ def test_responses_match_the_latest_release(
         assert "failed" not in expected[0], (request.place, expected[0])
         if request.form != "shell":  # Shell output describes the replicas.
             found += differences(request.text, expected[1], actual[1])
+    found = [each for each in found if not ORDER_NUMBER.fullmatch(each.at)]
     faults = [str(each) for each in found if not is_intended(each)]
     assert not faults, "\n".join(faults)
