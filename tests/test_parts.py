@@ -11,7 +11,7 @@ import sys
 import pytest
 
 from cartnet import __version__
-from tests.released import RELEASES
+from tests.released import LATEST
 from tests.repository import TOP
 
 PARTS = runpy.run_path(str(TOP / ".ci/parts.py"))["PARTS"]
@@ -62,9 +62,9 @@ def test_every_test_is_in_exactly_one_part(pytestconfig):
     assert used == {name for name, part in PARTS.items() if not part.command}
 
 
-def test_the_tests_do_not_upgrade_from_this_release():
-    assert __version__ not in RELEASES
-    assert f"simulate {__version__} " not in (TOP / ".ci/seeds").read_text()
+def test_the_tests_upgrade_from_the_previous_release():
+    assert __version__ != LATEST
+    assert f"simulate {LATEST} " in (TOP / ".ci/seeds").read_text()
 
 
 def test_every_declared_page_exists():

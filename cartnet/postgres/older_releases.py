@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from cartnet import __version__
 from cartnet.base import versions
 from cartnet.replication.cluster.topology import INVENTORY
 
@@ -43,7 +44,8 @@ BEGIN
   SELECT minimum_version INTO minimum FROM "{{group}}".machine;
   IF {_DECLARED} < minimum THEN
     RAISE 'the shop uses features of format version %, which this process''s release '
-      'of cartnet does not support: upgrade and restart the process', minimum
+      'of cartnet does not support: upgrade and restart the process, with cartnet '
+      '{__version__} or later', minimum
       USING HINT = 'To change rows by hand, first run SET {VERSION_SETTING} = '
         || minimum;
   END IF;

@@ -9,10 +9,12 @@ from pathlib import Path
 import pytest
 
 import cartnet.shop
+from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Omittable
 from cartnet.shop.api.call import Call
-from cartnet.shop.assembly import machines
+from cartnet.shop.assembly import definitions, machines
 from cartnet.shop.assembly.definitions import CALLS, downgrade_arguments
 from cartnet.shop.machines.machine import RuleTable
 from cartnet.shop.pages import calls as pages
@@ -95,8 +97,11 @@ def test_no_default_route_skips_a_check(market, group, access):
         Routes(market.router._forwarder).find(call)
 
 
-def test_argument_is_omitted_only_from_the_call_that_marks_it():
+def test_argument_is_omitted_only_from_the_call_that_marks_it(monkeypatch):
     """An older inventory must reject an item's tax, not store the item without it."""
-    assert downgrade_arguments(3, "take", {"index": 1, "tax": 5}) == {"index": 1}
-    assert downgrade_arguments(4, "take", {"tax": 5}) == {"tax": 5}
-    assert downgrade_arguments(3, "put_item", {"tax": "5"}) == {"tax": "5"}
+    old, new = versions.OLDEST_SERVED, versions.OLDEST_SERVED + 1
+    monkeypatch.setitem(definitions._OMITTABLE, "take", {"tax": Omittable(new)})
+
+    assert downgrade_arguments(old, "take", {"index": 1, "tax": 5}) == {"index": 1}
+    assert downgrade_arguments(new, "take", {"tax": 5}) == {"tax": 5}
+    assert downgrade_arguments(old, "put_item", {"tax": "5"}) == {"tax": "5"}

@@ -53,9 +53,6 @@ OTHER_MEMBERS = r"warning  \S+ \[\S+\] replicas (has|lists|lacks) .+\n"
 Earlier releases print "has" instead of "lists".
 """
 
-STOPPED_GROUP = r"warning  (\w+|the inventory) has stopped: .+\n"
-"""A warning that releases up to 0.9.0 print at their start, if a group needs repair."""
-
 WAITING = r"cartnet: (still |no longer )?waiting for (the|shard) \w+[:,] .+\n"
 """The lines on standard error that report a long wait for a group or the database."""
 
@@ -179,7 +176,7 @@ class ProcessCluster:
         self.configure(extra=extra)
         self.processes: dict[str, forks.Process] = {}
         self.environment: dict[str, str] = {}
-        self.warnings = [OTHER_MEMBERS, STOPPED_GROUP, UPGRADE_COPY]
+        self.warnings = [OTHER_MEMBERS, UPGRADE_COPY]
         self._started: list[str] = []
 
     def configure(self, *, extra: str = "", places: int = 0) -> None:

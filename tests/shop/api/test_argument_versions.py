@@ -24,7 +24,7 @@ from cartnet.shop.assembly import definitions
 from cartnet.shop.shards.release_gate import ReleaseGate
 from tests.shop.memory import memory_seams, quiet
 
-OLD, NEW = versions.V11, versions.V12
+OLD, NEW = versions.OLDEST_SERVED, versions.OLDEST_SERVED + 1
 
 
 class Line(Arguments, frozen=True):

@@ -14,13 +14,22 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import minimum_version
 from cartnet.replication.objects.store import ClientProcess, Versions
 from cartnet.shop.catalogue import size
+from cartnet.shop.discounts.calls import PUT_DISCOUNT
 from cartnet.shop.machines.results import NEEDS_VERSION
-from cartnet.shop.pages.calls import PUT_PAGE
 from tests.shop.market import TIMEOUT, Market
 
 CODE = {"code": "TEN", "percent": "10"}
 ITEM = {"item": "A", "name": "Apple", "price": 1, "stock": 1}
-ORDER = {"order": "0123456789abcdef-1"}
+PAGE = {"slug": "terms", "title": "Terms", "text": ""}
+
+OLD, NEW = versions.OLDEST_SERVED, versions.OLDEST_SERVED + 1
+OLD_CONSOLE = ClientProcess("console", "10.0.0.4", OLD)
+
+
+@pytest.fixture(autouse=True)
+def new_feature(monkeypatch) -> None:
+    """Pretend that the previous release lacks discount codes."""
+    monkeypatch.setattr(PUT_DISCOUNT, "since", NEW)
 
 
 class GatedMarket(Market):
@@ -33,7 +42,7 @@ class GatedMarket(Market):
 
     def __init__(self) -> None:
         super().__init__()
-        self.reports = dict.fromkeys(self.groups, Versions(7))
+        self.reports = dict.fromkeys(self.groups, Versions(NEW))
         self.questions = 0
         self.required: list[str] = []
         self.stalled: str | None = None
@@ -63,22 +72,9 @@ class GatedMarket(Market):
 @pytest.mark.parametrize(
     ("call", "args", "is_gated"),
     [
-        ("change_settings", {"expected_version": 0, "name": "Shop"}, True),
         ("put_discount", CODE, True),
-        ("put_page", {"slug": "terms", "title": "Terms", "text": ""}, True),
-        ("refund_order", ORDER | {"amount": 1}, True),
-        ("extend_payment", ORDER | {"pay_by": 1}, True),
-        ("confirm_refund", ORDER | {"refund": "5"}, True),
-        ("confirm_refund", ORDER, False),
-        ("put_item", ITEM | {"requires_shipping": False}, True),
-        ("put_item", ITEM, False),
-        ("put_item", ITEM | {"name": "x" * 100, "price": 90_000_000}, False),
-        ("put_item", ITEM | {"name": "x" * 101}, True),
-        ("put_item", ITEM | {"price": 90_000_001}, True),
-        ("change_item", {"item": "A", "category": "x" * 101}, True),
-        ("change_item", {"item": "A", "pictures": []}, True),
-        ("change_item", {"item": "A", "weight_grams": 0}, True),
-        ("change_item", {"item": "A", "tax": "7"}, False),
+        ("put_page", PAGE, False),
+        ("put_item", ITEM | {"requires_shipping": False}, False),
     ],
 )
 def test_calls(call: str, args: Any, is_gated: bool) -> None:
@@ -94,7 +90,7 @@ def test_calls(call: str, args: Any, is_gated: bool) -> None:
 def test_costs_nothing_once_passed() -> None:
     """After a restart, one question to the inventory is enough."""
     market = GatedMarket()
-    market.reports["it"] = Versions(7, minimum=7)
+    market.reports["it"] = Versions(NEW, minimum=NEW)
 
     for call in ("put_discount", "put_discount"):
         assert market.attempt(call, CODE)["code"] == "TEN"
@@ -102,43 +98,27 @@ def test_costs_nothing_once_passed() -> None:
     assert (market.questions, market.required) == (1, [])
 
 
-def test_each_version_is_required_separately(monkeypatch) -> None:
-    """A shop that has shut out one release still waits for the next one to leave."""
-    monkeypatch.setattr(PUT_PAGE, "since", versions.V8)
-    page = {"slug": "terms", "title": "Terms", "text": ""}
-    market = GatedMarket()
-    console = ClientProcess("console", "10.0.0.4", 7)
-    market.reports = dict.fromkeys(market.groups, Versions(8, 7, (console,)))
-    assert market.attempt("put_discount", CODE)["code"] == "TEN"
-
-    message = market.attempt("put_page", page).message
-    assert "needs cartnet 0.7.0" in message
-    assert "10.0.0.4 (console)" in message
-    market.reports = dict.fromkeys(market.groups, Versions(8, 7)) | {"s1": Versions(7)}
-    assert "group s1" in market.attempt("put_page", page).message
-    assert market.required == []
-
-    market.reports["s1"] = Versions(8, 7)
-    assert not isinstance(market.attempt("put_page", page), ApiError)
-    assert market.required == ["lb", "s1", "s2", "it"]
-
-
-def test_older_feature_leaves_the_previous_release_running() -> None:
+def test_only_a_new_feature_shuts_out_the_previous_release() -> None:
     market = Market()
+    market.ask("put_page", market.operator, **PAGE)
+    assert max(each.query(minimum_version) for each in market.groups.values()) <= OLD
+
     market.ask("put_discount", market.operator, **CODE)
-    assert {each.query(minimum_version) for each in market.groups.values()} == {7}
+    assert {each.query(minimum_version) for each in market.groups.values()} == {NEW}
     market.stop()
 
 
 def test_waits_briefly() -> None:
     market = GatedMarket()
-    market.reports["s2"] = Versions(7, 0, (ClientProcess("console", "10.0.0.4", 6),))
-    assert "10.0.0.4 (console)" in market.attempt("put_discount", CODE).message
-    market.reports["s2"] = Versions(6)
+    market.reports["s2"] = Versions(NEW, OLD, (OLD_CONSOLE,))
+    message = market.attempt("put_discount", CODE).message
+    assert f"needs cartnet {versions.RELEASES[NEW]}" in message
+    assert "10.0.0.4 (console)" in message
+    market.reports["s2"] = Versions(OLD)
     assert "group s2" in market.attempt("put_discount", CODE).message
     assert market.required == []
 
-    market.clock.callLater(1, market.reports.update, {"s2": Versions(7)})
+    market.clock.callLater(1, market.reports.update, {"s2": Versions(NEW)})
     assert market.attempt("put_discount", CODE)["code"] == "TEN"
 
 
@@ -173,17 +153,6 @@ def test_silent_members_leave_time_for_the_write() -> None:
     assert market.attempt("put_discount", CODE)["code"] == "TEN"
     assert market.clock.seconds() - started_at < TIMEOUT * 2 / 3
     assert market.questions == len(market.groups)
-
-
-def test_group_below_version_7_logs_no_minimum() -> None:
-    """Its older replicas could not apply the entry, even for a lower minimum."""
-    market = GatedMarket()
-    market.groups["s1"].version = 6
-    call = market.clients["s1"].call("require_version", {"version": 6}, resend=False)
-
-    with pytest.raises(ApiError, match="upgrad"):
-        market.wait(call)
-    assert market.required == []
 
 
 def test_item_that_makes_the_catalogue_large_passes_the_gate(monkeypatch) -> None:

@@ -8,7 +8,6 @@ from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base import versions
 from cartnet.base.errors import CODES, ApiError
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts.routes import REGISTRATIONS_PER_MINUTE_MAX
@@ -195,7 +194,6 @@ class AccountTests(RouterTestCase):
         self.assertEqual(self.shard.requests[0]["args"], {**ACCOUNT, **HERE})
 
     def test_login_forwards_address_and_earlier_session(self) -> None:
-        """The address is omitted for release 0.1.0, which would reject it."""
         self.set_shard("s1")
         self.shard.answer = lambda request: ok(user="ann", session="s1.x")
         visitors = {
@@ -211,14 +209,6 @@ class AccountTests(RouterTestCase):
                 forwarded["args"], {**ACCOUNT, "address": expected_address}
             )
             self.assertEqual(forwarded["session"], "s1.before")
-
-        self.patch(versions, "NEWEST", versions.FIRST)
-        older = BalancerFixture()
-        self.addCleanup(older.stop)
-        older.directory.answer = lambda request: ok(shard="s1")
-        older.shard.answer = self.shard.answer
-        older.ask("login", ACCOUNT)
-        self.assertEqual(older.shard.requests[-1]["args"], ACCOUNT)
 
     def test_operator_login_goes_to_the_inventory(self) -> None:
         self.inventory.answer = lambda request: ok(user="operator", session="it.x")
@@ -363,17 +353,6 @@ class CartTests(RouterTestCase):
     def get_cart(self) -> Any:
         self.shard.answer = lambda request: ok(**CART)
         return self.ask("get_cart", session="s1.token")
-
-    def test_new_argument_is_advertised_once_all_processes_accept_it(self) -> None:
-        self.shard.answer = lambda request: ok(**CART, checkout_takes=["version"])
-        offered = []
-        for version in (versions.FIRST, versions.NEWEST):
-            self.balancing.version = version
-            cart = self.ask("get_cart", session="s1.token")
-            offered.append(cart.get("checkout_takes"))
-
-        self.assertEqual(offered, [None, ["version"]])
-        self.assertNotIn("checkout_takes", self.get_cart())
 
     def test_shard_outage_fails_in_time_and_spares_other_shards(self) -> None:
         self.shard.crash()
