@@ -95,3 +95,10 @@ class Capability(NamedTuple):
     def is_available(self, version: int) -> bool:
         """Return whether a group or process at a format version has the capability."""
         return version >= self.since
+
+
+FIXED_DECIMAL_POINT: Final = Capability(V15)
+"""The number of decimals cannot change while the shop has prices of its own."""
+
+UNANNOUNCED_SALES: Final = Capability(V15)
+"""The product feed announces no sale unless ``sale_notice_days`` is set."""
