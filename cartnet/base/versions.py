@@ -102,3 +102,6 @@ FIXED_DECIMAL_POINT: Final = Capability(V15)
 
 UNANNOUNCED_SALES: Final = Capability(V15)
 """The product feed announces no sale unless ``sale_notice_days`` is set."""
+
+ITEM_SALES: Final = Capability(V15)
+"""An item can have a sale price of its own, with a start and an end."""

@@ -199,3 +199,6 @@ ERASED_MESSAGES: Final = Capability(versions.V14)
 
 DELIVERY_TIMES: Final = Capability(versions.V14)
 """An order keeps the delivery time of its shipping method."""
+
+SHIPPING_CLASS_ORIGINS: Final = Capability(versions.V15)
+"""An item records the app that has set its shipping class."""
