@@ -3,10 +3,11 @@
 For the manual:
 
 ``url``, ``translations``, ``idle_minutes`` and the two rate limits are always read from
-the file. **The other keys apply only until the shop's settings are first saved** on the
-operator's page or through the API. That save copies the file's values into the
-database, and so into backups. From then on, cartnet ignores the file's values, and
-warns you if they differ from the saved ones.
+the file, and ``start_closed`` is read when the shop is created. **The other keys apply
+only until the shop's settings are first saved** on the operator's page or through the
+API. That save copies the file's values into the database, and so into backups. From
+then on, cartnet ignores the file's values, and warns you if they differ from the saved
+ones.
 
 If the hosts' ``[shop]`` sections differ before the first save, each host applies its
 own values, and the log and the operator's page warn you. Make the files equal and
@@ -220,6 +221,9 @@ class ShopConfig:
         ``payment = outside``.
     :ivar payment_text: payment instructions for customers, such as bank details. It
         needs ``payment = outside``.
+    :ivar start_closed: whether a new shop starts closed and without the demo products.
+        It then opens only with a payment method, or with the explicit choice of none.
+        This has no effect on a shop that already has data. ``cartnet init`` sets it.
     :ivar idle_minutes: the minutes without a request after which a session ends. This
         idle timeout does not apply to guests and API tokens.
     :ivar address_limit: the rate limits for each client address, in calls per minute,
@@ -243,6 +247,7 @@ class ShopConfig:
     payment_url: Annotated[str | None, URL] = None
     payment_text: Annotated[str | None, TEXT] = None
     terms: Annotated[Terms, INLINE] = Terms()
+    start_closed: Annotated[bool, FLAG] = False
     idle_minutes: Annotated[int | None, integer(1, SESSION_SECONDS_MAX // 60)] = None
     address_limit: Annotated[PerMinute, _RATE_LIMITS] = ()
     account_limit: Annotated[PerMinute, _RATE_LIMITS] = ()

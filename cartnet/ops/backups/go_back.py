@@ -32,6 +32,7 @@ _NEW_KEYS: Final = {
     "expect_data": versions.V9,
     "origins": versions.V9,
     "private_webhooks": versions.V9,
+    "start_closed": versions.V15,
     "theme": versions.V9,
     "unpaid_per_client": versions.V9,
 }

@@ -264,7 +264,8 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
     A closed shop refuses first, and then stock is checked.
     """
     choice, saved = command.choice or NO_CHOICE, settings.saved(tables)
-    if saved and saved.closed and not closing.may_pass(tables, now, choice):
+    is_closed = saved.closed if saved else settings.awaits_opening(tables)
+    if is_closed and not closing.may_pass(tables, now, choice):
         return Declined("shop_closed")
     found: list[tuple[ItemRow, int]] = []
     shortages: list[Shortage] = []

@@ -14,13 +14,14 @@ Read in this order::
     languages.py       the languages that the owner can choose from
     proposal.py        proposes the first settings from the shop's country
     validation.py      merges changes into the settings, and validates the result
+    opening.py         starts a new shop closed, and checks its first opening
     seller_fields.py   checks the address fields and the IBAN for e-invoices
     own_method.py      recognises a payment method of the owner's own, such as Venmo
     stripe_amounts.py  Stripe's currencies, minor units and minimum charges
     sample.py          the settings of a trial shop
     payment_details.py  finds changes to where customers send their money
     tables.py          the row that stores the settings
-    commands.py        the command that saves them
+    commands.py        the commands that write that row
     rules.py           reads and saves them in the state machine
     machine.py         lists the tables, and passes each command to its rule
     handlers.py        the inventory group's handlers

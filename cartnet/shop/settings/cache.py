@@ -6,6 +6,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
 import msgspec
+from msgspec.structs import replace
 from twisted.internet import defer
 
 from cartnet.base import versions
@@ -43,7 +44,8 @@ class SettingsCache:
         set.
     :ivar from_file: The configuration file's settings, which apply until staff first
         save settings in the shop.
-    :ivar current: The saved settings, or else those of the configuration file.
+    :ivar current: The saved settings, or else those of the configuration file. In
+        both cases, ``closed`` comes from the inventory group.
     :ivar inventory_version: The inventory group's format version, which decides the
         rules by which it calculates prices.
     :ivar pickup_rates: The tax table's rates for carts, as in ``SettingsEvent``.
@@ -124,7 +126,7 @@ class SettingsCache:
         if pricing != (self.inventory_version, self.pickup_rates):
             self.inventory_version, self.pickup_rates = pricing
             self._notify()
-        settings = event.saved or self.from_file
+        settings = event.saved or replace(self.from_file, closed=event.starts_closed)
         if settings.version > self.current.version:
             self._replace(settings)
         elif self.is_loading or settings != self.current:
@@ -156,7 +158,8 @@ class SettingsCache:
             self._is_reading = False
         # Settings that arrived during the read may be newer than its result.
         if self.current is before or settings.version > self.current.version:
-            self._replace(settings if settings.version else self.from_file)
+            unsaved = replace(self.from_file, closed=settings.closed)
+            self._replace(settings if settings.version else unsaved)
 
     def _replace(self, settings: Settings) -> None:
         if settings != self.current:

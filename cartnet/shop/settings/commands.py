@@ -1,14 +1,25 @@
-"""The log command that saves the shop's settings."""
+"""The log commands that save the shop's settings, and that close a new shop."""
 
 from __future__ import annotations
 
 from typing import Annotated
 
 from cartnet.base import versions
+from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.settings.payment_details import DetailChange
+
+
+class StartClosed(Command, frozen=True, tag="start_closed"):
+    """Make a new shop start closed, and without the demo items.
+
+    It has no effect once the inventory is initialised.
+    """
+
+    since = versions.V15
+    locks = (Lock.SETTINGS,)
 
 
 class SaveSettings(KeyedCommand, frozen=True, tag="save_settings"):

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Annotated, Final
 
 import msgspec
 from typing_extensions import override
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
 from cartnet.shop.settings import rules
 from cartnet.shop.settings.model import Settings
@@ -34,12 +36,14 @@ class SettingsEvent(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar format_version: That replica's format version.
     :ivar pickup_rates: The tax table's rates at the shop's address, as JSON, if the
         shop offers only pickups.
+    :ivar starts_closed: Whether the shop is closed although no settings are saved.
     """
 
     saved: Settings | None
     stale: bool
     format_version: int
     pickup_rates: str | None = None
+    starts_closed: Annotated[bool, Since(versions.V15)] = False
 
 
 class _SettingsSubscription(FeedSubscription):
@@ -62,14 +66,16 @@ class SettingsFeed(StoreFeed[_SettingsSubscription]):
     def subscribe(self, sink: Sink) -> FeedSubscription:
         return self._add(_SettingsSubscription(self, sink))
 
-    def _query(self, tables: Tables) -> tuple[Settings | None, str | None]:
+    def _query(self, tables: Tables) -> tuple[Settings | None, str | None, bool]:
         saved = rules.saved(tables)
-        return saved, None if saved is None else self._pickup_rates(tables, saved)
+        if saved is None:
+            return None, None, rules.awaits_opening(tables)
+        return saved, self._pickup_rates(tables, saved), False
 
     @override
     async def _poll(self) -> float:
         try:
-            saved, pickup_rates = await self._read(self._query)
+            saved, pickup_rates, starts_closed = await self._read(self._query)
         except ApiError:
             self._poller.due = True
             return FEED_RETRY_SECONDS
@@ -78,6 +84,7 @@ class SettingsFeed(StoreFeed[_SettingsSubscription]):
             stale=self._store.leader is None,
             format_version=self._store.version,
             pickup_rates=pickup_rates,
+            starts_closed=starts_closed,
         )
         for subscription in self.subscriptions:
             if subscription.sent != event and subscription.sink.writable:

@@ -15,7 +15,7 @@ from cartnet.base.logs.audit import AuditRecord
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.dispatcher import Listener
 from cartnet.shop.discounts import rules as discounts
-from cartnet.shop.settings import calls, payment_details, rules, upgrade
+from cartnet.shop.settings import calls, opening, payment_details, rules, upgrade
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.feed import SettingsFeed
 from cartnet.shop.settings.model import Settings, settings_from_file
@@ -78,10 +78,13 @@ class SettingsHandlers(Listener):
         return upgrade.to_json_values(await self._current(context))
 
     async def _current(self, context: RequestContext) -> Settings:
-        saved = await self._dispatcher.read_linearizable(context, rules.saved)
+        saved, is_closed = await self._dispatcher.read_linearizable(
+            context, lambda tables: (rules.saved(tables), rules.awaits_opening(tables))
+        )
         if saved is not None:
             return saved
-        return await self._currency.add_decimals(self._from_file, context.deadline)
+        from_file = replace(self._from_file, closed=is_closed)
+        return await self._currency.add_decimals(from_file, context.deadline)
 
     async def _change(
         self, context: RequestContext[calls.ChangeSettings]
@@ -92,8 +95,8 @@ class SettingsHandlers(Listener):
         # key. A retry may come through a process that has a different file.
         changes.pop("from_file", None)
         settings = await self._current(context)
-        if not settings.version:
-            settings = context.args.from_file or settings
+        if not settings.version and context.args.from_file:
+            settings = replace(context.args.from_file, closed=settings.closed)
         if expected > settings.version:
             rules.version_conflict(settings.version).raise_()
         before = settings
@@ -105,6 +108,10 @@ class SettingsHandlers(Listener):
                 reject_mail_features(settings, changes)
             settings = apply_changes(settings, changes, has_stripe=self._has_stripe)
             await self._check_removed_methods(before, settings, context)
+            if before.closed and await self._dispatcher.read_linearizable(
+                context, rules.awaits_opening
+            ):
+                opening.check_first_opening(settings, changes)
         values = upgrade.to_json_values(replace(settings, version=expected + 1))
         command = SaveSettings(
             None,

@@ -9,7 +9,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.settings import rules
-from cartnet.shop.settings.commands import SaveSettings
+from cartnet.shop.settings.commands import SaveSettings, StartClosed
 from cartnet.shop.settings.tables import SettingsRow
 
 
@@ -27,4 +27,8 @@ def _save(
     return rejection or rules.saved(tables)
 
 
-INVENTORY: Final = Part((SettingsRow,), (_save,))
+def _start_closed(tables: Tables, index: int, now: int, command: StartClosed) -> None:
+    rules.start_closed(tables)
+
+
+INVENTORY: Final = Part((SettingsRow,), (_save,), opening_rules=(_start_closed,))

@@ -242,7 +242,9 @@ class Settings(msgspec.Struct, frozen=True):
         follows cartnet's own sentences, and has no placeholders. A change replaces all
         the texts, and is reported to the owner, as a text could name a bank account.
     :ivar closed: Whether the shop refuses customers' checkouts. They can still browse,
-        keep their carts, and see or pay their orders, and staff can enter orders.
+        keep their carts, and see or pay their orders, and staff can enter orders. A
+        shop that began with ``[shop] start_closed`` first opens only with a way to pay,
+        or if the same change sets ``payment`` to ``none``.
     :ivar announcement: One line of plain text at the top of every storefront page.
     :ivar option_aliases: The names or values of options that count as one in filters
         and swatches, and in ``options`` and ``option_values`` of ``find_items``. Items,

@@ -50,7 +50,9 @@ class SettingsRoutes:
 
     async def _get(self, context: RequestContext) -> Settings:
         settings = await self._forward_and_cache(context)
-        return settings if settings.version else await self._from_file(context.deadline)
+        if settings.version:
+            return settings
+        return replace(await self._from_file(context.deadline), closed=settings.closed)
 
     async def _change(self, context: RequestContext[calls.ChangeSettings]) -> Settings:
         if context.args.expected_version == 0:

@@ -29,7 +29,19 @@ def saved(tables: Tables) -> Settings | None:
     if not old_rules.SAVED_SETTINGS.is_available(format_version):
         return None
     row = tables.get(SettingsRow, 1)
-    return None if row is None else _decode(row, format_version)
+    return _decode(row, format_version) if row and row.version else None
+
+
+def awaits_opening(tables: Tables) -> bool:
+    """Return whether the shop has started closed, and has never been open."""
+    row = tables.get(SettingsRow, 1)
+    return bool(row and row.awaits_opening)
+
+
+def start_closed(tables: Tables) -> None:
+    """Close the shop until its first opening, unless it already exists."""
+    if group.group_id(tables) is None:
+        tables.put(SettingsRow(1, 0, '{"closed":true}', awaits_opening=1))
 
 
 def shipping_method_ids(tables: Tables) -> set[str]:
@@ -63,7 +75,11 @@ def save(tables: Tables, now: int, command: SaveSettings) -> CommandRejected | N
     version = 0 if row is None else row.version
     if command.expected_version != version:
         return version_conflict(version)
-    tables.put(SettingsRow(1, version + 1, command.settings))
+    still_waits = (
+        awaits_opening(tables)
+        and msgspec.json.decode(command.settings, type=Settings).closed
+    )
+    tables.put(SettingsRow(1, version + 1, command.settings, int(still_waits)))
     if command.payment_changes:
         details = {"by": command.by}
         for each in command.payment_changes:

@@ -2,18 +2,26 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 import msgspec
 
-from cartnet.replication.objects.layout import stored
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since, stored
 
 
 @stored("settings", "id", kept=True, caches_absence=True)
 class SettingsRow(msgspec.Struct, frozen=True, gc=False):
-    """The saved settings. The row does not exist until they are first saved.
+    """The saved settings.
+
+    Until they are first saved, only a shop that has started closed has this row. Its
+    version is then 0.
 
     :ivar settings: The settings as JSON, exactly as the leader encoded them.
+    :ivar awaits_opening: 1 if the shop has started closed, and has never been open.
     """
 
     id: int
     version: int
     settings: str
+    awaits_opening: Annotated[int, Since(versions.V15)] = 0

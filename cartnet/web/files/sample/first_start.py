@@ -1,9 +1,9 @@
 """Fills a new shop with the sample shop at start-up, for ``twistd cartnet --sample``.
 
 A shop is new if it has no orders and no saved settings, and its products are exactly
-the demo items or exactly the samples. The products are imported atomically, and the
-settings are saved last. A shop therefore stays new until it is completely filled, and
-the next start finishes what an interrupted one has begun.
+those that it started with or exactly the samples. The products are imported atomically,
+and the settings are saved last. A shop therefore stays new until it is completely
+filled, and the next start finishes what an interrupted one has begun.
 """
 
 from __future__ import annotations
@@ -69,7 +69,9 @@ async def fill_new_shop(
             samples = tuple(sample_items())
             extras = sample_extras(samples)
         has_samples = _are_unchanged(page.items, samples)
-        if page.next is not None or not (has_samples or _are_demo_items(page.items)):
+        is_empty = configuration.shop.start_closed and not page.items
+        is_new = has_samples or is_empty or _are_demo_items(page.items)
+        if page.next is not None or not is_new:
             return "a changed catalogue"
         on_begin()
         if has_samples:
