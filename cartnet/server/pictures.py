@@ -65,7 +65,5 @@ def make_picture_library(
     cache = DiskCache(
         configuration.data / "picture-cache", configuration.picture_cache_mib * 1024**2
     )
-    legacy = LegacyFolder(
-        configuration.picture_folder, is_configured=configuration.pictures is not None
-    )
+    legacy = LegacyFolder(configuration.picture_folder)
     return PictureLibrary(store, cache, legacy, environment, logger)

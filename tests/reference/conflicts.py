@@ -678,11 +678,9 @@ CAUSES: Final = (
 
 GENERAL: Final = frozenset(
     (
-        "base.errors:for_version",
         "shop.accounts.apps.machine:_OLDER_PROCESSES",
         "shop.accounts.apps.machine:_PROCESSES_WITHOUT_HOLDS",
         "shop.accounts.totp.machine:_OLDER_PROCESSES",
-        "shop.catalogue.handlers:_admit_variant_positions",
         "shop.settings.handlers:_check_ask",
     )
 )
@@ -693,7 +691,6 @@ INTERNAL: Final = frozenset(
         "ops.admin.commands:_leader",
         "replication.replica.backup_source:take",
         "replication.replica.reconfiguration:_change",
-        "replication.replica.reconfiguration:_require_changeable",
         "replication.replica.reconfiguration:add",
         "replication.replica.reconfiguration:remove",
         "replication.replica.replica:call",
@@ -703,7 +700,6 @@ INTERNAL: Final = frozenset(
         "shop.machines.daily_notices:_CLAIM_CHANGED",
         "shop.product_reviews.requests.machine:_TAKEN",
         "shop.shards.keeper:_require_known",
-        "supervisor.membership_admin:_call_leader",
         "supervisor.membership_admin:_name_for",
         "supervisor.membership_admin:_require_changeable",
         "supervisor.membership_admin:_require_pictures_copied",

@@ -27,7 +27,6 @@ READERS_OF_OLD_DATA: Final = {
     "replication.storage.recovery": "Old files do not record their group's members.",
     "shop.settings.rules": "`first_version` decides the default notice of sales.",
     "shop.settings.shop_currency": "`first_version` decides a currency's decimals.",
-    "verification.simulator.checks.inventory_model": "It models the rules.",
 }
 """The modules outside the rules that name an old format, with the reasons."""
 

@@ -242,6 +242,9 @@ class MemoryLog:
         self._machine = machine_for(memory.kind)
         self.cursor: Any = machine_cursor(self._machine.kinds, memory.version)
         self._tables = Tables(self.cursor)
+        if memory.version >= versions.OLDEST_SERVED:
+            require_version(self._tables, versions.OLDEST_SERVED)
+            self._tables.flush()
 
     @property
     def version(self) -> int:

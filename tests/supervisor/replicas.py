@@ -246,6 +246,11 @@ class Ports:
             case "reset_operator_password":
                 return msgspec.Raw(msgspec.json.encode({"password": self.password}))
         items = [{"id": i, "name": i, "price": 1, "stock": s} for i, s in self.items()]
+        if call == "get_item":
+            found = [each for each in items if each["id"] == args["item"]]
+            if not found:
+                raise ApiError("not_found", "There is no such item.")
+            return msgspec.Raw(msgspec.json.encode(found[0]))
         value = {"revision": 1, "items": items}
         return msgspec.Raw(msgspec.json.encode(value))
 

@@ -264,19 +264,6 @@ def test_store_that_cannot_be_read_stops_the_pings(shop):
     assert shop.run(2) == ([], 2)
 
 
-def test_older_format_is_not_written_to():
-    shop = AlertingShop(versions.V7)
-    shop.dead, entries = {"s1r1"}, len(shop.group.entries)
-    assert shop.run(4) == ([BEGUN], 0)
-    assert len(shop.group.entries) == entries
-
-    shop.group.upgrade(versions.V8)
-    shop.run(1)
-    shop.elect("it1")
-
-    assert shop.run(4) == ([], 0)
-
-
 def test_shop_without_mail_logs_and_pings(shop):
     shop.elect("it1", has_mail=False)
     shop.dead = {"s1r1"}
@@ -332,17 +319,6 @@ def test_url_is_a_problem_once_it_has_worked_under_any_leader():
     shop.elect("it2")
     assert shop.run(6) == ([f"Resolved: {UNREACHABLE}"], 2)
     assert set(shop.pings) <= set(shop.requests)
-
-
-def test_url_is_remembered_in_memory_during_an_upgrade():
-    shop = AlertingShop(versions.V8, "https://127.0.0.1:1")
-    entries = len(shop.group.entries)
-    assert shop.run(2) == ([], 2)
-    assert len(shop.group.entries) == entries
-
-    shop.url_failure = "it answers with status 502"
-
-    assert shop.run(5) == ([f"Problem: {UNREACHABLE}"], 0)
 
 
 @pytest.mark.parametrize(

@@ -24,12 +24,9 @@ class Leader:
     def __init__(self) -> None:
         self.places = {0: "a:1", 1: "b:1"}
         self.index = 0
-        self.is_old = False
         self.errors: list[str] = []  # The codes with which the next changes fail.
 
     async def call(self, call: str, args: dict[str, str], resend: bool) -> bytes:
-        if self.is_old:
-            raise ApiError("bad_request", f"there is no call {call}")
         if call != "members":
             if self.errors:
                 raise ApiError(self.errors.pop(0), "failed")
@@ -94,11 +91,6 @@ class MembershipAdminTests(SynchronousTestCase):
         self.leader.errors = ["timeout"] + ["unavailable"] * 10
         failure = self.failureResultOf(self.make_admin().add("s1", "c:1"), ApiError)
         self.assertEqual(failure.value.code, "timeout")
-
-    def test_older_release(self) -> None:
-        self.leader.is_old = True
-        failure = self.failureResultOf(self.make_admin().add("s1", "c:1"), ApiError)
-        self.assertIn("upgrade", str(failure.value))
 
     def test_other_members(self) -> None:
         """A configuration that differs from the log at startup gives one warning."""

@@ -32,8 +32,8 @@ RECIPES = {
     ("shop/settings/model.py", "Settings"): r"motto: .*",
     ("base/contact.py", "Contact"): r"gift_message: Annotated\[\n(?:.*\n)+? *\] = None",
     ("shop/checkout/calls.py", "ContactArgs"): r"gift_message: Annotated\[Note[^`]*",
-    ("shop/catalogue/details.py", "ItemDetails"): r"barcode: Label[^`]*",
-    ("shop/catalogue/tables.py", "ItemRow"): r"barcode: Annotated[^`]*",
+    ("shop/catalogue/details.py", "ItemDetails"): r"barcode: Annotated\[Label[^`]*",
+    ("shop/catalogue/tables.py", "ItemRow"): r"barcode: Annotated\[str[^`]*",
 }
 """The field that ``extending.md`` appends to each class, as a pattern."""
 

@@ -322,7 +322,6 @@ FEATURES: Final = (
             s.dispatcher,
             s.carts,
             s.coordinator,
-            s.inventory,
             s.settings,
             s.currency,
             s.guesses,

@@ -352,3 +352,9 @@ NEWER_FIELDS: Final = {
     for name, annotation in annotated_fields(ItemChange, Since).items()
 }
 """The format version of each item field that the previous release lacks."""
+
+assert all(
+    NEWER_FIELDS.get(each.name) == each.since
+    for each in DETAILS
+    if each.since > versions.OLDEST_SERVED
+), "a new field of ItemDetails needs the same Since annotation as its column"

@@ -281,7 +281,7 @@ class CatalogueHandlers(Listener):
         if _without_empty_fields(command, versions.OLDEST_SERVED) == command:
             return command  # No field is empty, so the version does not matter.
         read = self._dispatcher.read_linearizable
-        minimum = await read(context, group.minimum_version)
+        minimum = await read(context, group.read_minimum_version)
         return _without_empty_fields(command, minimum)
 
     async def _set_stock(

@@ -316,9 +316,8 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
     allocated = Allocated(
         lines, total, group.to_wall_time(tables, now), None, shipping, tax
     )
-    # Older shards cannot decode a breakdown, so send one only if that is safe. Settings
-    # and discount codes can only be saved, and staff can only enter orders, once every
-    # shard can decode it. Otherwise `itemised` says whether this shard can decode it.
+    # Old logs have commands of shards that could not decode a breakdown. They lack
+    # `itemised`, and precede any saved settings, discount codes and staff's orders.
     is_needed = for_books or breakdown.taxes
     if saved or is_staff or breakdown.discount_code or (command.itemised and is_needed):
         return replace(allocated, breakdown=breakdown)

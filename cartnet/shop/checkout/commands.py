@@ -195,8 +195,7 @@ class AllocateStock(Command, frozen=True, tag="take"):
     :ivar index: The log index of the shard's ``begin_checkout``.
     :ivar finished: A log index up to which all of this shard's checkouts are finished,
         so that the inventory group can delete the rejections it has stored for them.
-    :ivar numbered: Whether to assign an order number. Shards on older releases cannot
-        decode one.
+    :ivar numbered: Whether to assign an order number. It is false only in old logs.
     :ivar shipping: The shipping cost, or null.
     :ivar shipping_free_from: The subtotal from which shipping is free, or null.
     :ivar tax: The tax rate included in prices, in hundredths of a per cent, or null.

@@ -61,7 +61,6 @@ class CheckoutHandlers:
         dispatcher: Dispatcher,
         proposer: CartProposer,
         coordinator: Coordinator,
-        _inventory: object,
         settings: SettingsCache,
         currency: ShopCurrency,
         guesses: GuessLimit,

@@ -162,9 +162,8 @@ def store_outcome(
 def staff_key_owner(tables: Tables, now: int, command: KeyedCommand, by: str) -> str:
     """Return the name under which a staff command's idempotency key is stored.
 
-    Releases before 0.9.0 do not know the caller's kind. During an upgrade, they may
-    handle either a call or its retry, and the key must be found in both cases. While
-    they may write to the same database, it is therefore stored under the bare name.
+    Releases before 0.9.0 did not know the caller's kind. While they could write to the
+    same database, the key was therefore stored under the bare name.
     """
     has_kinds = old_rules.CALLER_KINDS.is_available(group.writers_version(tables))
     own = CallerId(by, command.by_kind if has_kinds else None)

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 def own(hold: HoldRow, grace: int) -> int:
     """Return the deadline that an unpaid order would have without a review."""
     deadline = hold.ends_at - grace
-    # On PostgreSQL, release 0.7.0 can move the deadline without setting `own_deadline`.
+    # On PostgreSQL, release 0.7.0 moved the deadline without setting `own_deadline`.
     return hold.own_deadline if deadline == hold.held_until else deadline
 
 

@@ -14,14 +14,10 @@ if TYPE_CHECKING:
 
 
 class LegacyFolder:
-    """A flat folder of pictures. Every method blocks.
+    """A flat folder of pictures. Every method blocks."""
 
-    :param is_configured: whether the configuration names the folder.
-    """
-
-    def __init__(self, path: Path, *, is_configured: bool = False) -> None:
+    def __init__(self, path: Path) -> None:
         self.path = path
-        self._is_configured = is_configured
 
     def modified_at(self) -> int | None:
         """Return when a file was last added, or None if there is no folder."""

@@ -132,7 +132,7 @@ def after_changes(
         ]
         for change, _ in past:
             named[change - 1] = replace(named[change - 1], refund=id_of(row))
-        # On PostgreSQL, release 0.8.0 can end a refund without clearing the reason.
+        # On PostgreSQL, release 0.8.0 ended a refund without clearing the reason.
         may_wait = past == history and row.status == "pending" and not row.failure
         if past:
             refunds.append(

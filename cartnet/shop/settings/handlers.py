@@ -10,11 +10,15 @@ import msgspec
 from msgspec.structs import replace
 from typing_extensions import override
 
+from cartnet.base import versions
+from cartnet.base.contact import CONTACT_FIELDS
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.audit import AuditRecord
+from cartnet.replication.objects.group import read_minimum_version
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.dispatcher import Listener
 from cartnet.shop.discounts import rules as discounts
+from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.settings import calls, opening, payment_details, rules, upgrade
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.feed import SettingsFeed
@@ -107,6 +111,7 @@ class SettingsHandlers(Listener):
             if not self._has_mail:
                 reject_mail_features(settings, changes)
             settings = apply_changes(settings, changes, has_stripe=self._has_stripe)
+            await self._check_ask(settings, context)
             await self._check_removed_methods(before, settings, context)
             if before.closed and await self._dispatcher.read_linearizable(
                 context, rules.awaits_opening
@@ -133,6 +138,24 @@ class SettingsHandlers(Listener):
             saved = await self._dispatcher.propose(command, context.deadline)
         assert isinstance(saved, Settings)
         return upgrade.to_json_values(saved)
+
+    async def _check_ask(self, settings: Settings, context: RequestContext) -> None:
+        """Refuse to ask for a contact field that a running older release lacks.
+
+        That release would require the field in every checkout, but never accept it. The
+        balancer shuts it out on this error, and repeats the call.
+        """
+        needed = max((CONTACT_FIELDS[name].since for name in settings.ask), default=0)
+        if needed <= versions.OLDEST_SERVED:
+            return
+        read = self._dispatcher.read_linearizable
+        if needed > await read(context, read_minimum_version):
+            raise ApiError(
+                "conflict",
+                f"These contact fields need cartnet {versions.RELEASES[needed]} on"
+                " every host. Finish the upgrade, and save again.",
+                {NEEDS_VERSION: needed},
+            )
 
     async def _check_removed_methods(
         self, before: Settings, after: Settings, context: RequestContext

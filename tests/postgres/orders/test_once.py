@@ -49,7 +49,6 @@ class OnceTests(TwoProcessTestCase):
         self.assertEqual(
             Counter(map(outcome, results)), {"placed": 1, "code_already_used": 19}
         )
-        self.assertTrue(self.shard._runner.uses_backlog)
         self.assertEqual(await self.used(), 1)
 
     async def test_checkouts_that_both_saw_no_use_collide(self) -> None:

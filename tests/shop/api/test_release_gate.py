@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
 from twisted.internet.defer import Deferred, fail, succeed
 
 from cartnet.base import versions
+from cartnet.base.contact import CONTACT_FIELDS
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.replication.objects.commands import CommandRejected
@@ -155,16 +157,33 @@ def test_silent_members_leave_time_for_the_write() -> None:
     assert market.questions == len(market.groups)
 
 
-def test_item_that_makes_the_catalogue_large_passes_the_gate(monkeypatch) -> None:
-    """Only the inventory can tell that it does, and its rejection is not remembered."""
-    monkeypatch.setattr(size, "SMALL_CATALOGUE_ITEMS_MAX", 3)
+def test_a_group_can_demand_a_version(monkeypatch) -> None:
+    """Only the inventory can tell the need, and its rejection is not remembered."""
+    rejection = CommandRejected("too_large", "No room.", {NEEDS_VERSION: NEW})
+
+    def check(tables: Any, *args: Any, **options: Any) -> CommandRejected | None:
+        return rejection if minimum_version(tables) < NEW else None
+
     market = Market()
-    assert len(market.ask("put_item", market.operator, **ITEM)["items"]) == 3
-    assert market.groups["it"].query(minimum_version) == 0
+    monkeypatch.setattr(size, "check", check)
 
     added = market.ask("put_item", market.operator, key="k", **ITEM | {"item": "D"})
-    assert ([item["id"] for item in added["items"]], added["partial"]) == (["D"], True)
-    assert market.groups["it"].query(minimum_version) == 7
+    assert added["items"][-1]["id"] == "D"
+    assert market.groups["it"].query(minimum_version) == NEW
+    market.stop()
+
+
+def test_asking_for_a_new_contact_field_shuts_out_the_previous_release(
+    monkeypatch,
+) -> None:
+    field = replace(CONTACT_FIELDS["phone"], since=NEW)
+    monkeypatch.setitem(CONTACT_FIELDS, "phone", field)
+    market = Market()
+
+    market.ask("change_settings", market.operator, expected_version=0, ask=["name"])
+    assert market.groups["it"].query(minimum_version) == OLD
+    market.ask("change_settings", market.operator, expected_version=1, ask=["phone"])
+    assert market.groups["it"].query(minimum_version) == NEW
     market.stop()
 
 

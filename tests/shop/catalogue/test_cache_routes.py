@@ -234,7 +234,8 @@ class StockSummaryTests(LargeCatalogueTestCase):
         return ok(**totals, units=70_000, low=31, lowest=[BERRY, APPLE])
 
     def test_overview(self) -> None:
-        counts = {"to_pack": 0, "unpaid": 0, "refunds_due": 0}
+        counts = {"to_pack": 0, "unpaid": 0, "refunds_due": 0, "packed": 0}
+        counts |= {"on_hold": 0, "owed_on_delivery": 0, "owed_after_shipping": 0}
         for shard in (self.shard, self.balancer.s2.members[0]):
             shard.answer = lambda request: ok(**counts, subtotals=[], next=None)
 

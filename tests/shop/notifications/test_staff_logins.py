@@ -7,7 +7,6 @@ import pytest
 from cryptography.hazmat.primitives.hashes import SHA1
 from cryptography.hazmat.primitives.twofactor.totp import TOTP
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.login_changes import LoginChangeRow
 from cartnet.shop.notifications.errors import Undelivered
@@ -150,12 +149,3 @@ def test_customers_changes_are_not_among_the_notices_to_mail(shop):
     shard = shop.clients[shop.eve.partition(".")[0]]
     listed = shop.wait(shard.call("list_shard_notices", {"limit": 9}, resend=True))
     assert msgspec.json.decode(listed) == []
-
-
-@pytest.mark.parametrize("shop", [{"version": versions.V13}], indirect=True)
-def test_older_format_stores_no_change(shop):
-    set_up_factor(shop)
-    shop.ask("change_account", shop.ben, password=OLD, email="ben@shop.test")
-    change_password(shop, shop.ben)
-
-    assert (queued(shop), told(shop)) == ([], [])

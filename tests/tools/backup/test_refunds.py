@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 
+from cartnet.base import versions
 from cartnet.config.configuration import Configuration
 from cartnet.replication.objects import group as groups
 from cartnet.shop.checkout.results import RestockBegun
@@ -205,12 +206,12 @@ def test_unmatched_payment_that_paid_its_order_is_resolved() -> None:
 
 def test_older_processes_stay_shut_out_of_every_group() -> None:
     with History().copy() as shop:
-        groups.require_version(shop.inventory.objects, 7)
+        groups.require_version(shop.inventory.objects, versions.NEWEST)
         restored(shop)
         minimums = {
             groups.minimum_version(each.objects) for each in shop.groups.values()
         }
-        assert minimums == {7}
+        assert minimums == {versions.NEWEST}
 
 
 def test_recovered_settings_replace_lost_ones_in_caches() -> None:

@@ -27,7 +27,7 @@ APP_REFUSALS_MAX: Final = 20
 
 _NEVER: Final = 253_402_300_799  # The end of the year 9999.
 
-# On these rejections, the balancer shuts out older processes and repeats the call.
+# Only old logs meet these rejections, because the minimum version is higher now.
 _OLDER_PROCESSES: Final = CommandRejected(
     "conflict",
     "An app key needs cartnet 0.8.0 on every host. Finish the upgrade first.",

@@ -38,8 +38,7 @@ NOT_BEGUN: Final = CommandRejected(
 )
 NOT_ENABLED: Final = CommandRejected("not_found", "This account has no second factor.")
 
-# Older processes would not ask for codes. On this rejection, the balancer shuts them
-# out and repeats the call.
+# Releases before 0.8.0 did not ask for codes. Only old logs meet this rejection.
 _OLDER_PROCESSES: Final = CommandRejected(
     "conflict",
     "A second factor needs cartnet 0.8.0 on every host. Finish the upgrade first.",

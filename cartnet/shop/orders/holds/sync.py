@@ -122,7 +122,7 @@ def _next_announcement(
     """Return a flag's next ``announced``, and any event's kind and note."""
     if order.status == "cancelled" or order.delivery not in (None, "packed"):
         return "", None  # Its holds have ended with that change's own event.
-    # An older process would post the event without the hold, as `processing`.
+    # Releases before 0.12.0 would have posted the event without the hold.
     can_announce = old_rules.HOLD_LISTS.is_available(group.writers_version(tables))
     if order.placed_at is None or not can_announce:
         return flag.announced, None

@@ -49,10 +49,3 @@ def test_indexes_from_before_a_recovery_are_ignored():
     inventory.lead(5)
 
     assert inventory.lead(900, epoch=1) == [900]
-
-
-def test_nothing_is_stored_while_an_older_release_may_upload():
-    inventory = Inventory(versions.V13)
-    inventory.lead(5)
-
-    assert inventory.lead(6) == [6]
