@@ -24,6 +24,7 @@ from cartnet.shop.assembly.feature import InInventory
 from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.notifications.subscriber_list import SubscriberList
 from cartnet.shop.pricing.currency_recorder import CurrencyRecorder
+from cartnet.shop.settings.opening import close_new_shop
 from cartnet.shop.settings.shop_currency import ShopCurrency
 
 if TYPE_CHECKING:
@@ -143,6 +144,7 @@ class InventoryHandlers:
                 self._operator.ensure_exists,
                 self._subscribers.sync_with_configuration,
                 self._await_upgrade,
+                lambda: close_new_shop(dispatcher, shop),
             ),
             after=(recorder.record,),
         )

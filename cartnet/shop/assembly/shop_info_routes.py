@@ -34,7 +34,5 @@ class ShopInfoRoutes:
     async def _get(self, context: RequestContext) -> Any:
         settings = await self._cache.get()
         if not settings.version:
-            settings = await self._currency.add_decimals(
-                self._cache.from_file, context.deadline
-            )
+            settings = await self._currency.add_decimals(settings, context.deadline)
         return self._describe(settings)

@@ -66,6 +66,7 @@ from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from cartnet.shop.sessions.users import FORBIDDEN, OPERATOR
+from cartnet.shop.settings.rules import awaits_opening
 
 CatalogueCommand = (
     PutItem | ChangeItem | ChangeItems | RemoveItem | ChangeStock | ResetInventory
@@ -78,7 +79,7 @@ ITEM_UNKNOWN: Final = stored_rejection(
 
 
 def _initialise(tables: Tables, index: int, now: int, command: InitGroup) -> None:
-    if group.initialise(tables, command.group_id):
+    if group.initialise(tables, command.group_id) and not awaits_opening(tables):
         catalogue.reset(tables, index)
 
 

@@ -118,8 +118,8 @@ def check_shop(configuration: Configuration, reactor: Any = None) -> Iterator[Fi
         if not configuration.expect_data:
             yield warning(
                 "database" if configuration.engine else "disk",
-                "If the shop's data went missing, a new shop with the demo products"
-                " would open in its place. Set [cluster] expect_data = yes.",
+                "If the shop's data went missing, a new shop would start in its place."
+                " Set [cluster] expect_data = yes.",
             )
         yield from _list_problems(
             configuration, server, "The operator's page says what to do."

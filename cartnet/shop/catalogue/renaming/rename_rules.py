@@ -145,7 +145,8 @@ def update_links(tables: Tables, rename: Rename) -> None:
     if "menu" in old:
         new["menu"] = [_link(rename, **link) for link in old["menu"]]
     if new != old:
-        tables.put(SettingsRow(1, row.version + 1, msgspec.json.encode(new).decode()))
+        encoded = msgspec.json.encode(new).decode()
+        tables.put(replace(row, version=row.version + 1, settings=encoded))
 
 
 def _link(rename: Rename, label: str, path: str) -> dict[str, Any]:
