@@ -7,6 +7,7 @@ from typing import Annotated, Final, Protocol
 from msgspec import Meta
 from typing_extensions import override
 
+from cartnet.base import versions
 from cartnet.base.categories import category_path
 from cartnet.base.limits import (
     IMPORT_JOB_PART_ITEMS_MAX,
@@ -14,6 +15,7 @@ from cartnet.base.limits import (
     PICTURE_CHARACTERS_MAX,
     STAGED_ITEMS_MAX,
 )
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
@@ -58,6 +60,7 @@ from cartnet.shop.catalogue.details import (
     ItemChange,
     ItemDetails,
     PreorderDate,
+    ScheduledSale,
     SeoDescription,
     SeoTitle,
 )
@@ -104,7 +107,8 @@ class GetInventoryArgs(Arguments, frozen=True):
 class GetItemArgs(Arguments, frozen=True):
     """The arguments of ``get_item``.
 
-    :ivar all: Finds a hidden item too. It needs the right ``catalogue``.
+    :ivar all: Finds a hidden item too, and adds ``scheduled_sale``. It needs the right
+        ``catalogue``.
     """
 
     item: ItemId
@@ -199,6 +203,7 @@ class SharedChangeArgs(ItemDetails, frozen=True):
     expected_preorder_date: PreorderDate | None = None
     seo_title: SeoTitle | None = None
     seo_description: SeoDescription | None = None
+    scheduled_sale: Annotated[ScheduledSale, Since(versions.V15)] | None = None
 
 
 class ChangeItemsArgs(Arguments, frozen=True):
@@ -453,7 +458,8 @@ LIST_ITEMS: Final = Call(
     ListItemsArgs,
     "staff",
     "List all items with their descriptions, one page at a time. It includes"
-    " hidden items, and ignores sales. The page starts after the item id in `after`",
+    " hidden items, and its prices ignore sales. The page starts after the item id in"
+    " `after`",
     DescribedItems,
     http="GET /items",
     right="catalogue",

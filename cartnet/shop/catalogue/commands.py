@@ -28,6 +28,7 @@ _OPTIONAL_FIELDS: Final = (
     "regular_price",
     "expected_price",
     *SEO_FIELDS,
+    "scheduled_sale",
 )
 
 # A struct can inherit fields from only one base class, and would inherit the fields'

@@ -161,6 +161,52 @@ class TextField(Arguments, frozen=True, omit_defaults=False):
         return bool(self.label.strip())
 
 
+LAST_SALE_TIME: Final = 253_402_128_000
+"""The latest start or end of an item's sale. It lies in the year 9999 in every zone."""
+
+_SaleTime = Annotated[
+    int,
+    Meta(
+        ge=0,
+        le=LAST_SALE_TIME,
+        description="a time in Unix seconds, up to the year 9999",
+    ),
+]
+
+
+# Logs are decoded with this struct too, so never tighten its limits.
+class ScheduledSale(Arguments, frozen=True):
+    """An item's own sale: an exact price that starts and ends by itself.
+
+    :ivar price: The price during the sale. It applies only while it is below the stored
+        price, and below the item's price in the shop's dated sales.
+    :ivar starts_at: An absent or past start means now. A running sale reads without it.
+    :ivar ends_at: The first second after the sale. Without it, the sale runs until it
+        is cancelled. A sale that has ended is removed from the item.
+    """
+
+    price: Price = 0
+    starts_at: _SaleTime | None = None
+    ends_at: _SaleTime | None = None
+
+    def __post_init__(self) -> None:
+        if not self.price and (self.starts_at, self.ends_at) != (None, None):
+            raise ValueError("a scheduled_sale with dates needs a price above 0")
+        if self.ends_at is not None and self.ends_at <= (self.starts_at or 0):
+            raise ValueError("ends_at must be later than starts_at")
+
+    def __bool__(self) -> bool:
+        return self.price > 0
+
+    def at(self, time: int) -> ScheduledSale:
+        """Return the sale at a time: without a past start, or empty after its end."""
+        if self.ends_at is not None and self.ends_at <= time:
+            return ScheduledSale()
+        if self.starts_at is not None and self.starts_at <= time:
+            return ScheduledSale(self.price, None, self.ends_at)
+        return self
+
+
 class ItemDetails(Arguments, frozen=True, kw_only=True):
     """The optional fields that are stored in an item's row.
 
@@ -280,6 +326,8 @@ class ItemChange(ItemDetails, frozen=True):
         stored price, before any sale.
     :ivar seo_title: The title of the product's page for search engines.
     :ivar seo_description: The description of that page for search engines.
+    :ivar scheduled_sale: Replaces the item's own sale, and ``{}`` cancels it. Without
+        this field, a change of the stored price cancels the sale too.
     """
 
     item: Logged[ItemId]
@@ -292,6 +340,7 @@ class ItemChange(ItemDetails, frozen=True):
     expected_price: Price | None = None
     seo_title: SeoTitle | None = None
     seo_description: SeoDescription | None = None
+    scheduled_sale: Annotated[ScheduledSale, Since(versions.V15)] | None = None
 
 
 def plain_fields() -> list[tuple[str, Any, Any]]:
@@ -303,6 +352,7 @@ def plain_fields() -> list[tuple[str, Any, Any]]:
     types["regular_price"] = Annotated[int | None, Since(versions.V9)]
     types["expected_price"] = Annotated[int | None, Since(versions.V10)]
     types |= dict.fromkeys(SEO_FIELDS, Annotated[str | None, Since(versions.V14)])
+    types["scheduled_sale"] = Annotated[ScheduledSale | None, Since(versions.V15)]
     fields = msgspec.structs.fields(ItemChange)
     return [(each.name, types[each.name], each.default) for each in fields]
 

@@ -10,7 +10,7 @@ import msgspec
 from cartnet.base.categories import category_path
 from cartnet.base.limits import LABEL_CHARACTERS_MAX, STOCK_MAX
 from cartnet.config.shop import format_tax_rate, parse_tax_rate
-from cartnet.shop.catalogue.details import DETAILS, ItemChange
+from cartnet.shop.catalogue.details import DETAILS, ItemChange, ScheduledSale
 from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow
 from cartnet.shop.settings.entries import STANDARD_CLASS
 
@@ -48,6 +48,10 @@ def updated(
     details = _updated_details(change, base)
     if (tax_class := details.get("tax_class", base.tax_class)) != base.tax_class:
         details["tax_class_origin"] = app and tax_class and f"{app}:{tax_class}"
+    if change.scheduled_sale is not None:
+        details |= _sale_columns(change.scheduled_sale)
+    elif base.sale_price is not None and change.price not in (None, base.price):
+        details |= _sale_columns(ScheduledSale())
     track_stock = details.get("track_stock", base.track_stock)
     stock = _updated_stock(change.stock, base) if track_stock else STOCK_MAX
     assert 0 <= stock <= STOCK_MAX, "the leader validates the stock"
@@ -66,6 +70,29 @@ def updated(
         operator_changes=operator_changes,
         **details,
     )
+
+
+def scheduled_sale(row: ItemRow) -> ScheduledSale | None:
+    """Return an item's own sale, if it has one."""
+    if row.sale_price is None:
+        return None
+    return ScheduledSale(row.sale_price, row.sale_starts_at, row.sale_ends_at)
+
+
+def with_sale_at(row: ItemRow, time: int) -> ItemRow:
+    """Return a row with its own sale started or ended, if that is due at a time."""
+    sale = scheduled_sale(row)
+    if sale is None:
+        return row
+    return msgspec.structs.replace(row, **_sale_columns(sale.at(time)))
+
+
+def _sale_columns(sale: ScheduledSale) -> dict[str, int | None]:
+    return {
+        "sale_price": sale.price or None,
+        "sale_starts_at": sale.starts_at,
+        "sale_ends_at": sale.ends_at,
+    }
 
 
 def updated_description(

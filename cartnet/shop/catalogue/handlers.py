@@ -201,7 +201,10 @@ class CatalogueHandlers(Listener):
             found = catalogue.find(tables, item)
             if found is None or (found.hidden and not hidden):
                 ITEM_UNKNOWN.raise_()
-            return catalogue.with_description(tables, found)
+            described = catalogue.with_description(tables, found)
+            if hidden and (row := view.get(tables, item)):
+                return catalogue.with_scheduled_sale(described, row)
+            return described
 
         read = require_initialised(query)
         if not context.args.with_revision:

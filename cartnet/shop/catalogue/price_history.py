@@ -7,7 +7,8 @@ offer while an item is hidden or removed. A compare-at price that is set within 
 the price belongs to the same reduction.
 
 An item's row holds its prices up to its last edit. Later prices follow from the row and
-the sales, so a sale need not write to any item.
+the sales, so a dated sale need not write to any item. The start and the end of an
+item's own sale count as edits.
 
 Until ``Schedule.offers_since`` is set, the rules of format version 9 apply: hidden
 items count as offered, and only a sale's start or an edit of the price begins a
@@ -72,7 +73,8 @@ class History(NamedTuple):
 
 _decode = msgspec.json.Decoder(History).decode
 _price_inputs = attrgetter(
-    "price", "compare_at_price", "category", "extra_categories", "item_group", "removed"
+    *("price", "own_price", "compare_at_price"),
+    *("category", "extra_categories", "item_group", "removed"),
 )
 
 
@@ -229,10 +231,11 @@ def _sale_periods(
     ]
     times = {time for sale, ends_at in sales for time in (sale.starts_at, ends_at)}
     ends = [*sorted(time for time in times if start < time < end), end]
-    prices = [row.price] * len(ends)
+    prices = [row.own_price] * len(ends)
     for sale, ends_at in reversed(sales):  # A sale with precedence overwrites others.
         first, stop = bisect(ends, sale.starts_at), bisect(ends, ends_at)
-        prices[first:stop] = [sale.reduce(row.price)] * (stop - first)
+        price = min(sale.reduce(row.price), row.own_price)
+        prices[first:stop] = [price] * (stop - first)
     yield from map(Period, ends, prices)
 
 

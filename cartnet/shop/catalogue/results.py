@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from cartnet.shop.catalogue.details import DETAILS, ItemDetails
+from cartnet.shop.catalogue.details import DETAILS, ItemDetails, ScheduledSale
 from cartnet.shop.catalogue.tables import ImportState
 
 
@@ -72,16 +72,19 @@ class DescribedItem(Item, frozen=True, omit_defaults=True):
     :ivar description_markdown: The same description with formatting, if it has any.
     :ivar seo_title: The title of the product's page for search engines.
     :ivar seo_description: The description of that page for search engines.
+    :ivar scheduled_sale: The item's own running or future sale. Only ``list_items``,
+        and ``get_item`` with ``all``, return it.
     """
 
     description: str | None = None
     description_markdown: str | None = None
     seo_title: str | None = None
     seo_description: str | None = None
+    scheduled_sale: ScheduledSale | None = None
 
 
 class SalePeriod(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A time during which dated sales keep an item's price at ``price`` or below.
+    """A time during which sales keep an item's price at ``price`` or below.
 
     :ivar ends_at: The time at which the price rises again, if that is known.
     :ivar prior_price: The prior price that a future period will have, if it is shown.
@@ -113,6 +116,8 @@ class DescribedItems(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar has_search_fields: Set on the first page if any item has ``filter_values``,
         ``seo_title`` or ``seo_description``. It may also be set while an import is
         being merged.
+    :ivar has_scheduled_sales: Set on the first page if any item has a
+        ``scheduled_sale``. It may also be set while an import is being merged.
     """
 
     items: tuple[DescribedItem, ...]
@@ -121,6 +126,7 @@ class DescribedItems(msgspec.Struct, frozen=True, omit_defaults=True):
     has_selling_fields: bool = False
     has_shipping_fields: bool = False
     has_search_fields: bool = False
+    has_scheduled_sales: bool = False
 
 
 class ShippingClasses(msgspec.Struct, frozen=True):

@@ -165,6 +165,12 @@ def with_description(tables: Tables, item: Item) -> DescribedItem:
     return _described(item, view.description(tables, item.id))
 
 
+def with_scheduled_sale(item: DescribedItem, row: ItemRow) -> DescribedItem:
+    """Add an item's own sale to a response. Only staff and apps may see it."""
+    sale = fields.scheduled_sale(row)
+    return item if sale is None else replace(item, scheduled_sale=sale)
+
+
 def _described(item: Item, description: DescriptionRow | None) -> DescribedItem:
     if description is None:
         return DescribedItem(**asdict(item))
@@ -202,6 +208,7 @@ def list_page(
         has_selling_fields=after is None and view.has_selling_fields(tables),
         has_shipping_fields=after is None and view.has_shipping_fields(tables),
         has_search_fields=after is None and view.has_search_fields(tables),
+        has_scheduled_sales=after is None and view.has_scheduled_sales(tables),
     )
     listed: list[DescribedItem] = []
     length = 0
@@ -212,7 +219,9 @@ def list_page(
             if as_shown and row.hidden:
                 continue
             item = _described(to_response(row, sales), descriptions.get(row.item))
-            if periods and (period := periods.find(row)):
+            if periods is None:
+                item = with_scheduled_sale(item, row)
+            elif period := periods.find(row):
                 item = ScannedItem(**asdict(item), sale_period=period)
             length += len(_encode(item)) + 1
             if length > length_max:
@@ -326,8 +335,9 @@ def reset(tables: Tables, index: int) -> None:
     present = {row.item: to_response(row, None) for row in rows}
     for item in sorted(present.keys() - initial.keys()):
         remove(tables, index, item)
+    with_sale = {row.item for row in rows if row.sale_price is not None}
     for item in sorted(initial):
-        if present.get(item) != initial[item]:
+        if present.get(item) != initial[item] or item in with_sale:
             if item in present:
                 remove(tables, index, item)
             sample = initial[item]

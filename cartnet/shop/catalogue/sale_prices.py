@@ -2,6 +2,9 @@
 
 A sale never changes an item's row. Prices are reduced when they are read, so a sale
 starts and ends for all its items at once. All times are wall-clock Unix seconds.
+
+An item can also have a sale of its own, whose start and end are written to its row
+(:mod:`cartnet.shop.sales.item_sales`). Sales never add up: the lowest price applies.
 """
 
 from __future__ import annotations
@@ -154,7 +157,7 @@ def command_time(tables: Tables) -> int:
 
 
 def is_reduced(row: ItemRow) -> bool:
-    return (row.compare_at_price or 0) > row.price
+    return max(row.price, row.compare_at_price or 0) > row.own_price
 
 
 def is_selected(row: ItemRow, selection: Selection) -> bool:
@@ -183,10 +186,13 @@ def reduced(row: ItemRow, schedule: Schedule) -> ItemRow:
     If no running sale applies to the item, the result is ``row`` itself.
     """
     sale = first_match(row, schedule.running)
-    if sale is None:
+    price = row.own_price
+    if sale is not None:
+        price = min(price, sale.reduce(row.price))
+    elif price == row.price:
         return row
     usual = max(row.price, row.compare_at_price or 0)
-    return replace(row, price=sale.reduce(row.price), compare_at_price=usual or None)
+    return replace(row, price=price, compare_at_price=usual or None)
 
 
 def resolve(tables: Tables, old: ItemRow | None, change: C) -> C:
@@ -195,7 +201,11 @@ def resolve(tables: Tables, old: ItemRow | None, change: C) -> C:
     A program that writes back an item that it has read during a sale must not make the
     reduction permanent, so a price that a running sale produces is ignored. Call this
     only once for a change: a second call could ignore its ``regular_price`` too.
+
+    A ``scheduled_sale`` whose start or end has passed is started or emptied.
     """
+    if sale := change.scheduled_sale:
+        change = replace(change, scheduled_sale=sale.at(command_time(tables)))
     price, regular, usual = change.price, change.regular_price, change.compare_at_price
     if price is None:
         price = regular
@@ -207,6 +217,8 @@ def resolve(tables: Tables, old: ItemRow | None, change: C) -> C:
 
 
 def _is_sale_price(tables: Tables, row: ItemRow, price: int) -> bool:
+    if price == row.own_price < row.price:
+        return True
     # Reads follow a sale's start or end a moment later than commands do.
     sales = schedule(tables).running + schedule(tables, command_time(tables)).running
     return any(

@@ -104,6 +104,8 @@ def length_of(item: ItemRow) -> int:
     """Return an upper bound on an item's encoded size, in bytes."""
     texts = (item.item, item.name, item.category, item.picture, item.item_group)
     length = _ITEM_BYTES + len(_encode((*texts, item.option)))
+    if item.sale_price is not None:
+        length += _SALE_BYTES
     # Newer fields count only when set, so that every release computes the same size
     # for an item without them.
     if _sales_details_of(item) == _NONE_SET:

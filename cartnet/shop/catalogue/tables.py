@@ -54,6 +54,10 @@ ImportState = Literal["staging", "merging", "done", "cancelled"]
             "items_by_group ON items (item_group) WHERE item_group IS NOT NULL",
             Since(versions.V13),
         ),
+        "items_by_sale_start ON items (sale_starts_at)"
+        " WHERE sale_starts_at IS NOT NULL AND removed = 0",
+        "items_by_sale_end ON items (sale_ends_at)"
+        " WHERE sale_price IS NOT NULL AND removed = 0",
     ),
     kept=True,
     cached_max=_ITEM_ROWS_CACHED_MAX,
@@ -93,6 +97,10 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
         the class because an older process on PostgreSQL changes only ``tax_class``.
     :ivar text_field: The JSON of a :class:`~cartnet.shop.catalogue.details.TextField`.
     :ivar filter_values: Entries such as ``Colour:Red``, as a JSON list.
+    :ivar sale_price: The price in the item's own sale, or null if it has none. See
+        :class:`~cartnet.shop.catalogue.details.ScheduledSale`.
+    :ivar sale_starts_at: The start of that sale, or null once it has been started.
+    :ivar sale_ends_at: The first second after that sale, or null if it has no end.
     """
 
     item: str
@@ -131,11 +139,21 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     shipping_class: Annotated[str | None, Since(versions.V14)] = None
     lead_days: Annotated[int | None, Since(versions.V14)] = None
     filter_values: Annotated[str | None, Since(versions.V14)] = None
+    sale_price: Annotated[int | None, Since(versions.V15)] = None
+    sale_starts_at: Annotated[int | None, Since(versions.V15)] = None
+    sale_ends_at: Annotated[int | None, Since(versions.V15)] = None
 
     @property
     def id(self) -> str:
         """The item's id, under the name that it has in responses."""
         return self.item
+
+    @property
+    def own_price(self) -> int:
+        """The price to pay without the shop's dated sales, but with the item's own."""
+        if self.sale_price is None or self.sale_starts_at is not None:
+            return self.price
+        return min(self.price, self.sale_price)
 
     @property
     def tax_class_app(self) -> str | None:

@@ -12,6 +12,8 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from cartnet.base import versions
+from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import CacheView
 from cartnet.shop.catalogue import fields, price_history
 from cartnet.shop.catalogue.commands import StagedItem
@@ -180,6 +182,12 @@ def has_search_fields(tables: Tables) -> bool:
     return _may_have(tables, HAS_FILTER_VALUES) or bool(
         tables.select(DescriptionRow, f"{HAS_SEO_FIELDS} LIMIT 1")
     )
+
+
+def has_scheduled_sales(tables: Tables) -> bool:
+    """Return whether an item may have a sale of its own."""
+    is_possible = versions.ITEM_SALES.is_available(group.version(tables))
+    return is_possible and _may_have(tables, "sale_price IS NOT NULL")
 
 
 def shipping_classes(tables: Tables) -> tuple[str, ...]:

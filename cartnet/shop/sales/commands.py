@@ -60,3 +60,10 @@ class AdvanceSales(Command, frozen=True, tag="advance_sales"):
     """Make reads show the sales that run at this command's time. It can be repeated."""
 
     locks = CHANGES_ANY_ITEM
+
+
+class AdvanceItemSales(Command, frozen=True, tag="advance_item_sales"):
+    """Start and end some of the items' own sales that are due. It can be repeated."""
+
+    since = versions.V15
+    locks = CHANGES_ANY_ITEM

@@ -3,38 +3,61 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from typing_extensions import override
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
-from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.group import time_at, version
 from cartnet.shop.jobs.base import QueueJob
-from cartnet.shop.sales import rules
-from cartnet.shop.sales.commands import AdvanceSales
+from cartnet.shop.sales import item_sales, rules
+from cartnet.shop.sales.commands import AdvanceItemSales, AdvanceSales
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.commands import Command
+    from cartnet.replication.objects.tables import Tables
 
 POLL_SECONDS: Final = 0.5
 """The interval at which the leader looks for a sale that has started or ended."""
 
+_STEP_PAUSE_SECONDS_MIN: Final = 0.02
+
 
 class SalesJob(QueueJob):
-    """Proposes ``AdvanceSales`` whenever it is due. Checkouts do not depend on this."""
+    """Proposes ``AdvanceSales`` and ``AdvanceItemSales`` whenever they are due.
+
+    Checkouts depend only on the second. Many items take several steps. After each, the
+    job pauses for as long as the step took, which leaves time for checkouts.
+    """
 
     action = "start and end sales"
 
     @override
     async def run(self) -> None:
         while True:
+            seconds, started = POLL_SECONDS, self._clock.seconds()
             with suppress(ApiError):
-                if await self._is_due():
-                    await self.in_time(self._store.propose(AdvanceSales()))
-            await pause(self._clock, POLL_SECONDS)
+                if command := await self._find_due():
+                    await self.in_time(self._store.propose(command))
+                    took = max(self._clock.seconds() - started, _STEP_PAUSE_SECONDS_MIN)
+                    seconds = min(took, POLL_SECONDS)
+            await pause(self._clock, seconds)
 
-    async def _is_due(self) -> bool:
+    async def _find_due(self) -> Command | None:
         now = self._store.now()
         # A stale read costs no messages, and the command repeats the test.
         reading = self._store.read(
-            lambda tables: rules.is_due(tables, time_at(tables, now)), stale=True
+            lambda tables: _due_command(tables, time_at(tables, now)), stale=True
         )
         return await self.in_time(reading)
+
+
+def _due_command(tables: Tables, now: int) -> Command | None:
+    if rules.is_due(tables, now):
+        return AdvanceSales()
+    has_columns = versions.ITEM_SALES.is_available(version(tables))
+    return (
+        AdvanceItemSales() if has_columns and item_sales.is_due(tables, now) else None
+    )

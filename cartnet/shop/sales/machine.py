@@ -10,8 +10,13 @@ from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.idempotency import apply_staff_command
 from cartnet.shop.machines.machine import Part
-from cartnet.shop.sales import rules
-from cartnet.shop.sales.commands import AdvanceSales, PutSale, RemoveSale
+from cartnet.shop.sales import item_sales, rules
+from cartnet.shop.sales.commands import (
+    AdvanceItemSales,
+    AdvanceSales,
+    PutSale,
+    RemoveSale,
+)
 
 
 def _put(tables: Tables, index: int, now: int, command: PutSale) -> CommandResult:
@@ -31,4 +36,10 @@ def _advance(tables: Tables, index: int, now: int, command: AdvanceSales) -> Non
     rules.advance(tables, index, now)
 
 
-INVENTORY: Final = Part(rules=(_put, _remove, _advance))
+def _advance_items(
+    tables: Tables, index: int, now: int, command: AdvanceItemSales
+) -> None:
+    item_sales.advance(tables, index, now)
+
+
+INVENTORY: Final = Part(rules=(_put, _remove, _advance, _advance_items))

@@ -14,9 +14,15 @@ from twisted.trial.unittest import TestCase
 from cartnet.base import versions
 from cartnet.config.shop import Terms
 from cartnet.shop.catalogue import commands, rules, view
+from cartnet.shop.catalogue.details import ScheduledSale
 from cartnet.shop.machines import owner_notices
 from cartnet.shop.sales import rules as sales
-from cartnet.shop.sales.commands import AdvanceSales, PutSale, RemoveSale
+from cartnet.shop.sales.commands import (
+    AdvanceItemSales,
+    AdvanceSales,
+    PutSale,
+    RemoveSale,
+)
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.tools.backup import backup, restore
 from cartnet.verification.offline import check
@@ -56,6 +62,20 @@ class SaleTests(TestCase):
             after = await store.read(lambda t, r=before.revision: rules.changes(t, r))
             assert (after.full, after.items[0].price) == (True, price)
             assert after.revision == before.revision + 1
+
+    async def test_own_sale_of_an_item_starts_and_ends_once(self) -> None:
+        shop = await self.process()
+        store, ada = shop.groups["it"], await shop.new_customer()
+        sale = ScheduledSale(33, store.now() + 100, store.now() + 200)
+        await store.propose(set_price(100, scheduled_sale=sale))
+        for price in (33, 100):
+            shop.advance_clock(100)
+            before = await store.read(rules.items)
+            await gatherResults([store.propose(AdvanceItemSales()) for _ in range(3)])
+            after = await store.read(lambda t, r=before.revision: rules.changes(t, r))
+            assert [each.price for each in after.items] == [price]
+            assert after.revision == before.revision + 1
+            assert (await ada.order()).total == price
 
     async def test_slow_clock_does_not_restart_a_sale(self) -> None:
         slow, fast = await self.process(), await self.process()

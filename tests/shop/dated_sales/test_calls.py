@@ -41,6 +41,22 @@ def test_every_read_but_list_items_follows_a_sale(market):
         assert staff("list_items") == exported
 
 
+def test_every_read_but_list_items_follows_an_items_own_sale(market):
+    staff = partial(market.ask, session=market.operator)
+    ada, now = market.log_in("s1", "ada"), market.job_context().store.now()
+    market.ask("add_to_cart", ada, item="B", quantity=1)
+    sale = {"price": 49, "starts_at": now + 3, "ends_at": now + 7}
+    staff("change_items", items=[{"ids": ["B"], "scheduled_sale": sale}])
+    for price, cheapest in [(49, "B"), (250, "A")]:
+        market.run(4.5)
+        assert market.ask("get_item", item="B")["price"] == price
+        assert market.ask("get_inventory")["items"][1]["price"] == price
+        assert market.ask("get_cart", ada)["total"] == price
+        assert market.ask("find_items", sort="price")["items"][0]["id"] == cheapest
+        assert staff("list_items")["items"][1]["price"] == 250
+    assert "scheduled_sale" not in staff("get_item", item="B", all=True)
+
+
 def test_retry_with_a_key_does_not_restart_a_sale(market):
     staff = partial(market.ask, session=market.operator, sale="s")
     staff("put_sale", percent="10", key="put")
