@@ -10,6 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import asdict, replace
 
+from cartnet.config.shop import parse_tax_rate
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
@@ -228,3 +229,12 @@ def test_counted_variation_for_any_size_gets_a_warning(size):
         f"4,variation,T-R,Tee - Red,9,T,,,Colour,Red,,Size,{size},\n"
     )
     assert ("cannot choose that option" in notices(text)) == (not size)
+
+
+@pytest.mark.parametrize(
+    ("cell", "rate"),
+    [("0,19", 1900), ("0.19", 1900), ("0,055", 550), ("0,25 %", 25), ("5,5", 550)],
+)
+def test_a_fraction_is_read_alike_with_a_comma_or_a_point(cell, rate):
+    (item,) = items(f"Artikelnummer;Name;Preis;MwSt\nT-1;Tasse;9,90;{cell}")
+    assert parse_tax_rate(item.tax) == rate

@@ -302,7 +302,7 @@ class TableReader:
         if self._has_float_ids and _NUMBER.fullmatch(item_row.id):
             item_row.id = item_row.id.removesuffix(".0")
         if self._header.is_own_export and _SMALL_RATE.fullmatch(
-            rate := row.text("tax")
+            rate := row.text("tax").replace(",", ".")
         ):
             parsed.small_rates[str(self._position(row))] = rate.ljust(4, "0")
             if is_exported_rate(row.text("digest"), rate):

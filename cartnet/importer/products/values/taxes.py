@@ -77,11 +77,11 @@ def _platform_class(row: ProductRow, text: str) -> str:
 
 
 def _rate(row: ProductRow, header: Header) -> str:
-    """Return a tax rate as a percentage. Workbooks store 19% as 0.19."""
+    """Return a tax rate as a percentage. Spreadsheets save 19% as 0.19 or 0,19."""
     text = row.text("tax")
     rate = text.replace("%", "").strip()
-    if rate and re.fullmatch(r"0\.[0-9]{1,4}", rate) and "%" not in text:
-        rate = format((Decimal(rate) * 100).normalize(), "f")
+    if rate and re.fullmatch(r"0[.,][0-9]{1,4}", rate) and "%" not in text:
+        rate = format((Decimal(rate.replace(",", ".")) * 100).normalize(), "f")
     if rate and header.is_platform_export and not is_valid(rate, Tax):
         text = f"Tax rates in {header.title_of('tax')} were not understood"
         row.note(f"{text}, so the shop's rate applies", is_warning=True)
