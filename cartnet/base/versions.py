@@ -100,6 +100,9 @@ class Capability(NamedTuple):
 FIXED_DECIMAL_POINT: Final = Capability(V15)
 """The number of decimals cannot change while the shop has prices of its own."""
 
+HOME_VAT_RATES: Final = Capability(V15)
+"""A place in the EU's VAT area that has no tax rates is taxed at the shop's own."""
+
 UNANNOUNCED_SALES: Final = Capability(V15)
 """The product feed announces no sale unless ``sale_notice_days`` is set."""
 

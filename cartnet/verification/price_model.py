@@ -6,6 +6,7 @@ field names of the API. An item has its stored prices, unless a function says ot
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from fractions import Fraction
@@ -20,6 +21,13 @@ Rate = Fraction | None
 
 PRIOR_PRICE_SECONDS: Final = 30 * 24 * 3600
 _GRACE_SECONDS: Final = 24 * 3600
+
+_VAT_AREA: Final = re.compile(
+    "(AT|BE|BG|CY|CZ|DK|EE|HR|HU|IE|LT|LU|LV|MC|MT|NL|PL|PT|RO|SE|SI|SK) "
+    "|DE (?!27498|78266)|ES (?!3[58]|5[12])|FI (?!22)|FR (?!97|98[46789])"
+    "|GR (?!63086)|IT (?!22061|23041)|GB BT"
+)
+"""Matches the start of a country and a postcode in the EU's VAT area."""
 
 
 class TableRate(NamedTuple):
@@ -193,6 +201,8 @@ def price_order(
     choice: Json,
     code: Json | None = None,
     table: Sequence[TableRate] = (),
+    *,
+    has_home_rates: bool = True,
 ) -> Amounts | set[str]:
     """Return an order's figures, or every reason for which it may be refused.
 
@@ -202,6 +212,8 @@ def price_order(
         ``shipping_method``, and the staff's ``shipping_price``, ``handed_over``,
         ``paid`` and ``staff_discount``. Each may be absent.
     :param code: a discount code that has neither expired nor run out.
+    :param has_home_rates: false before format version 15, when a place in the EU's VAT
+        area was not taxed unless it had rates.
     """
     code = choice.get("staff_discount", code or {})
     values = [item["price"] * quantity for item, quantity in lines]
@@ -217,6 +229,8 @@ def price_order(
     if reasons := reasons | _missing_for_tax(settings, table, place):
         return reasons
     local = _LocalTax(settings, table, place)
+    if has_home_rates and not local.has_rates and not method.get("pickup"):
+        local = _home_tax(settings, table, place, bool(_shipped(lines))) or local
     charges = [(goods[at], local.item_rate(item)) for at, (item, _) in enumerate(lines)]
     shipping = method.get("price", 0)
     if shipping:
@@ -403,6 +417,7 @@ class _LocalTax:
         )
         self._settings = settings
         self._rates = regional or national
+        self.has_rates = bool(self._rates)
         self._rows = _look_up(table, place) if self._rates else {}
         self._rates |= {name: row.rate for name, row in self._rows.items()}
         named = self._rows.get("standard") or self._rows.get(
@@ -427,6 +442,25 @@ class _LocalTax:
         if mode == "none" or (row is not None and not row.taxes_shipping):
             return None
         return self.item_rate(item)
+
+
+def _is_in_vat_area(place: Json) -> bool:
+    postcode = (place.get("postcode") or "").replace(" ", "")
+    return _VAT_AREA.match(f"{place.get('country')} {postcode}") is not None
+
+
+def _home_tax(
+    settings: Json, table: Sequence[TableRate], place: Json, has_goods: bool
+) -> _LocalTax | None:
+    """Return the tax of a place without rates, if it and the shop are in the EU."""
+    if not (_is_in_vat_area(settings) and _is_in_vat_area(place)):
+        return None
+    if place["country"] == "GB" and not has_goods:
+        return None
+    france = _LocalTax(settings, table, {"country": "FR"})
+    if place["country"] == "MC" and france.has_rates:
+        return france
+    return _LocalTax(settings, table, settings)
 
 
 def _look_up(table: Sequence[TableRate], place: Json) -> dict[str, TableRate]:

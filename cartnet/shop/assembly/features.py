@@ -422,7 +422,9 @@ FEATURES: Final = (
         inventory=books_machine.INVENTORY,
         in_shard=lambda s: DocumentHandlers(s.dispatcher),
         in_inventory=lambda i: LedgerHandlers(i.dispatcher, i.shop),
-        in_router=lambda r: BooksRoutes(r.routes, r.shard_ids, r.environment.clock),
+        in_router=lambda r: BooksRoutes(
+            r.routes, r.shard_ids, r.settings, r.environment
+        ),
         jobs=[BooksJob],
     ),
     Feature(

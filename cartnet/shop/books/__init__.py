@@ -19,6 +19,7 @@ Read in this order::
     letterhead.py      copies the settings into an invoice
     machine.py         lists the tables, and passes each command to its rule
     reports.py         reads the journal, and sums the tax report
+    distance_sales.py  compares the sales to other EU countries with their threshold
     handlers.py        handles the calls in the inventory
     shard_handlers.py  handles the calls in a shard
     routes.py          routes the calls at a balancer

@@ -27,6 +27,7 @@ from cartnet.shop.books.commands import (
 )
 from cartnet.shop.books.results import (
     AssignedNumber,
+    DistanceSales,
     DocumentCounts,
     DocumentTasks,
     LedgerCounts,
@@ -199,6 +200,19 @@ GET_TAX_REPORT: Final = Call(
     group="router",
 )
 
+GET_DISTANCE_SALES: Final = Call(
+    "get_distance_sales",
+    NoArguments,
+    "staff",
+    "Compare this and last year's sales to other EU countries with the threshold up to"
+    " which the shop may charge its own VAT rates. If those years have thousands of"
+    " documents, the sums can be an hour old",
+    DistanceSales,
+    http="GET /distance-sales",
+    right="payments",
+    group="router",
+)
+
 
 # --- Internal calls to the inventory -------------------------------------------------
 
@@ -342,6 +356,7 @@ CALLS: Final = (
     GET_DOCUMENT,
     LIST_DOCUMENTS,
     GET_TAX_REPORT,
+    GET_DISTANCE_SALES,
     NUMBER_DOCUMENTS,
     SUM_LEDGER,
     COUNT_LEDGER,

@@ -12,7 +12,8 @@ from cartnet.base.i18n import _, use_language
 from cartnet.shop.books.results import Letterhead
 from cartnet.shop.documents.results import LEGACY_SERIES, Issuer
 from cartnet.shop.machines import old_rules
-from cartnet.shop.pricing.tax import home_of
+from cartnet.shop.pricing import vat_area
+from cartnet.shop.pricing.tax import find_fallback, home_of
 from cartnet.shop.settings.entries import OTHER_COUNTRIES
 from cartnet.shop.settings.seller_fields import (
     ADDRESS_FIELDS,
@@ -63,7 +64,11 @@ def _taxed_countries(settings: Settings, table: TaxTableRow | None) -> tuple[str
     rates = [(each.country, each.rate) for each in settings.tax_rates]
     rates = rates or [(OTHER_COUNTRIES, settings.tax or "0")]
     in_table = table.taxed_countries.split() if table else []
-    return tuple(sorted({c for c, r in rates if parse_percent(r) or c in in_table}))
+    taxed = {c for c, r in rates if parse_percent(r) or c in in_table}
+    unlisted = {*vat_area.VAT_COUNTRIES, *vat_area.TERRITORIES} - {c for c, _ in rates}
+    fallbacks = {each: find_fallback(settings, each, None) for each in unlisted}
+    taxed |= {c for c, found in fallbacks.items() if found and found.country in taxed}
+    return tuple(sorted(taxed))
 
 
 def with_letterhead(

@@ -21,7 +21,8 @@ class LedgerEntry(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
         test payment.
     :ivar test: Whether it was paid in Stripe's test mode. The tax report omits it.
     :ivar lost: Whether the document and its sale were lost when a backup was restored.
-    :ivar tax_place: The tax table's name for that place, if the table applied.
+    :ivar tax_place: The tax table's name for that place, if the table applied, or the
+        name of a territory with its own VAT rules, such as ``Canary Islands``.
     """
 
     id: str
@@ -56,7 +57,8 @@ class TaxReportRow(msgspec.Struct, frozen=True, omit_defaults=True):
     """The sum of invoices minus credit notes, for one currency, place and tax rate.
 
     :ivar rate: Null for untaxed sales, and for orders from before release 0.6.0.
-    :ivar tax_place: The tax table's name for the place. It needs ``by_place``.
+    :ivar tax_place: The name of the tax table's place, or of a territory with its own
+        VAT rules. It needs ``by_place``.
     """
 
     currency: str | None
@@ -87,6 +89,33 @@ class TaxReport(msgspec.Struct, frozen=True):
     missing_numbers: tuple[str, ...]
     keeps_books: bool
     awaits_older_orders: bool = False
+
+
+class YearSales(msgspec.Struct, frozen=True):
+    """One calendar year's sales to other countries of the EU's VAT area.
+
+    :ivar net: The invoices less the credit notes, without tax, in euro cents.
+    """
+
+    year: int
+    net: int
+
+
+class DistanceSales(msgspec.Struct, frozen=True):
+    """The sales to other EU countries, and their limit for the shop's own VAT rates.
+
+    :ivar threshold: The limit for each year, in euro cents.
+    :ivar years: The previous year and the current one. It is empty unless the shop is
+        in the EU's VAT area, sells in euros, and numbers its invoices.
+    :ivar exceeded: Whether the sales of either year are above ``threshold``.
+    :ivar missing_rates: If so, the countries that the shop ships or has sold to, and in
+        which it still charges its own rates.
+    """
+
+    threshold: int
+    years: tuple[YearSales, ...] = ()
+    exceeded: bool = False
+    missing_rates: tuple[str, ...] = ()
 
 
 class PartialReport(msgspec.Struct, frozen=True):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -10,30 +10,54 @@ from msgspec.structs import replace
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.shop.api.sender import send, send_raw
-from cartnet.shop.books import calls
+from cartnet.shop.books import calls, distance_sales
 from cartnet.shop.books.reports import TaxSums
+from cartnet.shop.books.results import DistanceSales
 from cartnet.shop.documents.calls import READ_DOCUMENT
+from cartnet.shop.documents.days import date_at
 from cartnet.shop.orders.calls import GET_ORDER, VIEW_ORDER, GetOrderArgs, ViewOrderArgs
 
 if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.api.arguments import NoArguments
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.books.results import TaxReport
     from cartnet.shop.orders.shard_ids import ShardIds
     from cartnet.shop.routing.routes import Routes
+    from cartnet.shop.settings.cache import SettingsCache
+
+_REUSE_SECONDS: Final = 3600
+_REUSED_PAGES_MIN: Final = 5
+"""The overview asks for the distance sales whenever it opens, so a year's sums are
+reused if they took this many pages of the ledger.
+"""
+
+
+class _SummedYear(NamedTuple):
+    report: TaxReport
+    expires_at: float
 
 
 class BooksRoutes:
     """Routes the bookkeeping calls that need more than one request to the groups."""
 
-    def __init__(self, routes: Routes, ids: ShardIds, clock: IReactorTime) -> None:
+    def __init__(
+        self,
+        routes: Routes,
+        ids: ShardIds,
+        settings: SettingsCache,
+        environment: Environment,
+    ) -> None:
         self._routes = routes
         self._ids = ids
-        self._clock = clock
+        self._settings = settings
+        self._environment = environment
+        self._clock = environment.clock
+        self._years: dict[int, _SummedYear] = {}
         routes.add(calls.GET_DOCUMENT, self._get_document)
         routes.add(calls.GET_TAX_REPORT, self._get_tax_report)
+        routes.add(calls.GET_DISTANCE_SALES, self._get_distance_sales)
 
     async def _get_document(
         self, context: RequestContext[calls.GetDocumentArgs]
@@ -52,7 +76,6 @@ class BooksRoutes:
     async def _get_tax_report(
         self, context: RequestContext[calls.TaxReportArgs]
     ) -> TaxReport:
-        """Sum the ledger page by page, with a full request timeout for each page."""
         seconds = context.deadline - self._clock.seconds()
         await self._routes.require_right(context)
         shards = await self._routes.forwarder.shards.all(context.deadline)
@@ -60,18 +83,52 @@ class BooksRoutes:
         has_older = any(
             await gather(self._has_older_orders(shard, halfway) for shard in shards)
         )
+        report, _ = await self._sum_ledger(context.args, seconds)
+        return replace(report, awaits_older_orders=has_older and report.keeps_books)
+
+    async def _get_distance_sales(
+        self, context: RequestContext[NoArguments]
+    ) -> DistanceSales:
+        seconds = context.deadline - self._clock.seconds()
+        await self._routes.require_right(context)
+        settings = await self._settings.get()
+        if distance_sales.applies_to(settings):
+            now = int(date_at(int(self._environment.wall()), settings.timezone)[:4])
+            reports = {n: await self._sum_year(n, seconds) for n in (now - 1, now)}
+            if reports[now].keeps_books:
+                rows = {year: report.rows for year, report in reports.items()}
+                return distance_sales.compare(settings, rows)
+        return DistanceSales(distance_sales.THRESHOLD_CENTS)
+
+    async def _sum_year(self, year: int, seconds: float) -> TaxReport:
+        known = self._years.get(year)
+        if known is not None and self._clock.seconds() < known.expires_at:
+            return known.report
+        args = calls.TaxReportArgs(f"{year}-01-01", f"{year}-12-31", by_place=True)
+        report, pages = await self._sum_ledger(args, seconds)
+        if pages >= _REUSED_PAGES_MIN:
+            expires_at = self._clock.seconds() + _REUSE_SECONDS
+            self._years[year] = _SummedYear(report, expires_at)
+        return report
+
+    async def _sum_ledger(
+        self, args: calls.TaxReportArgs, seconds: float
+    ) -> tuple[TaxReport, int]:
+        """Return a period's sums, and the number of pages that were read for them.
+
+        :param seconds: The timeout for each page.
+        """
         inventory = self._routes.forwarder.inventory
-        args, after, rows, lost = context.args, None, TaxSums(), TaxSums()
+        after, pages, rows, lost = None, 0, TaxSums(), TaxSums()
         while True:
             deadline = self._clock.seconds() + seconds
             call = calls.SUM_LEDGER(args.since, args.until, after, args.by_place)
             page = await send(inventory.call, call, resend=True, deadline=deadline)
             rows.add(page.report.rows)
             lost.add(page.report.lost)
+            pages += 1
             if (after := page.next) is None:
-                break
-        report = replace(page.report, rows=rows.rows(), lost=lost.rows())
-        return replace(report, awaits_older_orders=has_older and report.keeps_books)
+                return replace(page.report, rows=rows.rows(), lost=lost.rows()), pages
 
     async def _has_older_orders(self, shard: Client, deadline: float) -> bool:
         """Return whether a shard has old orders that are not in the ledger yet.

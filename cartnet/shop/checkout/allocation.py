@@ -88,7 +88,8 @@ def with_lookups(
     if choice.country is None:
         return command
     place = tax_table.look_up(tables, choice.country, choice.region, postcode or "")
-    return replace(command, place=place)
+    vat_place = order_prices.locate_for_vat(tables, choice.country, postcode)
+    return replace(command, place=place, vat_place=vat_place)
 
 
 def _has_outdated_place(tables: Tables, command: AllocateStock) -> bool:
@@ -302,7 +303,14 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
     )
     for_books = keeps_books(tables)
     priced = order_prices.price_order(
-        tables, now, found, terms, choice, command.place, for_books=for_books
+        tables,
+        now,
+        found,
+        terms,
+        choice,
+        command.place,
+        vat_place=command.vat_place,
+        for_books=for_books,
     )
     if isinstance(priced, Declined):
         return priced

@@ -5,10 +5,12 @@ from __future__ import annotations
 from itertools import zip_longest
 from typing import TYPE_CHECKING, Final, cast
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.checkout import allocation, calls
 from cartnet.shop.checkout.commands import AllocateBatch, AllocateStock, Restock
+from cartnet.shop.pricing import vat_area
 from cartnet.shop.tax_table import lookup as tax_table
 
 if TYPE_CHECKING:
@@ -71,7 +73,9 @@ class AllocationHandlers:
         deadline: float,
     ) -> list[AllocateStock]:
         """Build allocations, with the lookups for their postcodes and addresses."""
-        commands = list(map(self._build_command, takes))
+        commands = [
+            self._build_command(*each) for each in zip_longest(takes, postcodes)
+        ]
         has_code = any(each.choice and each.choice.discount_code for each in commands)
         if not (self._has_tax_table or has_code):
             return commands
@@ -88,7 +92,12 @@ class AllocationHandlers:
         )
         return commands
 
-    def _build_command(self, args: calls.AllocateStockArgs) -> AllocateStock:
+    def _build_command(
+        self, args: calls.AllocateStockArgs, postcode: str | None
+    ) -> AllocateStock:
+        vat_place, version = None, self._dispatcher.store.version
+        if args.choice is not None and versions.HOME_VAT_RATES.is_available(version):
+            vat_place = vat_area.locate(args.choice.country, postcode)
         return AllocateStock(
             group_id=args.group_id,
             index=args.index,
@@ -101,6 +110,7 @@ class AllocationHandlers:
             tax=args.tax,
             itemised=args.itemised,
             choice=args.choice,
+            vat_place=vat_place,
         )
 
     async def _restock(self, context: RequestContext[calls.RestockArgs]) -> object:

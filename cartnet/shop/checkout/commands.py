@@ -16,6 +16,7 @@ from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.results import Breakdown, Choice
+from cartnet.shop.pricing.vat_area import VatPlace
 from cartnet.shop.settings.model import Seller
 from cartnet.shop.tax_table.results import PlaceRates
 
@@ -205,6 +206,8 @@ class AllocateStock(Command, frozen=True, tag="take"):
     :ivar place: The tax table's rates for the address, if the shop has a table. The
         leader looks them up, so that the customer's postcode stays out of the log.
     :ivar code_use: Stands for the email address, if the code works once per customer.
+    :ivar vat_place: Whether the address is in the EU's VAT area, if any part of its
+        country is. Without it, a place that has no tax rates is not taxed.
     """
 
     # On PostgreSQL, this runs inside another command, which holds the locks.
@@ -223,6 +226,7 @@ class AllocateStock(Command, frozen=True, tag="take"):
     choice: Choice | None = None
     place: Annotated[PlaceRates | None, Since(versions.V9)] = None
     code_use: Annotated[CodeUse | None, Since(versions.V10)] = None
+    vat_place: Annotated[VatPlace | None, Since(versions.V15)] = None
 
 
 class AllocateBatch(Command, frozen=True, tag="take_batch"):

@@ -152,7 +152,8 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     :ivar untaxed_note: The reason why part of ``total`` is not taxed, if any is
         untaxed.
     :ivar fee: The return fee that a credit note deducts, with tax.
-    :ivar tax_place: The tax table's name for that place, if the table applied.
+    :ivar tax_place: The tax table's name for that place, if the table applied, or the
+        name of a territory with its own VAT rules, such as ``Canary Islands``.
     :ivar expected_on: On an invoice for an advance payment, the latest date that the
         customer was given for the goods that the order still awaits.
     :ivar overdue: Whether ``expected_on`` is before ``date``. The invoice then says

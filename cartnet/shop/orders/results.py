@@ -370,7 +370,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar refunding: True while a full refund from Stripe's dashboard is pending: from
         the event ``refunding`` until ``refunding_ended`` or ``cancelled``. Packing or
         shipping the order meanwhile fails with ``conflict``.
-    :ivar tax_place: The name of the place whose rates the tax table supplied, if any.
+    :ivar tax_place: The name of the place whose rates the tax table supplied, if any,
+        or of a territory with its own VAT rules, such as ``Canary Islands``.
     :ivar meta: The metadata that programs have stored with ``annotate_order``, each
         value as JSON text. Only staff see it.
     :ivar meta_keys: If an app has deleted any metadata, all keys in the order of their

@@ -9,6 +9,7 @@ Read in this order::
     delivery_times.py     puts delivery times into words
     shipping_rules.py     a method's weight limit, class rules and surcharges
     tax.py                finds the tax rates, and calculates the tax
+    vat_area.py           the EU's VAT area, and the territories outside it
     pickup_rates.py       the tax table's rates at the shop's own address
     declines.py           the reasons why a cart cannot be sold
     order_prices.py       runs the calculation in the inventory's state machine

@@ -38,6 +38,7 @@ class CartPricer:
             cart,
             items,
             self._settings.current,
+            version=self._settings.inventory_version,
             home=pickup_rates.decode(self._settings.pickup_rates),
             stale=stale,
         )

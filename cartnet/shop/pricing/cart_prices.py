@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.shop.carts.results import Cart, PricedCart, PricedLine
 from cartnet.shop.catalogue.fields import line_name
 from cartnet.shop.pricing.quote import Prices, quote
@@ -36,6 +37,7 @@ def price_cart(
     catalogue: Mapping[str, Item | None],
     settings: Settings,
     *,
+    version: int = versions.NEWEST,
     home: PlaceRates | None = None,
     stale: bool = False,
 ) -> PricedCart:
@@ -43,6 +45,7 @@ def price_cart(
 
     :param catalogue: The items by id. A line whose item is missing or hidden gets no
         name and no price.
+    :param version: The format version of the inventory group, whose rules apply.
     :param home: The tax table's rates for the shop's own address, for a pickup.
     :param stale: Whether ``catalogue`` may be outdated, or lack items that exist.
     """
@@ -61,7 +64,7 @@ def price_cart(
             for_sale.append((item, line.quantity))
     total, shipping = 0, None
     if lines:  # An empty cart has no shipping cost.
-        prices = quote(for_sale, settings, home=home)
+        prices = quote(for_sale, settings, version=version, home=home)
         assert isinstance(prices, Prices), "only the customer's choices can be declined"
         total, shipping = prices.total, prices.shipping.cost
     return PricedCart(

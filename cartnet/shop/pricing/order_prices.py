@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import INTEGER_MAX
 from cartnet.config.shop import format_tax_rate
@@ -18,11 +19,11 @@ from cartnet.shop.catalogue.fields import line_name
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.selection import EVERYTHING
 from cartnet.shop.machines import old_rules
-from cartnet.shop.pricing import pickup_rates
+from cartnet.shop.pricing import pickup_rates, vat_area
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.quote import Prices, quote
 from cartnet.shop.pricing.results import Breakdown, Quote, QuotedLine
-from cartnet.shop.pricing.tax import LocalRates, home_of
+from cartnet.shop.pricing.tax import LocalRates, find_fallback, home_of
 from cartnet.shop.settings.model import Settings, depends_on_region
 from cartnet.shop.tax_table import lookup as tax_table
 
@@ -32,6 +33,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.catalogue.tables import ItemRow
     from cartnet.shop.pricing.results import Choice
+    from cartnet.shop.pricing.vat_area import VatPlace
     from cartnet.shop.settings.entries import PaymentMethod
     from cartnet.shop.tax_table.results import PlaceRates
 
@@ -93,6 +95,16 @@ def at_order_prices(
     return priced
 
 
+def locate_for_vat(
+    tables: Tables, country: str | None, postcode: str | None
+) -> VatPlace | None:
+    """Return an address's position in the VAT area, once every process would use it."""
+    place = vat_area.locate(country, postcode)
+    if place and versions.HOME_VAT_RATES.is_available(group.writers_version(tables)):
+        return place
+    return None
+
+
 def price_order(
     tables: Tables,
     now: int,
@@ -101,15 +113,17 @@ def price_order(
     choice: Choice,
     place: PlaceRates | None = None,
     *,
+    vat_place: VatPlace | None = None,
     for_books: bool = False,
 ) -> OrderPrices | Declined:
     """Price an order, and settle how it is to be paid. Nothing is written.
 
     :param lines: A result of :func:`at_order_prices`.
     :param place: The tax table's rates for the customer's address.
+    :param vat_place: The result of :func:`locate_for_vat` for that address.
     :param for_books: Whether to record what the order's invoice needs.
     """
-    prices = _price(tables, now, lines, settings, choice, place)
+    prices = _price(tables, now, lines, settings, choice, place, vat_place)
     if isinstance(prices, Declined):
         return prices
     if prices.missing is not None:
@@ -190,7 +204,8 @@ def quote_cart(
             raise ApiError("not_found", message, {"item": item_id})
     lines = at_order_prices(tables, now, lines, choice)
     place = tax_table.look_up(tables, choice.country, choice.region, postcode)
-    prices = _price(tables, now, lines, settings, choice, place)
+    vat_place = locate_for_vat(tables, choice.country, postcode)
+    prices = _price(tables, now, lines, settings, choice, place, vat_place)
     if isinstance(prices, Declined):
         if prices.reason == "code_not_applicable":
             _explain_reduced(prices, _skipped_as_reduced(tables, now, lines, choice))
@@ -228,7 +243,7 @@ def quote_cart(
         taxes=prices.taxes,
         total=prices.total,
         payment_methods=tuple(_payment_methods_for(prices, settings)),
-        needs=_needed_field(tables, prices, postcode),
+        needs=_needed_field(tables, settings, prices, postcode, vat_place),
         tax_place=prices.rates.tax_place,
         reduced_items=(
             _skipped_as_reduced(tables, now, lines, choice)
@@ -259,14 +274,28 @@ def _explain_reduced(declined: Declined, items: tuple[str, ...]) -> None:
         raise ApiError(rejection.code, message, details)
 
 
-def _needed_field(tables: Tables, prices: Prices, postcode: str | None) -> str | None:
+def _needed_field(
+    tables: Tables,
+    settings: Settings,
+    prices: Prices,
+    postcode: str | None,
+    vat_place: VatPlace | None,
+) -> str | None:
     if prices.missing is not None:
         return prices.missing.field
-    if postcode is None and prices.rates.is_listed and not prices.shipping.is_pickup:
+    if postcode is not None or prices.shipping.is_pickup:
+        return None
+    rates = prices.rates
+    if rates.is_listed:
         table = tax_table.current(tables)
-        if table is not None and table.has_country(prices.rates.country):
-            return "address.postcode"
-    return None
+        matters = table is not None and table.has_country(rates.country)
+    else:
+        matters = (
+            vat_place is not None
+            and rates.country in vat_area.TERRITORIES
+            and find_fallback(settings, rates.country, rates.region) is not None
+        )
+    return "address.postcode" if matters else None
 
 
 def _table_has_regions(tables: Tables, rates: LocalRates) -> bool:
@@ -282,6 +311,7 @@ def _price(
     settings: Settings,
     choice: Choice,
     place: PlaceRates | None,
+    vat_place: VatPlace | None,
 ) -> Prices | Declined:
     code = choice.applied_code
     discount = None if code is None else discounts.find_valid(tables, now, code)
@@ -290,6 +320,7 @@ def _price(
     selected = None
     if discount is not None and (selection := discount.selection) != EVERYTHING:
         selected = [sale_prices.is_selected(item, selection) for item, _ in lines]
+    fallback = vat_place and find_fallback(settings, choice.country, choice.region)
     prices = quote(
         lines,
         settings,
@@ -299,6 +330,8 @@ def _price(
         selected=selected,
         place=place,
         home=pickup_rates.look_up(tables, settings, choice),
+        vat_place=vat_place,
+        fallback=tax_table.look_up(tables, *fallback) if fallback else None,
     )
     if isinstance(prices, Declined):
         return prices

@@ -26,13 +26,15 @@ from cartnet.shop.pricing.shipping import (
     with_staff_choice,
 )
 from cartnet.shop.pricing.shipping_rules import ShippedItem
-from cartnet.shop.pricing.tax import LocalRates, apply_tax, home_of
+from cartnet.shop.pricing.tax import LocalRates, apply_tax, find_fallback, home_of
+from cartnet.shop.pricing.vat_area import NORTHERN_IRELAND
 from cartnet.shop.settings.model import depends_on_region
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from cartnet.shop.discounts.results import Discount
+    from cartnet.shop.pricing.vat_area import VatPlace
     from cartnet.shop.settings.model import Settings
     from cartnet.shop.tax_table.results import PlaceRates
 
@@ -88,6 +90,8 @@ def quote(
     selected: Sequence[bool] | None = None,
     place: PlaceRates | None = None,
     home: PlaceRates | None = None,
+    vat_place: VatPlace | None = None,
+    fallback: PlaceRates | None = None,
 ) -> Prices | Declined:
     """Calculate the amounts for pairs of item and quantity.
 
@@ -97,6 +101,9 @@ def quote(
     :param selected: Whether the code applies to each line; None if it applies to all.
     :param place: The tax table's rates for the customer's address.
     :param home: The tax table's rates for the shop's own address, for a pickup.
+    :param vat_place: The position of the customer's address in the EU's VAT area. It is
+        None before format version 15, when a place without rates is never taxed.
+    :param fallback: The tax table's rates for the address of ``find_fallback``.
     """
     amounts = [item.price * quantity for item, quantity in lines]
     if choice.staff_discount is None:
@@ -120,6 +127,10 @@ def quote(
         rates, missing = LocalRates(settings, *home_of(settings), home), None
     else:
         rates, missing = _customer_rates(settings, choice, place)
+        if vat_place is not None:
+            rates = _with_fallback(
+                rates, settings, vat_place, fallback, has_goods=bool(shipped)
+            )
     charges = [
         Charge(amount - share, rates.of_item(item.tax_class, item.tax), share)
         for (item, _), amount, share in zip(lines, amounts, shares, strict=True)
@@ -204,3 +215,23 @@ def _customer_rates(
     elif country and region is None and depends_on_region(settings, country):
         missing = Declined("region_missing")
     return LocalRates(settings, country, region, place), missing
+
+
+def _with_fallback(
+    own: LocalRates,
+    settings: Settings,
+    place: VatPlace,
+    table_rates: PlaceRates | None,
+    *,
+    has_goods: bool,
+) -> LocalRates:
+    """Give a place in the VAT area the rates that apply if it has none of its own."""
+    fallback = find_fallback(settings, own.country, own.region)
+    if fallback is None or (place.territory == NORTHERN_IRELAND and not has_goods):
+        return own
+    rates = own
+    if place.is_inside:
+        rates = LocalRates(settings, fallback.country, fallback.region, table_rates)
+    rates = rates.for_place(own.country, own.region)
+    rates.tax_place = place.territory or rates.tax_place
+    return rates

@@ -168,7 +168,8 @@ class Breakdown(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar country: Together with ``region``, the place where the order is taxed. The
         region is null unless the country has regional rates. Both are null if the shop
         keeps no books yet.
-    :ivar tax_place: The name of the place whose rates the tax table supplied, if any.
+    :ivar tax_place: The name of the place whose rates the tax table supplied, if any,
+        or of a territory with its own VAT rules, such as ``Canary Islands``.
     :ivar tax_classes: The tax class of each line, with null for ``standard``. It is
         empty if all lines have that class, and before format version 10.
     """
@@ -257,7 +258,8 @@ class Quote(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar payment_methods: The ways to pay this total.
     :ivar needs: The argument that is still missing: ``address``, ``address.region``,
         ``address.postcode`` or null. Until it is given, the total is only an estimate.
-    :ivar tax_place: The name of the place whose rates the tax table supplied, if any.
+    :ivar tax_place: The name of the place whose rates the tax table supplied, if any,
+        or of a territory with its own VAT rules, such as ``Canary Islands``.
     :ivar reduced_items: The items that the discount code leaves out only because they
         are already reduced.
     """

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from copy import copy
+from typing import TYPE_CHECKING, NamedTuple
 
 from cartnet.base.arithmetic import (
     normalise_percent,
@@ -12,6 +13,7 @@ from cartnet.base.arithmetic import (
     tax_included_in,
 )
 from cartnet.shop.machines import old_rules
+from cartnet.shop.pricing import vat_area
 from cartnet.shop.pricing.results import Charge, Tax
 from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.shop.settings.model import NO_TAX, TAX_LIKE_GOODS
@@ -31,8 +33,9 @@ class LocalRates:
 
     :ivar country: The place's country, or None if the place is unknown, in which case
         only the flat rate can apply.
-    :ivar is_listed: Whether the setting ``tax_rates`` has rates for the place.
-    :ivar tax_place: The place's name in the tax table, if the table applies.
+    :ivar is_listed: Whether the setting ``tax_rates`` has rates for the place itself.
+    :ivar tax_place: The place's name in the tax table, if the table applies, or the
+        name of a territory whose postcode has decided about the tax.
     """
 
     def __init__(
@@ -46,11 +49,7 @@ class LocalRates:
         self._settings = settings
         self._by_class: dict[str, str] = {}
         if settings.tax_rates:
-            national = [each for each in settings.tax_rates if each.country == country]
-            rates = [each for each in national if each.region == region] or [
-                each for each in national if each.region is None
-            ]
-            self._by_class = {each.tax_class: each.rate for each in rates}
+            self._by_class = saved_rates(settings, country, region)
         elif settings.tax is not None:
             self._by_class = {STANDARD_CLASS: settings.tax}
         self.is_listed = bool(settings.tax_rates and self._by_class)
@@ -61,6 +60,12 @@ class LocalRates:
             for found in place.rates:
                 self._by_class[found.tax_class] = found.rate
                 self._taxes_shipping[found.tax_class] = found.taxes_shipping
+
+    def for_place(self, country: str | None, region: str | None) -> LocalRates:
+        """Return a copy of these rates for a place that has none of its own."""
+        rates = copy(self)
+        rates.country, rates.region, rates.is_listed = country, region, False
+        return rates
 
     def of_item(self, tax_class: str | None, own_rate: str | None) -> str | None:
         """Return an item's tax rate in this place.
@@ -106,6 +111,45 @@ class LocalRates:
             values[line.rate] = values.get(line.rate, 0) + line.amount + line.discount
         shares = spread(cost, list(values.values()))
         return [Charge(share, rate) for rate, share in zip(values, shares, strict=True)]
+
+
+def saved_rates(
+    settings: Settings, country: str | None, region: str | None
+) -> dict[str, str]:
+    """Return a place's rates in the setting ``tax_rates``, by tax class."""
+    national = [each for each in settings.tax_rates if each.country == country]
+    rates = [each for each in national if each.region == region] or [
+        each for each in national if each.region is None
+    ]
+    return {each.tax_class: each.rate for each in rates}
+
+
+class Fallback(NamedTuple):
+    """The address whose rates apply in a place that has none."""
+
+    country: str | None
+    region: str | None
+    postcode: str
+
+
+def find_fallback(
+    settings: Settings, country: str | None, region: str | None
+) -> Fallback | None:
+    """Return whose rates a place in the EU's VAT area gets, if it has none of its own.
+
+    Monaco gets those of France. Otherwise, a shop in the area charges its own rates
+    (Directive 2006/112/EC, Article 59c).
+    """
+    if not settings.tax_rates or saved_rates(settings, country, region):
+        return None
+    if not vat_area.contains(settings.country, settings.postcode):
+        return None
+    state = vat_area.TAXED_AS.get(country or "")
+    if state is not None and saved_rates(settings, state, None):
+        return Fallback(state, None, "")
+    if saved_rates(settings, settings.country, settings.region):
+        return Fallback(settings.country, settings.region, settings.postcode or "")
+    return None
 
 
 def home_of(settings: Settings) -> tuple[str | None, str | None]:

@@ -48,6 +48,7 @@ from cartnet.shop.pages.calls import PAGE_CHARACTERS_MAX, SLUG, SLUG_CHARACTERS_
 from cartnet.shop.payments.stripe.objects import EVENTS as STRIPE_EVENTS
 from cartnet.shop.payments.stripe.objects import STRIPE_WEBHOOK
 from cartnet.shop.pictures.names import THUMBNAIL_WIDTHS
+from cartnet.shop.pricing.vat_area import TERRITORIES, VAT_COUNTRIES
 from cartnet.shop.product_reviews.calls import (
     REVIEW_NAME_CHARACTERS_MAX,
     REVIEW_TEXT_CHARACTERS_MAX,
@@ -166,6 +167,8 @@ CONSTANTS: Final[dict[str, object]] = {
     "MANUFACTURERS_MAX": MANUFACTURERS_MAX,
     "MANUFACTURER_TEXT_CHARACTERS_MAX": MANUFACTURER_TEXT_CHARACTERS_MAX,
     "EU_COUNTRIES": EU_COUNTRIES,
+    "VAT_COUNTRIES": sorted(VAT_COUNTRIES),
+    "VAT_TERRITORIES": TERRITORIES,
     "ISO_DECIMALS": ISO_DECIMALS,
     "MENU_LINKS_MAX": MENU_LINKS_MAX,
     "SOCIAL_LINKS_MAX": SOCIAL_LINKS_MAX,

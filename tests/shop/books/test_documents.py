@@ -169,7 +169,12 @@ def test_only_the_customer_the_link_and_staff_read_a_document(shop):
     assert refusal(shop.ask, "get_document", shop.bob, **names) == "not_found"
     names["document"] = others["documents"][0]["id"]
     assert refusal(shop.ask, "get_document", shop.ada, **names) == "not_found"
-    for call in ("list_documents", "get_tax_report", "list_invoice_series"):
+    for call in (
+        "list_documents",
+        "get_tax_report",
+        "get_distance_sales",
+        "list_invoice_series",
+    ):
         assert refusal(shop.ask, call, shop.ada) == "forbidden"
 
 

@@ -240,6 +240,7 @@ def fulfil_order(call: Client, shop: Bookshop) -> None:
     call("list_documents")
     call("list_invoice_series")
     call("get_tax_report")
+    call("get_distance_sales")
     call("find_orders")
     call("page_orders")
     call("find_buyers")

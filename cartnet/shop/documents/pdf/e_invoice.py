@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from xml.etree.ElementTree import Element, indent, tostring
 
 from cartnet.base.currencies import format_amount
-from cartnet.shop.addresses.model import EU_COUNTRIES
 from cartnet.shop.documents.pdf import content
 from cartnet.shop.documents.pdf.net_amounts import Charge, net_amounts
 from cartnet.shop.documents.pdf.xml_nodes import (
@@ -24,6 +23,7 @@ from cartnet.shop.documents.pdf.xml_nodes import (
     party_node,
     seller_node,
 )
+from cartnet.shop.pricing.vat_area import VAT_COUNTRIES, contains_sale
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -44,9 +44,6 @@ _TYPE_CODES: Final = {"invoice": "380", "credit_note": "381"}
 _PIECES: Final = "H87"
 _CREDIT_TRANSFER: Final = "30"
 
-_EU: Final = frozenset({*EU_COUNTRIES, "MC"})
-"""The countries of the EU's VAT area."""
-
 
 def e_invoice(document: Document) -> bytes | None:
     """Return a numbered document's XML, or None if it lacks what the standard needs."""
@@ -59,7 +56,7 @@ def e_invoice(document: Document) -> bytes | None:
         and seller.country is not None
         and (
             compact_vat_id(seller.vat_id)
-            or (seller.tax_number and seller.country in _EU)
+            or (seller.tax_number and seller.country in VAT_COUNTRIES)
         )
         and all(
             each.rate is not None or (document.untaxed_note and not each.tax)
@@ -139,7 +136,11 @@ class _Writer:
             return _Category("S", rate)
         if not document.untaxed_note:
             return _Category("Z")
-        leaves_eu = seller.country in _EU and document.country not in {None, *_EU}
+        is_taxed = any(each.rate is not None for each in document.taxes)
+        stays_in_eu = document.country is None or contains_sale(
+            document.country, document.tax_place, is_taxed=is_taxed
+        )
+        leaves_eu = seller.country in VAT_COUNTRIES and not stays_in_eu
         is_export = leaves_eu and compact_vat_id(seller.vat_id) is not None  # BR-G-02
         return _Category("G" if is_export else "E", reason=document.untaxed_note)
 

@@ -475,6 +475,7 @@ class InventoryModel(LogModel):
         choice: Json | None = None,
         place: dict[str, Any] | None = None,
         code_use: Json | None = None,
+        vat_place: Json | None = None,
     ) -> None:
         self._finished[group_id] = max(self._finished[group_id], finished)
         order = group_id, index
@@ -502,7 +503,7 @@ class InventoryModel(LogModel):
         priced = [(item["id"], count, item["price"]) for item, count in cart]
         if self.settings:
             assert decision is not None
-            self._price(decision, cart, chosen, tax_batch)
+            self._price(decision, cart, chosen, tax_batch, vat_place is not None)
             purchase = self._accept_amounts(decision, priced, chosen)
         else:
             purchase = _flat_purchase(priced, chosen, shipping, shipping_free_from, tax)
@@ -563,10 +564,18 @@ class InventoryModel(LogModel):
         cart: list[tuple[Json, int]],
         choice: Json,
         tax_batch: str | None,
+        has_home_rates: bool,
     ) -> None:
         name = _applied_code(choice)
         code = self.offers.codes.get(name, {})
-        expected = price_order(cart, self.settings, choice, code, self.offers.tax_table)
+        expected = price_order(
+            cart,
+            self.settings,
+            choice,
+            code,
+            self.offers.tax_table,
+            has_home_rates=has_home_rates,
+        )
         if name and not code:
             expected = {"code_unknown"}
         elif "uses" in code and [*self.code_uses.values()].count(name) >= code["uses"]:

@@ -1,0 +1,170 @@
+"""A German shop's sales to places in the EU for which it has no tax rates."""
+
+from __future__ import annotations
+
+from fractions import Fraction
+
+import msgspec
+import pytest
+
+from cartnet.base import versions
+from cartnet.shop.documents.pdf.e_invoice import e_invoice
+from cartnet.shop.documents.results import Document
+from cartnet.shop.pricing import vat_area
+from cartnet.verification.price_model import TableRate, price_order
+from tests.shop.books.bookshop import ADDRESS, GERMANY, Bookshop
+from tests.shop.documents.validators import values
+
+HOME = GERMANY["tax_rates"][:2]
+PARIS = {**ADDRESS, "country": "FR", "postcode": "75001"}
+MONACO = {**ADDRESS, "country": "MC", "postcode": "98000"}
+TENERIFE = {**ADDRESS, "country": "ES", "postcode": "38001", "region": "TF"}
+BELFAST = {**ADDRESS, "country": "GB", "postcode": "BT1 1AA"}
+LONDON = {**BELFAST, "postcode": "SW1A 1AA"}
+ON_HELIGOLAND = {"street": "Weg 1", "postcode": "27498", "city": "Helgoland"}
+ON_HELIGOLAND["address"] = "Weg 1\n27498 Helgoland"
+UNITS = {"mug": 1, "book": 1}
+
+
+@pytest.fixture
+def shop(request):
+    shop = Bookshop(version=getattr(request, "param", versions.NEWEST))
+    shop.change_settings(
+        tax_rates=HOME, vat_id="DE123456789", untaxed_note="Tax-free export"
+    )
+    yield shop
+    shop.stop()
+
+
+def sell(shop, address, table=()):
+    """Buy a mug and a book at the quoted total, and return the paid order."""
+    for item in UNITS:
+        shop.ask("add_to_cart", shop.ada, item=item, quantity=1)
+    quoted = shop.ask("quote", shop.ada, address=address)
+    assert quoted["needs"] is None
+    args = {"expected_total": quoted["total"], "contact": {"email": "a@example.com"}}
+    order = shop.ask("checkout", shop.ada, address=address, **args)
+    assert order.get("taxes", []) == quoted["taxes"]
+    assert_modelled(shop, address, table, order)
+    return shop.pay(order)
+
+
+def assert_modelled(shop, address, table, order):
+    lines = [(shop.staff("get_item", item=item), 1) for item in UNITS]
+    is_new = shop.settings.inventory_version >= versions.V15
+    settings = shop.staff("get_settings")
+    model = price_order(lines, settings, address, table=table, has_home_rates=is_new)
+    taxes = {Fraction(t["rate"]): (t["net"], t["tax"]) for t in order.get("taxes", ())}
+    assert (order["total"], taxes) == (model.total, model.taxes)
+
+
+def rates(order):
+    return [each["rate"] for each in order.get("taxes", ())]
+
+
+def categories(document):
+    xml = e_invoice(msgspec.convert(document, Document))
+    return set(values(xml, "ApplicableTradeTax/CategoryCode"))
+
+
+@pytest.mark.parametrize(("is_gross", "total"), [(True, 3329), (False, 3842)])
+def test_a_parcel_to_france_is_taxed_like_one_at_home(shop, is_gross, total):
+    shop.change_settings(prices_include_tax=is_gross)
+    abroad, at_home = sell(shop, PARIS), sell(shop, ADDRESS)
+    assert (abroad["total"], abroad["taxes"]) == (total, at_home["taxes"])
+    (invoice,) = shop.documents(abroad)
+    assert (invoice["country"], invoice.get("untaxed_note")) == ("FR", None)
+    assert categories(invoice) == {"S"}
+
+
+def test_a_parcel_to_the_canaries_is_an_export(shop):
+    order = sell(shop, TENERIFE)
+    assert (rates(order), order["tax_place"]) == ([], "Canary Islands")
+    (invoice,) = shop.documents(order)
+    assert (invoice["untaxed_note"], categories(invoice)) == ("Tax-free export", {"G"})
+
+
+@pytest.mark.parametrize(
+    ("changes", "address", "expected"),
+    [
+        ({"tax_rates": [*HOME, {"country": "FR", "rate": "0"}]}, PARIS, ["0"]),
+        ({"tax_rates": []}, PARIS, []),
+        ({"country": None}, PARIS, []),
+        (ON_HELIGOLAND, PARIS, []),
+        ({"country": "CH", "tax_rates": [{"country": "CH", "rate": "8"}]}, PARIS, []),
+        ({}, MONACO, ["19", "7"]),
+        ({"tax_rates": GERMANY["tax_rates"]}, MONACO, ["20"]),
+        ({}, BELFAST, ["19", "7"]),
+        ({}, LONDON, []),
+    ],
+)
+def test_which_rates_apply(shop, changes, address, expected):
+    shop.change_settings(**changes)
+    assert rates(sell(shop, address)) == expected
+
+
+def test_northern_ireland_is_in_the_area_only_for_goods(shop):
+    for item in UNITS:
+        shop.staff("change_item", item=item, requires_shipping=False)
+    assert (rates(sell(shop, BELFAST)), rates(sell(shop, PARIS))) == ([], ["19", "7"])
+
+
+def test_home_rates_include_those_of_the_tax_table(shop):
+    table = [{"country": "DE", "rate": "16"}, {"country": "FR", "rate": "20"}]
+    shop.staff("stage_tax_rates", batch="a", rates=table)
+    shop.staff("switch_tax_table", batch="a", rows=2)
+    modelled = [TableRate(each["country"], None, "*", each["rate"]) for each in table]
+    assert rates(sell(shop, PARIS, modelled)) == ["16", "7"]
+    assert rates(sell(shop, TENERIFE, modelled)) == []
+
+
+def test_goods_at_0_percent_within_the_area_are_no_export(shop):
+    shop.change_settings(exempt_note="Exempt")
+    for item in UNITS:
+        shop.staff("change_item", item=item, tax="0")
+    for address in (PARIS, BELFAST):
+        (invoice,) = shop.documents(sell(shop, address))
+        assert (invoice["untaxed_note"], categories(invoice)) == ("Exempt", {"E"})
+
+
+def test_a_quote_needs_a_postcode_only_where_it_can_matter(shop):
+    shop.ask("add_to_cart", shop.ada, item="mug", quantity=1)
+    needs = [
+        shop.ask("quote", shop.ada, address={"country": country})["needs"]
+        for country in ("DE", "AT", "ES", "GB", "CH")
+    ]
+    assert needs == [None, None, "address.postcode", "address.postcode", None]
+
+
+def test_staff_orders_get_the_home_rates(shop):
+    shop.change_settings(prices_include_tax=False)
+    for address, expected in ((PARIS, ["19"]), (TENERIFE, [])):
+        args = {"lines": [{"item": "mug", "quantity": 1}], "address": address}
+        total = shop.staff("quote_order", **args)["total"]
+        key = address["country"]
+        order = shop.staff("create_order", key=key, expected_total=total, **args)
+        assert rates(order) == expected
+
+
+@pytest.mark.parametrize("shop", [versions.V14], indirect=True)
+def test_the_old_rule_holds_until_the_upgrade_ends(shop):
+    assert rates(sell(shop, PARIS)) == []
+    shop.ask("add_to_cart", shop.ada, item="mug", quantity=1)
+    assert shop.ask("quote", shop.ada, address={"country": "ES"})["needs"] is None
+
+
+@pytest.mark.parametrize(
+    ("country", "outside", "inside"),
+    [
+        ("DE", ("27498", "78266"), ("27499", None)),
+        ("ES", ("35001", "E-38001", "51001", "52001"), ("28001", "07001")),
+        ("FI", ("22100", "AX-22100"), ("00100",)),
+        ("FR", ("97100", "97400", "98800"), ("20000", "98000")),
+        ("GB", ("SW1A 1AA", "B1 1BT", None), ("bt1 1aa",)),
+        ("GR", ("630 86",), ("630 75",)),
+        ("IT", ("22061", "23041"), ("22060", "23030")),
+    ],
+)
+def test_territories(country, outside, inside):
+    found = [code for code in (*outside, *inside) if vat_area.contains(country, code)]
+    assert found == [*inside]
