@@ -28,7 +28,7 @@ def precompile(source: Path) -> None:
     compileall.compile_dir(source / "cartnet", quiet=1)
 
 
-def initial_settings(cluster: ProcessCluster) -> str:
+def initial_settings(cluster: ProcessCluster, *, start_closed: bool = False) -> str:
     """Return the web server's, shop's and backup's sections of ``cartnet init``."""
     done = cluster.tool("init", "--domain", DOMAIN, "initial")
     assert not done.returncode, done.stderr
@@ -37,6 +37,8 @@ def initial_settings(cluster: ProcessCluster) -> str:
     for section in set(settings.sections()) - {"console", "shop", "backup"}:
         settings.remove_section(section)
     settings["console"]["listen"] = f"tcp:{cluster.console_port}:interface=127.0.0.1"
+    if not start_closed:
+        settings.remove_option("shop", "start_closed")
     settings["backup"]["folder"] = "backups"
     settings.write(text := io.StringIO())
     return text.getvalue()

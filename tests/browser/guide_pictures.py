@@ -176,6 +176,7 @@ def main() -> None:
         temporary_cluster(Path(temporary) / "c", UNREPLICATED, console=True) as cluster,
         sync_playwright() as playwright,
     ):
+        cluster.configure(extra="[shop]\nstart_closed = yes\n")
         cluster.start_all()
         cluster.wait_until_upgraded()
         with open_browsers(launch(playwright), cluster) as browsers:

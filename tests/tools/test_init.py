@@ -52,6 +52,7 @@ def test_one_server(init):
     assert (a.shop.url, a.chaos, a.warnings) == ("https://shop.example", False, ())
     assert a.backups.folder.is_relative_to(a.data)
     assert a.shop.address_limit
+    assert a.shop.start_closed
     secrets = [
         secret
         for each in (a, b)
@@ -195,7 +196,6 @@ def started(init, tmp_path, monkeypatch):
     monkeypatch.setattr(service, "run_commands", lambda run, retry: started.extend(run))
     monkeypatch.setattr(service, "wait_until_running", lambda configuration: None)
     monkeypatch.setattr(service, "wait_until_open", lambda configuration: True)
-    monkeypatch.setattr(service, "hide_demo_items", lambda configuration: None)
     Path("cartnet.ini").write_text(NEW.replace("/var/lib/cartnet", f"{tmp_path}/data"))
     return started
 

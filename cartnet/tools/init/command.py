@@ -247,9 +247,6 @@ def _start(configuration: Configuration, domain: str | None) -> None:
     service.run_commands(commands, retry)
     service.wait_until_running(configuration)
     print("cartnet is running.")
-    # A new shop may have data already, from an attempt that failed halfway.
-    if domain is not None and bucket is None:
-        service.hide_demo_items(configuration)
     _expect_data_once_open(configuration)
     if not has_caddy:
         print(
@@ -262,7 +259,7 @@ def _expect_data_once_open(configuration: Configuration) -> None:
     file, is_open = Path(configuration.source), service.wait_until_open(configuration)
     if not is_open:
         status = f"cd {service.FOLDER} && {service.PROGRAM} ctl status"
-        print(f"The shop is not open yet. To see why, run: {status}")
+        print(f"The shop is not ready yet. To see why, run: {status}")
     if configuration.expect_data:
         return
     if is_open and expect_data.turn_on(file):

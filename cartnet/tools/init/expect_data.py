@@ -22,8 +22,8 @@ _SETTING: Final = """\
 expect_data = yes"""
 
 ADVICE: Final = (
-    "Once the shop is open, set [cluster] expect_data = yes in {file}. Without it, an"
-    " empty data folder opens a new shop with the demo products."
+    "Once the shop runs, set [cluster] expect_data = yes in {file}. Without it, an"
+    " empty data folder starts a new shop in its place."
 )
 
 

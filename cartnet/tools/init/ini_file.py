@@ -55,6 +55,8 @@ password = {operator_password}
 
 [shop]
 url = https://{domain}
+# A new shop has no demo products, and takes no orders until its owner opens it.
+start_closed = yes
 idle_minutes = 1440
 address_limit = all=3000 checkout=60
 account_limit = all=600 checkout=10

@@ -14,7 +14,6 @@ from http import HTTPStatus
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from cartnet.base.errors import ApiError
 from cartnet.base.manual import cite_manual
 from cartnet.ops import ctl
 from cartnet.ops.backups.offsite.bucket import open_bucket, require_settings
@@ -22,16 +21,12 @@ from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.listing import BucketReader
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import split
-from cartnet.shop.catalogue.calls import CHANGE_ITEMS, GET_ITEMS, SharedChangeArgs
-from cartnet.shop.catalogue.rules import INITIAL_ITEMS, is_demo_item
 from cartnet.tools.doctor.shop import local_server
-from cartnet.tools.operator_client import run_as_operator
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from cartnet.config.configuration import Configuration
-    from cartnet.tools.operator_client import OperatorClient
 
 FOLDER: Final = Path("/etc/cartnet")
 """The folder in which the unit file expects the configuration."""
@@ -190,33 +185,6 @@ def wait_until_open(configuration: Configuration, *, is_new: bool = True) -> boo
                 break
         time.sleep(0.2)
     return False
-
-
-def hide_demo_items(configuration: Configuration) -> None:
-    """Take any demo items off sale, and say so.
-
-    A failure is only printed, because the shop works all the same.
-    """
-    try:
-        hidden = run_as_operator(configuration, None, None, _hide_demo_items)
-    except (ApiError, OSError, ToolError) as error:
-        print(
-            f"The demo products A, B and C could not be hidden ({error}). If the shop"
-            " still has them, remove them under Products on the operator's page."
-        )
-        return
-    if hidden:
-        print(f"These demo products are now hidden: {', '.join(hidden)}.")
-
-
-def _hide_demo_items(client: OperatorClient) -> list[str]:
-    demo_ids = tuple(item.id for item in INITIAL_ITEMS)
-    on_sale = client.send(GET_ITEMS(ids=demo_ids)).items
-    ids = [item.id for item in on_sale if is_demo_item(item)]
-    if ids:
-        change = SharedChangeArgs(ids=tuple(ids), hidden=True)
-        client.send(CHANGE_ITEMS(items=(change,)))
-    return ids
 
 
 def _answers(configuration: Configuration) -> bool:

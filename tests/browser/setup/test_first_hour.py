@@ -169,10 +169,9 @@ def ship(page):
 @pytest.fixture
 def shop(new_cluster):
     """Start a shop as ``cartnet init --start`` does, but without systemd and Caddy."""
-    new_cluster.configure(extra=initial_settings(new_cluster))
+    new_cluster.configure(extra=initial_settings(new_cluster, start_closed=True))
     new_cluster.start_all()
     with new_cluster.operator() as operator:
-        operator.call("change_items", {"items": [{"ids": [*"ABC"], "hidden": True}]})
         yield ShopHelper(new_cluster, operator)
 
 

@@ -6,10 +6,18 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.browsers import ShopHelper, expect_to_fit, violations
-from tests.browser.operator_page import open_page, open_view
+from tests.browser.german_shop import confirm
+from tests.browser.operator_page import dialog, open_page, open_view
 from tests.browser.settings_page import click, expect_error, field, saved, section
 
-CLOSE = "Keep the shop closed until I open it"
+
+@pytest.fixture
+def closed_shop(new_cluster):
+    with (new_cluster.folder / "cartnet.ini").open("a") as file:
+        file.write("[shop]\nstart_closed = yes\n")
+    new_cluster.start_all()
+    with new_cluster.operator() as operator:
+        yield ShopHelper(new_cluster, operator)
 
 
 def welcome(page):
@@ -23,7 +31,8 @@ def expect_no_welcome(page):
     expect(welcome(page)).to_have_count(0)
 
 
-def test_proposals_follow_the_country_but_keep_her_choices(shop, browsers):
+def test_proposals_follow_the_country_but_keep_her_choices(closed_shop, browsers):
+    shop = closed_shop
     page = open_page(browsers, shop, "", width=320)
     click(page, "Save and continue")
     expect_error(field(page, "Shop name"), "Enter the shop's name.")
@@ -49,6 +58,23 @@ def test_proposals_follow_the_country_but_keep_her_choices(shop, browsers):
     expect(section(page, "Setup guide")).to_contain_text("Add your first product")
 
 
+def test_skipped_form_opens_nothing_without_a_choice(closed_shop, browsers):
+    page = open_page(browsers, closed_shop, "")
+    click(page, "Skip")
+    click(page, "Open the shop")
+    opening = dialog(page, "Open the shop?")
+    click(opening, "Open the shop")
+    unpaid = field(page, "Take orders without payment")
+    expect_error(unpaid, "Choose how customers pay first")
+    assert violations(page) == []
+    assert saved(closed_shop)["closed"]
+
+    unpaid.check()
+    confirm(opening, "Open the shop")
+
+    assert not saved(closed_shop)["closed"]
+
+
 def test_file_and_prices_are_kept(new_cluster, browsers):
     keys = "name = Alpina\ncurrency = CHF\ntimezone = Europe/Zurich\nask = phone\n"
     with (new_cluster.folder / "cartnet.ini").open("a") as file:
@@ -61,7 +87,6 @@ def test_file_and_prices_are_kept(new_cluster, browsers):
         page = open_page(browsers, shop, "")
         expect(field(page, "Currency")).to_be_disabled()
         field(page, "Country").select_option(label="Japan")
-        field(page, CLOSE).uncheck()
         click(page, "Save and continue")
         expect(welcome(page)).to_have_count(0)
 

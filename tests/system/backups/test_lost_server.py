@@ -63,7 +63,7 @@ def test_a_shop_opens_and_survives_the_loss_of_its_server(tmp_path, capsys):
         old.run(start)
         internet.get(old, f"{ORIGIN}/readyz")
         assert shop.as_operator(old, ("get_inventory", {}))[0]["items"] == []
-        shop.as_operator(old, ("change_item", {"item": "A", "hidden": False}))
+        shop.open_with_lamp(old)
         first_order = internet.outside.call(order_in_chromium, old)
 
         shop.turn_on_bucket(internet, old)

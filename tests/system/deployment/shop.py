@@ -66,8 +66,19 @@ def as_operator(server: Server, *calls: tuple[str, dict]) -> list[dict]:
         return [server.machine.call(me.call, *each) for each in calls]
 
 
+def open_with_lamp(server: Server, **details: str) -> None:
+    """Put a lamp on sale as item A, and open the shop without payment."""
+    lamp = {"item": "A", "name": "Lamp", "price": 100, "stock": 100_000, **details}
+    _, settings = as_operator(
+        server, ("put_item", {**lamp, "hidden": False}), ("get_settings", {})
+    )
+    if settings.get("closed"):
+        change = {"expected_version": settings["version"], "payment": "none"}
+        as_operator(server, ("change_settings", {**change, "closed": False}))
+
+
 def add_lamp(internet: Internet, server: Server) -> str:
-    """Make item A a lamp with a picture, and return the picture's URL."""
+    """Open the shop with a lamp that has a picture, and return the picture's URL."""
     account = {"username": "operator", "password": operator_password(server)}
     login = ("--json", json.dumps(account))
     session = json.loads(internet.get(server, f"{ORIGIN}/api/v1/session", *login))
@@ -79,8 +90,7 @@ def add_lamp(internet: Internet, server: Server) -> str:
         *("--data-binary", f"@{server.path('/tmp/picture')}"),
     )
     picture = json.loads(uploaded)["picture"]
-    lamp = {"item": "A", "name": "Lamp", "price": 100, "stock": 100_000}
-    as_operator(server, ("put_item", {**lamp, "picture": picture, "hidden": False}))
+    open_with_lamp(server, picture=picture)
     return f"{ORIGIN}/pictures/{picture}"
 
 

@@ -22,6 +22,7 @@ from tests.system.deployment.shop import (
     CARTNET,
     INI,
     as_operator,
+    open_with_lamp,
     operator_password,
     set_keys,
 )
@@ -193,6 +194,7 @@ def test_three_hosts(tmp_path: Path) -> None:
             server.wait_until_serving()
             internet.get(server, f"{ORIGIN}/readyz")
         log_in(servers[2], "http://127.0.0.1:8080")
+        open_with_lamp(servers[0])
         buy(servers[0], "first")
         # A challenge that no host expects ends at the last one.
         unknown = "http://shop.example/.well-known/acme-challenge/unknown"

@@ -7,7 +7,7 @@ import { readStored, writeStored } from "../../lib/storage.js";
 import { toast } from "../../lib/toast.js";
 import { errorNotice } from "../widgets/error_notice.js";
 import { areValid, fieldRow } from "../widgets/fields.js";
-import { CheckboxField, showFieldError, TextField } from "../widgets/form_dialog.js";
+import { showFieldError, TextField } from "../widgets/form_dialog.js";
 import { IdempotencyKeys } from "../widgets/idempotency.js";
 import { countryField, loadCountries } from "../widgets/place_fields.js";
 import { attempt, RequestSequence, Submission } from "../widgets/requests.js";
@@ -98,10 +98,6 @@ class WelcomeForm {
     for (const field of this.proposed)
       field.input.addEventListener("input", () => this.#edited.add(field));
     formats.language.input.addEventListener("input", () => this.#edited.add(formats));
-    this.closed = new CheckboxField("closed", "Keep the shop closed until I open it", {
-      checked: true,
-      hint: "Visitors can look around, but cannot order while you set it up.",
-    });
     this.save = h("button", { type: "submit", class: "button primary" }, "Save and continue");
     const skip = () => {
       writeStored("welcome.skipped", true);
@@ -119,7 +115,6 @@ class WelcomeForm {
       h("p", { class: "muted" }, "These follow from your country. Check them before you save."),
       fieldRow(this.currency, timezone, prices),
       fieldRow(formats.language, formats),
-      this.closed.element,
       h("p", { class: "muted small" }, "The checkout will ask customers for an email address."),
       this.#problem,
       h(
@@ -173,7 +168,7 @@ class WelcomeForm {
     else if (currency && kept !== null && kept !== isoDecimals(currency))
       hint =
         `Amounts keep their ${kept} decimal places, which ${currency} does not use. ` +
-        "Correct that under Settings → Currency, and then check your prices and fees.";
+        "To drop or add places, first delete your products and fees.";
     setText(this.currency.element.querySelector(".hint"), hint);
   }
 
@@ -198,7 +193,6 @@ class WelcomeForm {
       ...disputedValues(settings),
       ...Object.fromEntries(this.fields.map(({ name, value }) => [name, value ?? null])),
       ...(proposal.decimals !== null && { decimals: proposal.decimals }),
-      ...(this.closed.value && { closed: true }),
       ask: [...new Set([...settings.ask, "email"])],
       expected_version: 0,
     };

@@ -7,7 +7,7 @@ import { copyButton } from "../../lib/clipboard.js";
 import { openDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
 import { toast } from "../../lib/toast.js";
-import { openFormDialog } from "../widgets/form_dialog.js";
+import { CheckboxField, openFormDialog } from "../widgets/form_dialog.js";
 import { attempt, Submission } from "../widgets/requests.js";
 import { loadSetup, rememberOpening } from "./progress.js";
 import { missingSteps, stepLabel } from "./steps.js";
@@ -32,20 +32,39 @@ export function openButton(/** @type {Shop} */ shop, /** @type {Account} */ acco
     const rows = steps.map((step) =>
       h("li", {}, h(step.href ? "a" : "span", { href: step.href }, stepLabel(step))),
     );
+    const isUnpaid = setup?.settings.payment === "none" && !setup.settings.payment_methods.length;
+    const fields = isUnpaid ? [new NoPaymentField()] : [];
     openFormDialog({
       title: "Open the shop?",
       description: `Customers can order from then on. ${status}`,
+      fields,
       content: [
         rows.length > 0 && h("ul", { class: "missing-steps stack-s" }, rows),
         announcement &&
           h("p", { class: "notice wrap-anywhere" }, `The announcement stays: “${announcement}”`),
+        fields.map(({ element }) => element),
       ],
       confirmLabel: "Open the shop",
       cancelLabel: "Not yet",
-      send: () => saveClosed(shop, false),
+      send: (choice) => saveClosed(shop, false, choice),
       done: () => finish("Your shop is open."),
     });
   });
+}
+
+/** The choice to open a shop that has no payment method. */
+class NoPaymentField extends CheckboxField {
+  constructor() {
+    super("payment", "Take orders without payment", {
+      hint: "The checkout asks for no payment, and you arrange it with each customer yourself.",
+    });
+  }
+
+  /** Return the value for the setting `payment`. Unless the box is ticked, show an error. */
+  read() {
+    this.showError(this.value ? null : "Choose how customers pay first, or tick this box.");
+    return this.value ? "none" : null;
+  }
 }
 
 /** Create the button that closes the shop after a question, and then calls `onClosed`. */
@@ -109,10 +128,10 @@ function actionButton(label, style, action) {
 }
 
 /** Open or close the shop. Repeating that does no harm, so it needs no idempotency key. */
-async function saveClosed(/** @type {Shop} */ shop, /** @type {boolean} */ closed) {
+async function saveClosed(/** @type {Shop} */ shop, /** @type {boolean} */ closed, more = {}) {
   let settings = await api("GET", "/settings");
   if (settings.closed !== closed) {
-    const body = { closed, expected_version: settings.version };
+    const body = { ...more, closed, expected_version: settings.version };
     settings = await api("PATCH", "/settings", { body });
   }
   shop.applySettings(settings);
