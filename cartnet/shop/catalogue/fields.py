@@ -48,6 +48,10 @@ def updated(
     details = _updated_details(change, base)
     if (tax_class := details.get("tax_class", base.tax_class)) != base.tax_class:
         details["tax_class_origin"] = app and tax_class and f"{app}:{tax_class}"
+    if (
+        name := details.get("shipping_class", base.shipping_class)
+    ) != base.shipping_class:
+        details["shipping_class_origin"] = app and name and f"{app}:{name}"
     if change.scheduled_sale is not None:
         details |= _sale_columns(change.scheduled_sale)
     elif base.sale_price is not None and change.price not in (None, base.price):

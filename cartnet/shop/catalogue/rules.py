@@ -14,6 +14,7 @@ from cartnet.base.limits import (
     SMALL_CATALOGUE_ITEMS_MAX,
     STOCK_MAX,
 )
+from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import fields, price_history, sale_prices, size, view
 from cartnet.shop.catalogue.commands import StagedItem
@@ -29,6 +30,7 @@ from cartnet.shop.catalogue.results import (
 )
 from cartnet.shop.catalogue.sale_periods import SalePeriods
 from cartnet.shop.catalogue.tables import DescriptionRow, ImportedItemRow, ItemRow
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
 if TYPE_CHECKING:
@@ -255,6 +257,8 @@ def put(
     if is_unchanged(tables, old, change):
         return None
     new, present = fields.updated(old, change, index, app), fields.if_present(old)
+    if not old_rules.SHIPPING_CLASS_ORIGINS.is_available(group.version(tables)):
+        new = replace(new, shipping_class_origin=None)
     if present is None or size.length_of(new) > size.length_of(present):
         new_size = size.current(tables).with_change(old, new)
         rejection = size.check(tables, new_size, adds_item=present is None)

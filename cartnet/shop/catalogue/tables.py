@@ -101,6 +101,7 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
         :class:`~cartnet.shop.catalogue.details.ScheduledSale`.
     :ivar sale_starts_at: The start of that sale, or null once it has been started.
     :ivar sale_ends_at: The first second after that sale, or null if it has no end.
+    :ivar shipping_class_origin: Like ``tax_class_origin``, for the shipping class.
     """
 
     item: str
@@ -142,6 +143,7 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     sale_price: Annotated[int | None, Since(versions.V15)] = None
     sale_starts_at: Annotated[int | None, Since(versions.V15)] = None
     sale_ends_at: Annotated[int | None, Since(versions.V15)] = None
+    shipping_class_origin: Annotated[str | None, Since(versions.V15)] = None
 
     @property
     def id(self) -> str:
@@ -160,6 +162,12 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
         """The name of the app that has set the present tax class, if any."""
         app, _, tax_class = (self.tax_class_origin or "").partition(":")
         return app if tax_class == self.tax_class else None
+
+    @property
+    def shipping_class_app(self) -> str | None:
+        """The name of the app that has set the present shipping class, if any."""
+        app, _, name = (self.shipping_class_origin or "").partition(":")
+        return app if name == self.shipping_class else None
 
 
 @stored(

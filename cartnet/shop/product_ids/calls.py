@@ -70,7 +70,8 @@ class ProductIds(msgspec.Struct, frozen=True):
 class Product(msgspec.Struct, frozen=True, omit_defaults=True):
     """The current values of an item, or of the variant that represents a group.
 
-    :ivar item: The item with its stored prices.
+    :ivar item: The item with its stored prices and its own sale. A group has a shipping
+        class only if all its variants have the same.
     :ivar price: The price to pay, which a dated sale may reduce.
     :ivar categories: The id of each of its categories, by path.
     :ivar variations: The ids of a group's variants.
@@ -78,6 +79,7 @@ class Product(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar tax_class_app: The app that has given the item, or all variants, their class.
     :ivar has_variant_in_stock: Whether it is a group with a variant that has stock, and
         is not a pre-order.
+    :ivar shipping_class_app: Like ``tax_class_app``, for the shipping class.
     """
 
     item: DescribedItem
@@ -87,6 +89,7 @@ class Product(msgspec.Struct, frozen=True, omit_defaults=True):
     options: list[tuple[str, str]]
     tax_class_app: str | None = None
     has_variant_in_stock: bool = False
+    shipping_class_app: str | None = None
 
 
 class ProductPage(msgspec.Struct, frozen=True):

@@ -16,7 +16,11 @@ from cartnet.replication.objects.group import to_wall_time, version
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.tables import ApiTokenRow
 from cartnet.shop.catalogue import sale_prices, view
-from cartnet.shop.catalogue.rules import to_response, with_description
+from cartnet.shop.catalogue.rules import (
+    to_response,
+    with_description,
+    with_scheduled_sale,
+)
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.machine import Part
@@ -89,6 +93,7 @@ class _Update:
 
     def index_item(self, row: ItemRow, *, is_changed: bool) -> None:
         item = with_description(self._tables, to_response(row, None))
+        item = with_scheduled_sale(item, row)
         price = sale_prices.reduced(row, sale_prices.schedule(self._tables)).price
         # A restore modifies every item, because apps may have read what it has lost.
         values = msgspec.json.encode((item, price, row.removed, self._restored_at))

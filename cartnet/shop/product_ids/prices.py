@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from cartnet.shop.catalogue.results import Item
+from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.product_ids.tables import ProductIdRow
 
 DATED_PRICES_MAX: Final = 16
@@ -29,10 +29,21 @@ def prices_of(row: ProductIdRow) -> list[DatedPrices]:
     return msgspec.json.decode(row.prices or "[]", type=list[DatedPrices])
 
 
-def with_current(row: ProductIdRow, item: Item, price_to_pay: int, time: int) -> str:
-    """Return the new value of a row's column ``prices``."""
+def regular_and_sale(item: DescribedItem) -> tuple[int, int | None]:
+    """Return the two prices that apps see. The sale price may not apply yet."""
     regular = max(item.price, item.compare_at_price or 0)
-    current = DatedPrices(time, regular, item.price if item.price < regular else 0)
+    sale = item.price
+    if item.scheduled_sale:
+        sale = min(sale, item.scheduled_sale.price)
+    return regular, sale if sale < regular else None
+
+
+def with_current(
+    row: ProductIdRow, item: DescribedItem, price_to_pay: int, time: int
+) -> str:
+    """Return the new value of a row's column ``prices``."""
+    regular, sale = regular_and_sale(item)
+    current = DatedPrices(time, regular, sale or 0)
     listed = prices_of(row)
     if not listed and row.checksum and row.price != price_to_pay:
         # Release 0.8.0 indexed only the price to pay.

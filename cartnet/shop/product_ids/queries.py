@@ -7,13 +7,18 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 import msgspec
+from msgspec.structs import replace
 
 from cartnet.base.categories import category_paths
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.replication.objects.group import version
 from cartnet.replication.objects.tables import Tables, padded
 from cartnet.shop.catalogue import sale_prices, view
-from cartnet.shop.catalogue.rules import to_response, with_description
+from cartnet.shop.catalogue.rules import (
+    to_response,
+    with_description,
+    with_scheduled_sale,
+)
 from cartnet.shop.catalogue.tables import HAS_SELLING_FIELDS, ItemRow
 from cartnet.shop.product_ids.calls import (
     PageProductsArgs,
@@ -141,12 +146,17 @@ def _product(tables: Tables, row: ProductIdRow) -> Product:
     # A hidden variant counts only if the whole product is hidden.
     offered = [each for each in items if items[0].hidden or not each.hidden]
     is_on_shelf = any(each.stock and not each.preorder_date for each in offered)
+    first = with_scheduled_sale(with_description(tables, items[0]), stored[0])
+    if any(each.shipping_class != first.shipping_class for each in items):
+        first = replace(first, shipping_class=None)
+    shipping = {(each.shipping_class, each.shipping_class_app) for each in stored}
     return Product(
-        with_description(tables, items[0]),
+        first,
         sale_prices.reduced(stored[0], sale_prices.schedule(tables)).price,
         {each.name: each.id for each in categories if each},
         sorted(each.id for each in variants),
         sorted(options)[:_OPTIONS_MAX],
         stored[0].tax_class_app if len(classes) == 1 else None,
         has_variant_in_stock=is_group and is_on_shelf,
+        shipping_class_app=stored[0].shipping_class_app if len(shipping) == 1 else None,
     )

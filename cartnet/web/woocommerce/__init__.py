@@ -17,7 +17,9 @@ Read in this order::
     product_body.py     presents items, groups and categories
     product_reader.py   reads them from the product index
     product_changes.py  translates a written product into changes of items
-    product_details.py  translates its tax class, categories and pictures
+    product_details.py  translates its classes, categories and pictures
+    shipping_classes.py  lists shipping classes, and finds one by its slug
+    sale_dates.py       reads the dates of a product's sale price
     descriptions.py     converts its HTML description
     product_variations.py  passes a change on to a product's variations
     webhooks.py         an app's webhooks

@@ -21,7 +21,14 @@ from cartnet.web.http.errors import headers_of
 from cartnet.web.http.requests import HttpCaller, header, reject_cross_origin
 from cartnet.web.http.responses import respond
 from cartnet.web.pages.urls import origin
-from cartnet.web.woocommerce import notes, orders, products, reference, webhooks
+from cartnet.web.woocommerce import (
+    notes,
+    orders,
+    products,
+    reference,
+    shipping_classes,
+    webhooks,
+)
 from cartnet.web.woocommerce.usage import UsageRecorder
 from cartnet.web.woocommerce.wire import (
     KEY_PARAMETERS,
@@ -52,6 +59,7 @@ ROUTES: Final[tuple[Route, ...]] = (
     *notes.ROUTES,
     *orders.ROUTES,
     *products.ROUTES,
+    *shipping_classes.ROUTES,
     *reference.ROUTES,
     *webhooks.ROUTES,
 )

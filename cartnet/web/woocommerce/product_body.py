@@ -6,12 +6,15 @@ import re
 from decimal import Decimal
 from html import escape
 from typing import Any, Final
+from zlib import crc32
 
 from cartnet.base.categories import category_levels
 from cartnet.base.currencies import format_amount
+from cartnet.shop.catalogue.details import ScheduledSale
 from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.pages.routes import render_markdown
 from cartnet.shop.product_ids.calls import Product
+from cartnet.shop.product_ids.prices import regular_and_sale
 from cartnet.shop.product_ids.tables import ProductIdRow
 from cartnet.web.pages.urls import item_url, picture_url
 from cartnet.web.woocommerce.wire import Site, dates, links
@@ -21,14 +24,13 @@ SALE_DATES: Final = tuple(
 )
 
 CONSTANTS: Final[dict[str, object]] = {
-    **dict.fromkeys((*SALE_DATES, "low_stock_amount")),
+    "low_stock_amount": None,
     **dict.fromkeys(("downloadable", "backorders_allowed", "backordered"), False),
     **dict.fromkeys(("featured", "sold_individually", "reviews_allowed"), False),
     **dict.fromkeys(("download_limit", "download_expiry"), -1),
-    **dict.fromkeys(("shipping_class_id", "menu_order"), 0),
-    **dict.fromkeys(("total_sales", "rating_count"), 0),
+    **dict.fromkeys(("menu_order", "total_sales", "rating_count"), 0),
     **dict.fromkeys(("short_description", "external_url", "button_text"), ""),
-    **dict.fromkeys(("shipping_class", "purchase_note", "post_password"), ""),
+    **dict.fromkeys(("purchase_note", "post_password"), ""),
     **dict.fromkeys(("downloads", "upsell_ids", "cross_sell_ids", "related_ids"), ()),
     **dict.fromkeys(("brands", "tags", "default_attributes", "grouped_products"), ()),
     "meta_data": (),
@@ -47,8 +49,11 @@ def product_body(row: ProductIdRow, product: Product, site: Site) -> dict[str, A
     A variation also has a product's fields, because ``products?sku=`` finds it.
     """
     item, decimals = product.item, site.currency.decimals
-    regular = max(item.price, item.compare_at_price or 0)
-    sale = format_amount(item.price, decimals) if item.price < regular else ""
+    regular, sale = regular_and_sale(item)
+    period = item.scheduled_sale
+    if not period or period.price >= item.price or row.kind == "group":
+        period = ScheduledSale()
+    shipping_class = item.shipping_class or ""
     name = item.name if row.parent_id else item.title or item.group or item.name
     images = [
         {"id": 0, "src": picture_url(picture, site.url), "name": "", "alt": ""}
@@ -60,7 +65,7 @@ def product_body(row: ProductIdRow, product: Product, site: Site) -> dict[str, A
     body = {
         "id": row.id,
         "name": name,
-        "slug": item.handle or _slug(name),
+        "slug": item.handle or to_slug(name),
         "permalink": site.url + item_url(item.id),
         **dates("date_created", row.created_at, site),
         **dates("date_modified", row.modified_at, site),
@@ -72,12 +77,16 @@ def product_body(row: ProductIdRow, product: Product, site: Site) -> dict[str, A
         "price": format_amount(product.price, decimals),
         "price_html": site.currency.format(product.price),
         "regular_price": format_amount(regular, decimals),
-        "sale_price": sale,
+        "sale_price": "" if sale is None else format_amount(sale, decimals),
+        **dates("date_on_sale_from", period.starts_at, site),
+        **dates("date_on_sale_to", period.ends_at and period.ends_at - 1, site),
         "on_sale": product.price < regular,
         "purchasable": not item.hidden,
         "virtual": not item.requires_shipping,
         "shipping_required": item.requires_shipping,
         "shipping_taxable": item.requires_shipping,
+        "shipping_class": to_slug(shipping_class) or shipping_class,
+        "shipping_class_id": shipping_class_id(shipping_class) if shipping_class else 0,
         "tax_class": item.tax_class or "",
         "manage_stock": item.track_stock,
         "stock_quantity": item.stock if item.track_stock else None,
@@ -116,7 +125,7 @@ def category_body(row: ProductIdRow, site: Site) -> dict[str, Any]:
 def _attributes(row: ProductIdRow, product: Product) -> list[dict[str, Any]]:
     found: dict[str, dict[str, Any]] = {}
     for name, value in product.options:
-        entry = found.setdefault(name, {"id": 0, "name": name, "slug": _slug(name)})
+        entry = found.setdefault(name, {"id": 0, "name": name, "slug": to_slug(name)})
         if row.kind == "item":
             entry["option"] = value
         else:
@@ -133,8 +142,14 @@ def _description(item: DescribedItem) -> str:
 
 
 def _category(path: str, number: int) -> dict[str, Any]:
-    return {"id": number, "name": category_levels(path)[-1], "slug": _slug(path)}
+    return {"id": number, "name": category_levels(path)[-1], "slug": to_slug(path)}
 
 
-def _slug(name: str) -> str:
+def shipping_class_id(name: str) -> int:
+    """Return a positive 31-bit number that depends only on a shipping class's name."""
+    return crc32(name.encode()) % (2**31 - 1) + 1
+
+
+def to_slug(name: str) -> str:
+    """Return a name's words in lower case, joined by hyphens. It may have none."""
     return "-".join(re.findall(r"\w+", name.lower()))

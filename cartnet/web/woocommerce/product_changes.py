@@ -12,6 +12,7 @@ from cartnet.shop.product_ids.prices import DatedPrices
 from cartnet.web.woocommerce.descriptions import description_change
 from cartnet.web.woocommerce.product_body import CONSTANTS, SALE_DATES
 from cartnet.web.woocommerce.product_details import DETAILS, details_change
+from cartnet.web.woocommerce.sale_dates import written_period
 from cartnet.web.woocommerce.wire import (
     AppRequest,
     WooError,
@@ -24,13 +25,13 @@ from cartnet.web.woocommerce.wire import (
 NEW_PRODUCT: Final = {**CONSTANTS, "type": "simple", "tax_class": "", "categories": ()}
 """The body with which the fields of a new product are compared."""
 
-_FIXED: Final = ("type", "tax_status", "backorders", "sku", "attributes", *SALE_DATES)
+_FIXED: Final = ("type", "tax_status", "backorders", "sku", "attributes")
 """The fields whose change is refused, since ignoring it would mislead the app."""
 
 _KNOWN: Final = {
     *("name", "status", "virtual", "weight", "global_unique_id", "description"),
     *("manage_stock", "stock_quantity", "stock_status", "regular_price", "sale_price"),
-    *DETAILS,
+    *(*DETAILS, *SALE_DATES, "shipping_class_id"),
     *("date_modified", "date_modified_gmt", "permalink", "variations", "has_options"),
     *("price", "price_html", "on_sale", "purchasable"),
     *("shipping_required", "shipping_taxable"),
@@ -39,7 +40,7 @@ _KNOWN: Final = {
 
 _SHARED: Final = {
     *("title", "hidden", "description", "description_markdown"),
-    *("tax_class", "category", "extra_categories", "pictures"),
+    *("tax_class", "shipping_class", "category", "extra_categories", "pictures"),
 }
 """The arguments that a variable product passes on to its variations."""
 
@@ -48,11 +49,16 @@ _NUMBER: Final = re.compile(r"-?([0-9]{1,15}\.?|[0-9]{0,15}\.[0-9]{1,30})")
 
 
 async def to_change(
-    request: AppRequest, current: Mapping[str, Any], prices: Sequence[DatedPrices] = ()
+    request: AppRequest,
+    current: Mapping[str, Any],
+    prices: Sequence[DatedPrices] = (),
+    *,
+    clears_class: bool = False,
 ) -> dict[str, Any]:
     """Return the arguments for the fields that differ from a product's current body.
 
     :param prices: The product's latest prices, which an outdated copy may not restore.
+    :param clears_class: Whether the request's empty ``shipping_class`` counts.
     """
     written = request.body
     new = {key: v for key, v in written.items() if v not in (None, current.get(key))}
@@ -65,24 +71,26 @@ async def to_change(
         change |= await description_change(html, request.environment)
     elif "description" in new:
         request.ignore("A description that was not text was ignored.")
-    if "regular_price" in new or "sale_price" in new:
-        change |= _prices(request, {**current, **new})
+    is_redated = any(is_changed(new.get(e), current.get(e)) for e in SALE_DATES)
+    if is_redated or "regular_price" in new or "sale_price" in new:
+        change |= _prices(request, {**current, **new}, current)
         _reject_restored_prices(request, current, prices)
     elif new.get("price") and written.keys().isdisjoint(
         ("regular_price", "sale_price")
     ):
         request.ignore("The field price was ignored. Send regular_price or sale_price.")
-    details = await details_change(request, current)
+    details = await details_change(request, current, clears_class=clears_class)
     if details and _is_old_copy(new, current):
         raise _outdated(
             "This product has changed since the app read it, so its tax_class,"
-            " categories or images may be outdated."
+            " shipping_class, categories or images may be outdated."
         )
     change |= details
     if current["type"] == "variable" and change.keys() - _SHARED:
         raise invalid(
             "A variable product has only a name, status, description, tax class,"
-            " categories and images. Set everything else on its variations."
+            " shipping class, categories and images. Set everything else on its"
+            " variations."
         )
     return change
 
@@ -184,19 +192,34 @@ def _reject_restored_prices(
             raise _outdated(f"This product's {name} has changed since the app read it.")
 
 
-def _prices(request: AppRequest, fields: Mapping[str, Any]) -> dict[str, int]:
-    """Return the prices to store. In cartnet, ``regular_price`` is the price to pay."""
+def _prices(
+    request: AppRequest, fields: Mapping[str, Any], current: Mapping[str, Any]
+) -> dict[str, object]:
+    """Return the prices to store.
+
+    A sale with dates becomes the item's own sale. One without is stored as the price to
+    pay, which cartnet's argument ``regular_price`` sets.
+    """
     decimals = request.site.currency.decimals
     regular = _number(fields, "regular_price", decimals)
     sale = _number(fields, "sale_price", decimals)
     if regular is None:
         raise invalid("Give each simple product and variation a regular_price.")
+    unreduced = {"regular_price": regular, "compare_at_price": 0, "scheduled_sale": {}}
     # Programs that cannot leave a number empty send 0, which must not give goods away.
-    if sale and sale < regular:
-        return {"regular_price": sale, "compare_at_price": regular}
-    if sale:
+    if not sale:
+        # Otherwise a sale price that follows in the next request would never end.
+        if request.body.get("sale_price") is None and any(map(fields.get, SALE_DATES)):
+            raise invalid("Send the dates of a sale together with its sale_price.")
+        return unreduced
+    if sale >= regular:
         request.ignore("A sale_price was ignored, as it was not below regular_price.")
-    return {"regular_price": regular, "compare_at_price": 0}
+        return unreduced
+    starts_at, ends_at = written_period(request, current)
+    if starts_at is None and ends_at is None:
+        return unreduced | {"regular_price": sale, "compare_at_price": regular}
+    dated = {"price": sale, "starts_at": starts_at, "ends_at": ends_at}
+    return unreduced | {"scheduled_sale": dated}
 
 
 def _number(fields: Mapping[str, Any], name: str, decimals: int) -> int | None:

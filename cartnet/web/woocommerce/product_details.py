@@ -1,4 +1,4 @@
-"""Translates the tax class, categories and pictures that an app gives a product."""
+"""Translates the classes, categories and pictures that an app gives a product."""
 
 from __future__ import annotations
 
@@ -16,28 +16,43 @@ from cartnet.shop.product_ids.calls import GET_CATEGORY_PATHS
 from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.shop.settings.tax_classes import shop_class
 from cartnet.web.pages.urls import picture_url
+from cartnet.web.woocommerce.product_body import shipping_class_id
+from cartnet.web.woocommerce.shipping_classes import find_class
 from cartnet.web.woocommerce.wire import AppRequest, invalid, is_changed, to_integer
 
-DETAILS: Final = ("tax_class", "categories", "images", "image")
+DETAILS: Final = ("tax_class", "shipping_class", "categories", "images", "image")
 
 _READ_CHARACTERS_MAX: Final = 10_000  # The shop refuses even much shorter links.
 
 
 async def details_change(
-    request: AppRequest, current: Mapping[str, Any]
+    request: AppRequest, current: Mapping[str, Any], *, clears_class: bool
 ) -> dict[str, Any]:
-    """Return the arguments of ``change_items`` for the :data:`DETAILS` that differ."""
+    """Return the arguments of ``change_items`` for the :data:`DETAILS` that differ.
+
+    :param clears_class: Whether the request's empty ``shipping_class`` counts.
+    """
     new = {}
+    change: dict[str, Any] = {}
     for name in DETAILS:
         value = request.body.get(name)
         if not is_changed(value, current.get(name)):
             continue
         if not _is_empty(value):
             new[name] = value
+        elif name == "shipping_class" and clears_class:
+            change[name] = ""
         elif current.get(name):
             # Many programs send an empty value for every field that they do not manage.
             request.ignore(f"The field {name} was ignored, because it is empty.")
-    change: dict[str, Any] = {}
+    if "shipping_class" in new:
+        chosen = await find_class(request, new["shipping_class"])
+        if shipping_class_id(chosen) != current.get("shipping_class_id"):
+            change["shipping_class"] = chosen
+    elif (number := request.body.get("shipping_class_id")) and is_changed(
+        number, current.get("shipping_class_id")
+    ):
+        request.ignore("The field shipping_class_id was ignored. Send shipping_class.")
     if "tax_class" in new:
         change |= _tax_class(request, new["tax_class"], current)
     if "categories" in new:

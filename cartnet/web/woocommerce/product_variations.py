@@ -41,15 +41,35 @@ async def change_variations(
 
 async def with_own_picture(request: AppRequest, item: Entry, picture: str) -> list[str]:
     """Return an item's pictures with a new first one, keeping the shared ones."""
-    pictures, siblings = _pictures_of(item), list[Entry]()
-    if pictures and (parent := item.row.parent_id):
-        args = PageProductsArgs(
-            ("variation",), (), (item.row.id,), (parent,), limit=_SIBLINGS_COMPARED
-        )
-        siblings, _ = await read_entries(request, args)
+    pictures = _pictures_of(item)
+    siblings = await _siblings(request, item) if pictures else []
     if not siblings or any(pictures[0] not in _pictures_of(each) for each in siblings):
         pictures = pictures[1:]
     return list(dict.fromkeys((picture, *pictures)))[:ITEM_PICTURES_MAX]
+
+
+async def clears_shipping_class(request: AppRequest, entry: Entry) -> bool:
+    """Return whether a request's ``shipping_class`` is empty, and means "no class".
+
+    Many apps send an empty class by default, so it counts only from the app that has
+    set the present one. On a variation it means "the product's class", which is taken
+    to be the present one if another variation has that too.
+    """
+    is_own = entry.product and entry.product.shipping_class_app == request.app.name
+    if not is_own or request.body.get("shipping_class") != "":
+        return False
+    others = {each.body["shipping_class"] for each in await _siblings(request, entry)}
+    return entry.body["shipping_class"] not in others
+
+
+async def _siblings(request: AppRequest, item: Entry) -> list[Entry]:
+    """Return some other variations of an item's product."""
+    if not (parent := item.row.parent_id):
+        return []
+    args = PageProductsArgs(
+        ("variation",), (), (item.row.id,), (parent,), limit=_SIBLINGS_COMPARED
+    )
+    return (await read_entries(request, args))[0]
 
 
 def _pictures_of(entry: Entry) -> tuple[str, ...]:

@@ -28,6 +28,7 @@ from cartnet.web.woocommerce.product_changes import (
 from cartnet.web.woocommerce.product_reader import Entry, read_entries
 from cartnet.web.woocommerce.product_variations import (
     change_variations,
+    clears_shipping_class,
     mark_hidden,
     with_own_picture,
 )
@@ -138,7 +139,10 @@ async def _update(request: AppRequest) -> dict[str, Any]:
     is_own = current.product and current.product.tax_class_app == request.app.name
     if is_own and request.body.get("tax_class") == "":
         request = replace(request, body={**request.body, "tax_class": STANDARD_CLASS})
-    change: Any = await to_change(request, current.body, prices_of(current.row))
+    clears_class = await clears_shipping_class(request, current)
+    change: Any = await to_change(
+        request, current.body, prices_of(current.row), clears_class=clears_class
+    )
     is_preorder = current.product and current.product.item.preorder_date
     if is_preorder and change.keys() & _STOCK_FIELDS:
         # An app echoes an old number, or counts a shelf that is still empty.

@@ -33,7 +33,6 @@ _EMPTY_LISTS: Final = (
     "products/tags",
     "products/reviews",
     "products/attributes",
-    "products/shipping_classes",
 )
 _SHIPPING_METHODS: Final = [
     {"id": "flat_rate", "title": "Flat rate", "description": ""},

@@ -75,6 +75,27 @@ def test_writing_back_what_was_read(shop: AppShop, woo: Client) -> None:
     assert (product["stock_quantity"], product["price"]) == (800, "11.90")
 
 
+def test_product_tool(shop: AppShop, woo: Client) -> None:
+    sku = f"sofa-{woo.driver}"
+    shop.call(
+        "put_item",
+        {
+            "item": sku,
+            "name": "Sofa",
+            "price": 1,
+            "stock": 1,
+            "shipping_class": "Bulky",
+        },
+    )
+    [bulky] = woo("get", "products/shipping_classes", slug="bulky")
+    new = {"name": "Tent", "sku": f"tent-{woo.driver}", "regular_price": "200"}
+    new |= {"sale_price": "100", "date_on_sale_to_gmt": "2090-01-01T23:59:59"}
+    tent = woo("post", "products", new | {"shipping_class": "bulky"}, expect=201)
+    assert (tent["shipping_class_id"], tent["price"]) == (bulky["id"], "100.00")
+    assert tent["date_on_sale_to_gmt"] == new["date_on_sale_to_gmt"]
+    assert shop.call("get_item", {"item": new["sku"]})["shipping_class"] == "Bulky"
+
+
 def test_stock_tool(shop: AppShop, woo: Client) -> None:
     sku = woo.driver
     new = {"name": "Mug", "sku": sku, "regular_price": "12.5000"}

@@ -101,7 +101,7 @@ class ProductTests(ProductTestCase):
         wrong = [
             *({"regular_price": v} for v in ("", "1,5", "NaN", "1e9", -1, [], 10**14)),
             *({name: ["x"]} for name in ("name", "status", "weight", "sku", "virtual")),
-            {"sale_price": "1", "date_on_sale_to": "2030-01-01T00:00:00"},
+            {"sale_price": "1", "date_on_sale_to": "next Sunday"},
             {"stock_status": "outofstock"},
         ]
         tea = {"sku": "tea", "name": "Tea", "regular_price": "2.5", "weight": "0.25"}
