@@ -122,6 +122,8 @@ def _raise_errors(report: Report) -> None:
         columns = notice.options.get("columns")
         if (
             notice.options.keys() & {"skip_bad_rows", "keep_repeats", "encoding"}
+            or ("prices" in notice.options and not notice.warning)
+            or notice.options.get("omit_zero_prices") == "false"
             or notice.text.startswith(SIMILAR_ID.text)
             or (columns and not (notice.warning and columns.endswith("TITLE")))
         ):

@@ -70,9 +70,10 @@ def test_correction_without_effect_gets_a_warning(cells):
     assert cells in warning
 
 
-def test_correction_that_turns_cents_into_whole_amounts_gets_a_warning():
+def test_correction_does_not_decide_the_unit_of_the_other_prices():
     text = "name,price\nMug,859\nJug,1250\nPot,2/3\n"
-    assert "859.00" in " ".join(warnings(text, correcting("B4=2.50")))
+    (question,) = parse(text, correcting("B4=2.50")).unit_questions.values()
+    assert question == ("Mug", "859.00", "8.59")
 
 
 @pytest.mark.parametrize(

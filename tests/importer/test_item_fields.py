@@ -175,4 +175,4 @@ def test_compare_at_price_leaves_the_unit_of_prices(former: str) -> None:
     data = f"id,name,price,compare_at_price\na,A,500,{former}\n"
 
     assert items(data) == [StagedItem("a", "A", 500, compare_at_price=700)]
-    assert parse(data).notices[0].text == "a will cost 5.00. Did you mean 500.00?"
+    assert parse(data).unit_questions == {0: ("a", "500.00", "5.00")}

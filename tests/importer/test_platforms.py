@@ -185,11 +185,11 @@ EXPORTS = {
         {"ink": 800},
         {},
     ),
-    "a price list, whose whole numbers are cents": (
+    "a price list": (
         None,
-        "sku,name,price,visible\nink,Ink,48,yes\nwax,Wax,7,no\n",
-        {"ink": 48},
-        {"wax": 7},
+        "sku,name,Price,visible\nink,Ink,48,yes\nwax,Wax,7,no\n",
+        {"ink": 4800},
+        {"wax": 700},
     ),
 }
 

@@ -130,7 +130,6 @@ def test_hidden_row_gets_a_warning():
     [
         ("Name,Pack,Price\nMug,1 box,1.00\nJug,1 box,\n", "no price: Jug (row 3)"),
         ("Name,Pack,Price\nMug,small,1.00\n,large,2.00\n", "left out: row 3"),
-        ("Name,Price\nMug,0.00\nJug,1.00\n", "price of these items is 0: Mug (row 2)"),
         ("Name,Price\nMug,1.00\nMug,2.00\n", "have the same name"),
         ("Name,Prefix,Price\nMug,,1.00\nJug,od,2.00\n", 'says "od" in row 3'),
         ("Name,Price,RRP\nMug,1.00,2.00\n", '"RRP" ("2.00" in row 2)'),
@@ -222,7 +221,6 @@ def test_rows_priced_0_can_be_left_out():
         ImportOptions(omit_zero_prices=True),
     )
 
-    assert parse(text).notices[0].options == {"omit_zero_prices": "true"}
     assert [each.item for each in items(text, options)] == ["jug"]
     assert warnings(text, options)[0].endswith(": Mug (row 2)")
 

@@ -147,7 +147,7 @@ class ReadFileTests(SynchronousTestCase):
                 parse(text, ImportOptions(parse_column_map(wrong)))
 
     def test_price_unit_is_inferred(self) -> None:
-        """Integers under ``price`` are cents, unless another cell has decimals."""
+        """Integers under ``price`` need a unit, unless another cell has decimals."""
 
         def prices(
             *column: str, title: str = "price", **options: object
@@ -158,13 +158,14 @@ class ReadFileTests(SynchronousTestCase):
             self.assertEqual(self.found.errors.first, [])
             return [item.price for item in by_row(self.found).values()]
 
-        self.assertEqual(prices("180", "50", "900"), [180, 50, 900])
+        prices("180", "50", "900")
+        self.assertEqual(self.found.unit_questions, {0: ("i0", "180.00", "1.80")})
+        self.assertEqual(prices("180", "900", title="Price"), [18_000, 90_000])
         (notice,) = self.found.notices
-        self.assertEqual(notice.options, {"prices": "whole"})
         self.assertEqual(
             notice.text,
-            "i0 will cost 1.80, and i2, the most expensive item, 9.00."
-            " Did you mean 180.00 and 900.00?",
+            "i0 will cost 180.00, and i1, the most expensive item, 900.00."
+            " Did you mean 1.80 and 9.00?",
         )
         self.assertEqual(prices("180", prices="whole"), [18_000])
         self.assertEqual(self.found.notices, [])
@@ -201,7 +202,12 @@ class ReadFileTests(SynchronousTestCase):
         self.assertEqual(
             errors,
             [
-                (2, "price", '"cheap" is not a number'),
+                (
+                    2,
+                    "price",
+                    '"cheap" is not a number; write only the amount in this cell, or'
+                    " skip the row",
+                ),
                 (4, "stock", '"few" is not a number'),
                 (7, "id", "E is already used in row 6"),
                 (

@@ -38,11 +38,13 @@ def test_every_recognised_sheet_is_read_with_its_own_columns_and_unit():
 
     assert prices(data) == {"Blue mug": 850, "Red mug": 950, "Side plate": 650}
     assert report.format == "workbook, sheets Mugs, Plates"
-    several, left_out, unit = report.notices
+    several, left_out = report.notices
     assert several.text.startswith('Several sheets are imported: "Mugs", "Plates".')
     assert left_out.text.endswith('left out: "Cover", "Staff", "Old" (hidden)')
     assert left_out.warning
-    assert unit.text.startswith('Sheet "Plates": Side plate will cost 6.50')
+    (error,) = compare(read(data)).report("").errors
+    assert error.sheet == "Plates"
+    assert "Side plate may cost 650.00 or 6.50" in error.reason
 
 
 def test_named_sheets_share_their_options_or_have_their_own():
@@ -83,7 +85,6 @@ def test_ids_are_unique_across_sheets_and_errors_name_the_sheet():
 
 
 def test_replacing_warns_first_of_a_sheet_that_may_have_been_overlooked():
-    """Release 0.6.0 imported such a file, so a script must not be refused."""
     data = workbook({"Mugs": SHEETS["Mugs"], "Bowls": UNKNOWN})
 
     notice = compare(read(data)).report("").notices[0]
@@ -93,7 +94,8 @@ def test_replacing_warns_first_of_a_sheet_that_may_have_been_overlooked():
     assert notice.text.endswith('"Bowls"')
     assert len(changes(data)) == 2
     assert len(changes(data, options=options("Mugs"))) == 2
-    assert len(changes(workbook(SHEETS, hidden=["Old"]))) == 3
+    whole = ImportOptions(prices="whole")
+    assert len(changes(workbook(SHEETS, hidden=["Old"]), options=whole)) == 3
 
 
 @pytest.mark.parametrize("row", [[], ["4"]])

@@ -180,7 +180,7 @@ def test_columns_with_repeated_titles_follow_the_chosen_table(columns, expected)
     [
         "Producto;Costo;Precio\nAlfajor;800;1.200\nChicle;200;$ 350\n",
         "Name,Price,Supplier,Cost\nMug,5.00,Acme,3.00\nJug,7.00,Bolt,4.00\n",
-        "Name,Price,Colour,Weight\nMug,5.00,Red,300\nJug,7.00,Blue,900\n",
+        "Name,Price,Colour,Weight (g)\nMug,5.00,Red,300\nJug,7.00,Blue,900\n",
         ",Name,Price\n1,Mug,5.00\n2,Jug,7.00\n",
         "Name,Price\nPen,1.50\nDesk,350\nChair,120\n",
     ],

@@ -10,7 +10,6 @@ from cartnet.importer.fields.columns.headers import parse_column_map
 from cartnet.importer.fields.context import ImportOptions
 from tests.importer.files import (
     by_row,
-    changes,
     csv_text,
     excel,
     items,
@@ -144,7 +143,7 @@ def test_hint_for_bad_stock(title: str, has_hint: bool) -> None:
 
 
 def test_sale_price_leaves_whole_prices_in_cents() -> None:
-    [item] = changes("id,name,price,sale_price\na,A,500,4.00\n")
+    [item] = items("id,name,price,sale_price\na,A,500,4.00\n")
     assert (item.price, item.compare_at_price) == (400, 500)
 
 
@@ -154,20 +153,14 @@ def test_sale_price_needs_a_regular_price() -> None:
 
 
 @pytest.mark.parametrize(
-    ("title", "columns", "in_csv", "in_workbook"),
-    [
-        ("price", "", 35, 35),
-        ("Price", "", 35, 3500),
-        ("Price", "price=C", 35, 3500),
-        ("Netto", "price=C", 3500, 3500),
-    ],
+    ("title", "columns"), [("Price", ""), ("Price", "price=C"), ("Netto", "price=C")]
 )
-def test_whole_prices(title: str, columns: str, in_csv: int, in_workbook: int) -> None:
+def test_whole_prices(title: str, columns: str) -> None:
     rows = [["SKU", "Name", title], ["a", "A", Decimal(35)]]
     options = mapping(columns) if columns else None
 
-    assert items(csv_text(rows), options)[0].price == in_csv
-    assert items(excel(rows), options)[0].price == in_workbook
+    assert items(csv_text(rows), options)[0].price == 3500
+    assert items(excel(rows), options)[0].price == 3500
 
 
 def test_whole_prices_without_a_header() -> None:

@@ -248,8 +248,8 @@ def test_products_that_are_left_out_get_a_warning() -> None:
         "Each of these rows was left out, because it has no price: Jug (row 2)",
         "Each of these rows was left out, because the file has none of its"
         " variants: Cap (row 3)",
-        "The price of these items is 0: 3",
-        NO_SLUGS.text,
+        "The file's price of 0 would give goods away, so the import leaves out 1 item:"
+        " 3",
     ]
 
 

@@ -27,7 +27,7 @@ def test_server_and_tools(tmp_path: Path) -> None:
     path.write_text(
         path.read_text().replace("name = test\n", folders) + SETTINGS, "utf-8"
     )
-    (tmp_path / "thé.csv").write_text("id,name,price,stock\nA,Thé 🍵,1,2\n", "utf-8")
+    (tmp_path / "thé.csv").write_text("id,name,price,stock\nA,Thé 🍵,0.01,2\n", "utf-8")
 
     def run(*arguments: str) -> str:
         done = cluster.tool(*arguments)

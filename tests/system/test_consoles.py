@@ -13,7 +13,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 
-CATALOGUE = "id,name,price,stock\nmug,Mug,450,7\nteapot,Teapot,2300,2\n"
+CATALOGUE = "id,name,price,stock\nmug,Mug,4.50,7\nteapot,Teapot,23.00,2\n"
 
 
 class StandaloneConsoleTests(SynchronousTestCase):

@@ -18,7 +18,7 @@ APPLES = "id,name,price,stock\nA,Apples,1.00,5\n"
 
 
 def table(count: int) -> str:
-    rows = [f"I{at},Item {at},{at}.00,10\n" for at in range(count)]
+    rows = [f"I{at},Item {at},{at or 1}.00,10\n" for at in range(count)]
     return "id,name,price,stock\n" + "".join(rows)
 
 

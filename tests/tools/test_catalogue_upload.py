@@ -88,7 +88,7 @@ class UploadTests(SynchronousTestCase):
         self.assertEqual((outcome.added, shop.items), (1, {}))
 
     def test_check_stages_nothing(self) -> None:
-        self.upload(FakeShop(), "id,name,price,weight_grams\nA,A,1,9", check=True)
+        self.upload(FakeShop(), "id,name,price,weight_grams\nA,A,1.00,9", check=True)
 
         self.assertEqual(self.calls(), ["login", "list_sales", "list_items"])
 

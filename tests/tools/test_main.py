@@ -214,12 +214,16 @@ class MainTests(SynchronousTestCase):
 
         with FakeBalancer(shop) as balancer:
             self.configure(balancer.address)
-            status, out, err = self.run_tool("import-catalog", apples)
+            refused, _, question = self.run_tool("import-catalog", apples)
+            status, out, err = self.run_tool("import-catalog", "--prices=cents", apples)
             first = out.splitlines()
             dry = self.run_tool("import-catalog", "--dry-run", *columns, birds)
             self.assertEqual(list(shop.items), ["A"])
             _, out, _ = self.run_tool("import-catalog", "--replace", *columns, birds)
 
+        self.assertEqual(refused, 1)
+        self.assertIn("In whole amounts, A costs 100.00.", question)
+        self.assertIn("if that is right, import the file with --prices cents", question)
         self.assertEqual((status, err), (0, ""))
         self.assertEqual(
             first,
@@ -227,8 +231,6 @@ class MainTests(SynchronousTestCase):
                 f"imported 1 item from {apples}; the inventory is at revision 1",
                 "1 new",
                 "read as CSV with commas, UTF-8: id, name, price, stock",
-                "WARNING: A will cost 1.00. Did you mean 100.00?",
-                "  if so, import the file with --prices whole",
             ],
         )
         report = [
@@ -295,7 +297,7 @@ class MainTests(SynchronousTestCase):
                 f"id,name,price,stock\n{rows}",
                 (),
                 [
-                    'row 2, price: "cheap" is not a number',
+                    'row 2, price: "cheap" is not a number; write only the amount.*',
                     'row 3, name: it must be .*, not "\\\\u001b\\[31m"',
                     "and [0-9]+ more",
                     "nothing was imported",

@@ -54,7 +54,9 @@ class ImportOptions:
         if they differ in their heading or in an ignored column.
     :ivar omit_rows: the rows to leave out.
     :ivar omit_hidden_rows: whether to leave out the rows that a workbook hides.
-    :ivar omit_zero_prices: whether to leave out the rows whose price is 0.
+    :ivar omit_zero_prices: whether to leave out the rows whose price is 0. With
+        False, such prices are imported. With None, they create no item and replace no
+        higher price, but the rows' other cells apply.
     :ivar all_cells: whether to import even the unedited cells of an export for editing.
     :ivar ignore_tax: whether to ignore the file's tax rates and classes.
     :ivar update_options: whether products that are already in the shop get the
@@ -77,7 +79,7 @@ class ImportOptions:
     merge_repeats: bool = False
     omit_rows: RowRanges = ()
     omit_hidden_rows: bool = False
-    omit_zero_prices: bool = False
+    omit_zero_prices: bool | None = None
     corrections: tuple[Correction, ...] = ()
     preview: bool = False
     all_cells: bool = False

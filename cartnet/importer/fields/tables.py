@@ -126,8 +126,9 @@ def _find_table(sheet: Sheet, options: ImportOptions, currency: str | None) -> T
     known = finder.recognise() if chosen is None else None
     number = chosen if known is None else known
     header = finder.header(finder.guess() if number is None else number)
-    if options.weights and "weight_grams" not in options.columns:
-        header = header.with_weights()
+    may_have_weights = options.weights or header.source is None
+    if may_have_weights and "weight_grams" not in options.columns:
+        header = header.with_weights(needs_unit=options.weights is None)
     top = list(corrector.apply(top, header.row))
     return Table(sheet, header, options, top, known is not None, error, corrector)
 

@@ -113,6 +113,7 @@ class Comparison:
     :param tax_classes: the classes for which the shop has a rate.
     :param protected_ids: a sheet's name for each id that must not be removed.
     :param has_sales: whether the shop has any sale, even one that has not started.
+    :ivar left_out: the valid rows that give no item.
     :ivar wrongly_removed: such an id that the file would remove, and its sheet's name.
     """
 
@@ -153,6 +154,7 @@ class Comparison:
         self._reads_all = reads_all or protected_ids is not None
         self._survey = survey
         self._source = OptionItems(parsed, survey, scratch)
+        self.left_out = self._source.left_out
         self._items = copies.apply(iter(self._source))
         self._spellings = OptionSpellings()
         self._ahead: list[tuple[int, StagedItem]] = []
@@ -322,6 +324,9 @@ class Comparison:
                 self._similar_ids.add_new(row, item.item)
             if old is None and (not item.name or item.price is None):
                 self._reject_incomplete(row, item)
+                continue
+            if old is None and not self._checker.admits(row, item):
+                self._source.leave_out(row, "its price is 0")
                 continue
             self.valid_rows += 1
             item = self._checker.adapt(row, old, item)

@@ -247,11 +247,14 @@ class ImportPlan:
             bad_rows = bad_rows.joined(self._comparison.errors)
         obstacle = self._obstacle_to_skipping() if bad_rows.count else None
         errors, skipped = bad_rows, Sample[Remark]()
-        if (missing := self._missing_columns()) is not None:
+        question = self._unit_question()
+        if (missing := self._missing_columns() or question) is not None:
             errors = Sample[Remark]()
             errors.add(0, missing[0])
-            notices.append(missing[1])
-        elif file_error := parsed.file_error or self._removal_error():
+            notices += missing[1]
+        elif file_error := (
+            parsed.file_error or self._removal_error() or self._emptiness_error()
+        ):
             errors = bad_rows.joined(Sample[Remark]())
             errors.add(0, file_error)
         elif obstacle is not None:
@@ -270,7 +273,9 @@ class ImportPlan:
             )
             notices.append(Notice(text, {"keep_repeats": "true"}))
         outcomes: Sequence[Outcome] = ()
+        left_out = parsed.left_out
         if self._has_compared:
+            left_out = left_out.joined(self._comparison.left_out)
             notices += self._copies.notices()
             notices += self._shipping_notices()
             notices[:0] = self._removal_notices()
@@ -279,7 +284,7 @@ class ImportPlan:
             has_slugs = header.positions.keys() & {"handle", "address"}
             if header.source == "WooCommerce" and not has_slugs:
                 notices += [NO_SLUGS] if self.summary().counts.added else []
-            if self._options.preview or not errors.count:
+            if (self._options.preview and not question) or not errors.count:
                 outcomes = self._comparison.outcomes.first
         return Report(
             name,
@@ -288,8 +293,8 @@ class ImportPlan:
             parsed.header.source,
             parsed.columns,
             parsed.columns_left_out,
-            tuple(parsed.left_out.first),
-            parsed.left_out.count,
+            tuple(left_out.first),
+            left_out.count,
             tuple(errors.first[:IMPORT_ERRORS_SHOWN_MAX]),
             errors.count,
             tuple(sorted(notices, key=lambda notice: not notice.warning)),
@@ -298,6 +303,37 @@ class ImportPlan:
             bad_rows_count=skipped.count,
             preview=self._preview or msgspec.UNSET,
         )
+
+    def _unit_question(self) -> tuple[Remark, list[Notice]] | None:
+        """Return an error and its answers, if nothing shows the unit of some prices."""
+        parsed = self.parsed
+        for index, example in parsed.unit_questions.items():
+            if not self._has_compared or self._comparison.prices.confirms_reading(
+                index
+            ):
+                continue
+            label, whole, cents = example
+            reason = (
+                f"the prices have no decimals, so {label} may cost {whole} or {cents}:"
+                " choose whole amounts (prices=whole) or cents (prices=cents)"
+            )
+            position = parsed.position(index, parsed.tables[index].header.row or 1)
+            return parsed.remark(position, "price", reason), [
+                Notice(
+                    f"In whole amounts, {label} costs {whole}.", {"prices": "whole"}
+                ),
+                Notice(f"In cents, {label} costs {cents}.", {"prices": "cents"}),
+            ]
+        return None
+
+    def _emptiness_error(self) -> Remark | None:
+        """Return an error if the comparison has left out every row."""
+        if not self._has_compared or self._comparison.valid_rows:
+            return None
+        for first in self._comparison.left_out.first[:1]:
+            reason = f"nothing is left to import without this row, but {first.reason}"
+            return msgspec.structs.replace(first, reason=reason)
+        return None
 
     def _removal_error(self) -> Remark | None:
         """Return an error if skipping a sheet would remove an item that it lists."""
@@ -333,7 +369,7 @@ class ImportPlan:
             warning=not self.parsed.header.is_own_export,
         )
 
-    def _missing_columns(self) -> tuple[Remark, Notice] | None:
+    def _missing_columns(self) -> tuple[Remark, list[Notice]] | None:
         """Return an error if a file has only new items, but no name or price column.
 
         Such a file could update existing items, but cannot create any.
@@ -347,7 +383,7 @@ class ImportPlan:
             " does not have these items yet"
         )
         position = parsed.position(0, header.row or 1)
-        return parsed.remark(position, None, reason), self._request_for_columns()
+        return parsed.remark(position, None, reason), [self._request_for_columns()]
 
     def _lacks_columns(self) -> bool:
         """Return whether a name or price column is missing, and most rows need it.

@@ -130,6 +130,15 @@ _FREE: Final = Note(
     is_warning=True,
     option=("omit_zero_prices", "true"),
 )
+_ZERO_IGNORED: Final = Note(
+    "The file's price of 0 would give goods away, so the shop's price is kept for"
+    " {items}",
+    is_warning=True,
+    option=("omit_zero_prices", "false"),
+)
+_ZERO_LEFT_OUT: Final = _ZERO_IGNORED._replace(
+    text="The file's price of 0 would give goods away, so the import leaves out {items}"
+)
 _PREORDER_STOCK: Final = Note(
     "A pre-order's stock must exclude the units that wait in orders, or they are sold"
     " twice. The file sets the stock of {items} on pre-order",
@@ -174,6 +183,17 @@ class ItemChecker:
         self._parsed = parsed
         self._tax_classes = {STANDARD_CLASS, *tax_classes}
 
+    def admits(self, row: int, new: StagedItem) -> bool:
+        """Return whether an item that the shop lacks may be added. Warn if not."""
+        if is_refused := self._refuses_price(row, new):
+            self.findings.add(_ZERO_LEFT_OUT, row)
+        return not is_refused
+
+    def _refuses_price(self, row: int, item: StagedItem) -> bool:
+        """Return whether a price is 0, which in most files means that it is unknown."""
+        is_allowed = self._parsed.options.omit_zero_prices is False
+        return item.price == 0 and not (is_allowed or self._header(row).is_own_export)
+
     def adapt(
         self, row: int, old: DescribedItem | None, item: StagedItem
     ) -> StagedItem:
@@ -183,6 +203,10 @@ class ItemChecker:
             item = _apply_sale(old, item)
             if not item.compare_at_price and (item.price or 0) > _regular_price(old):
                 self.findings.add(_DEARER, row)
+        if old and old.price and self._refuses_price(row, item):
+            self.findings.add(_ZERO_IGNORED, row)
+            former = item.compare_at_price or None
+            item = replace(item, price=None, compare_at_price=former)
         if old is not None and header.is_own_export:
             item = self._merge_export(row, old, item)
         elif old is not None:
@@ -310,10 +334,7 @@ class ItemChecker:
             add(_OWN_RATE, row, f"{changes['tax']} %")
         if "tax_class" in changes and "tax class" in header.positions:
             add(_CLASSIFIED, row, changes["tax_class"])
-        # For other files, the reader has already warned of every price of 0.
-        if changes.get("price") == 0 and (
-            header.has_only_sale_prices or (old and header.is_own_export)
-        ):
+        if changes.get("price") == 0 and (old or not header.is_own_export):
             add(_FREE, row)
         if old is None:
             return

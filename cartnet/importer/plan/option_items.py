@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from cartnet.importer.fields.notices import Remark, Sample
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.findings import Findings
 from cartnet.importer.plan.option_survey import State
@@ -32,6 +33,12 @@ _UPDATE: Final = ("update_options", "true")
 
 _SPLIT: Final = Note(
     "Choices in one cell became variants, which all have their row's price, for {items}"
+)
+_REPEATED_CHOICES: Final = Note(
+    "Other variations already stand for the same choices, so the import leaves out"
+    " {items}, with the price and stock. If they are different goods, give each its own"
+    " value in the old shop, and export again",
+    is_warning=True,
 )
 _READABLE: Final = Note(
     "The file has internal names instead of the values of some options. They were made"
@@ -88,17 +95,22 @@ _VARIANT_FIELDS: Final = (
 
 
 class OptionItems:
-    """The items to compare with the shop. Several of them may come from one row."""
+    """The items to compare with the shop. Several of them may come from one row.
+
+    :ivar left_out: the valid rows that give no item.
+    """
 
     def __init__(
         self, parsed: ParsedFile, survey: OptionSurvey, scratch: Connection
     ) -> None:
         self.findings = Findings(parsed)
+        self.left_out = Sample[Remark]()
         self._parsed = parsed
         self._survey = survey
         self._execute = scratch.execute
         self._duplicate_rows: set[int] = set()
         create_empty(scratch, "split_rows", "row INTEGER PRIMARY KEY")
+        create_empty(scratch, "left_out_rows", "row INTEGER PRIMARY KEY")
         create_empty(scratch, "row_items", "id TEXT UNIQUE, row, item BLOB")
 
     def __iter__(self) -> Iterator[tuple[int, StagedItem]]:
@@ -114,6 +126,12 @@ class OptionItems:
         stored = self._execute("SELECT row, item FROM row_items ORDER BY id")
         variants = ((row, unpack(data)) for row, data in stored)
         yield from merge(self._whole_rows(), variants, key=lambda each: each[1].item)
+
+    def leave_out(self, row: int, reason: str) -> None:
+        """List a row as left out. It is listed once, even if it has several items."""
+        insert = "INSERT OR IGNORE INTO left_out_rows VALUES (?)"
+        if self._execute(insert, (row,)).rowcount:
+            self.left_out.add(row, self._parsed.remark(row, None, reason))
 
     def place_in_row(self, item_id: str) -> int:
         """Return a number that sorts the variants of one row as their choices are."""
@@ -182,7 +200,10 @@ class OptionItems:
             item = replace(item, **reading.descriptions)
             made = [*split_item(item, reading.choices, reading.fixed, taken, existing)]
             dropped = sorted(existing.keys() - {each.item for each in made})
-            if state is not State.SPLIT:
+            if not made:
+                self.findings.add(_REPEATED_CHOICES, row)
+                self.leave_out(row, "other variations stand for the same choices")
+            elif state is not State.SPLIT:
                 self.findings.add(_SPLIT, row, f"{len(made)} variants")
             if state in (State.OLD, State.SPLIT):
                 dropped.append(item.item)

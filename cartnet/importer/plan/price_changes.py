@@ -2,7 +2,8 @@
 
 If two mugs cost 18.00 and 20.00, an ambiguous "19" and "21" are read as whole amounts,
 with a warning. At least 90% of the compared prices must point to the other reading, and
-a single price is usually not enough.
+a single price is usually not enough. In the same way, the shop's prices can confirm the
+reading of a column whose unit would otherwise have to be asked.
 """
 
 from __future__ import annotations
@@ -39,6 +40,8 @@ class PriceChanges:
         self._findings = Findings(parsed)
         self._affected: Counter[tuple[int, OtherReading]] = Counter()
         self._explained: Counter[tuple[int, OtherReading]] = Counter()
+        self._compared = Counter[int]()
+        self._similar = Counter[int]()
 
     def add(self, row: int, old: int, new: int | None) -> None:
         """Compare an item's price in the shop with the amounts in its row."""
@@ -49,6 +52,8 @@ class PriceChanges:
                 self._explained[sheet, _THOUSANDS] += 1
         if not new:
             return
+        self._compared[sheet] += 1
+        self._similar[sheet] += _is_similar(old, new)
         is_tenfold = _is_tenfold(old, new)
         if is_tenfold:
             amounts = (format_amount(each, self._decimals) for each in (old, new))
@@ -56,7 +61,7 @@ class PriceChanges:
         for reading in self._parsed.other_readings[sheet]:
             if new >= reading.lowest_price:
                 self._affected[sheet, reading] += 1
-                if is_tenfold and old / 2 <= new * reading.factor <= old * 2:
+                if is_tenfold and _is_similar(old, new * reading.factor):
                     self._explained[sheet, reading] += 1
 
     def better_readings(self) -> dict[int, OtherReading]:
@@ -68,12 +73,20 @@ class PriceChanges:
             >= max(reading.items_min, _NEARLY_ALL * self._affected[sheet, reading])
         }
 
+    def confirms_reading(self, sheet: int) -> bool:
+        """Return whether the shop's prices show that a sheet's were read correctly."""
+        return self._similar[sheet] >= max(1, _NEARLY_ALL * self._compared[sheet])
+
     def notices(self) -> Iterator[Notice]:
         options: dict[str, str] = {}
         for (_, reading), _ in self._explained.most_common(1):
             options["prices"] = reading.option
         for notice in self._findings.notices():
             yield replace(notice, options=options, confirm=True)
+
+
+def _is_similar(old: float, new: float) -> bool:
+    return old / 2 <= new <= old * 2
 
 
 def _is_tenfold(old: float, new: float) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator
-from itertools import groupby
+from itertools import groupby, starmap
 from typing import Final, Literal
 
 import msgspec
@@ -166,11 +166,17 @@ def _sheet_and_reason(remark: Remark) -> tuple[str, str]:
 def format_notice(notice: Notice) -> Iterator[str]:
     yield printable(f"WARNING: {notice.text}" if notice.warning else notice.text)
     if notice.options:
-        options = " ".join(
-            f"--{name.replace('_', '-')} {shlex.quote(value)}".removesuffix(" true")
-            for name, value in notice.options.items()
-        )
+        options = " ".join(starmap(_format_option, notice.options.items()))
         lead_in = _LEAD_INS.get(next(iter(notice.options)), "to change this")
         if "prices" in notice.options and not notice.text.endswith("?"):
-            lead_in = "if that is wrong"
+            lead_in = "if that is wrong" if notice.warning else "if that is right"
+        elif notice.options.get("omit_zero_prices") == "false":
+            lead_in = "if they are free"
         yield printable(f"  {lead_in}, import the file with {options}")
+
+
+def _format_option(name: str, value: str) -> str:
+    """Return an import option as the command line spells it."""
+    if (name, value) == ("omit_zero_prices", "false"):
+        return "--allow-zero-prices"
+    return f"--{name.replace('_', '-')} {shlex.quote(value)}".removesuffix(" true")

@@ -59,13 +59,16 @@ def _split(label: str) -> list[str]:
 def _find_jumbled_sizes(labels: list[str]) -> dict[int, SizeOrder]:
     """Return the proper order of each option whose sizes run neither up nor down.
 
-    The keys are the options' places in a label.
+    Large, Medium, Small counts as jumbled, because that order is alphabetical. The keys
+    are the options' places in a label.
     """
     jumbled = {}
     for place, column in enumerate(zip(*map(_split, labels), strict=False)):
         if sizes := main_sizes(dict.fromkeys(column)):
             order = SizeOrder(sizes)
-            if sorted(sizes, key=order.key) not in (sizes, sizes[::-1]):
+            ascending = sorted(sizes, key=order.key)
+            is_alphabetical = sizes == sorted(sizes, key=str.casefold)
+            if sizes != ascending and (is_alphabetical or sizes != ascending[::-1]):
                 jumbled[place] = order
     return jumbled
 

@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header
     from cartnet.importer.fields.product_rows import Note
     from cartnet.importer.fields.tables import Table
+    from cartnet.importer.products.prices.reader import UnitQuestion
 
 IMPORT_ERRORS_SHOWN_MAX: Final = 20
 """The most invalid rows that an import lists. Further ones are only counted."""
@@ -62,6 +63,8 @@ class ParsedFile:
     :ivar has_repeated_ids: whether rows are invalid because they share an id.
     :ivar edits: the edits in each row that has a valid digest, by position.
     :ivar other_readings: for each sheet, the other ways to read its prices.
+    :ivar unit_questions: an example for each sheet whose prices have no known unit, by
+        the sheet's index.
     :ivar contradicted: for each sheet, the indexes of the earlier sheets to whose SKUs
         it gives other values.
     """
@@ -80,6 +83,7 @@ class ParsedFile:
         # The amounts such as 1.299 that were read as 1.30, but may mean 1299.00.
         self.guessed_decimals = DiskMap[int](scratch, "guessed_decimals")
         self.other_readings: list[list[OtherReading]] = [[] for _ in tables]
+        self.unit_questions: dict[int, UnitQuestion] = {}
         self.contradicted: list[set[int]] = [set() for _ in tables]
         # The rows whose description has additions, such as attributes, but no text.
         self.only_additions = DiskMap[bool](scratch, "only_additions")
@@ -197,8 +201,7 @@ class ParsedFile:
     def add_columns(self, table: Table, used_fallbacks: set[int]) -> None:
         """List a sheet's columns as read, or as left out if they had no effect.
 
-        Each column is listed under a field name that release 0.6.0 knows, unless the
-        user's column mapping names a newer field.
+        Each column is listed under the field that :func:`mapped_field` gives it.
 
         :param used_fallbacks: the columns that have stood in for an empty cell.
         """

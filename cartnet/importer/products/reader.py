@@ -159,7 +159,7 @@ class FileReader:
     def _skip_sheets(self) -> bool:
         """Drop the sheets that contradict an earlier one. Return whether there are any.
 
-        Such a sheet may hold last year's prices, which release 0.6.0 never read.
+        Such a sheet may hold last year's prices.
         """
         parsed, dropped = self.parsed, set[int]()
         for index, table in enumerate(self.chosen):

@@ -34,6 +34,7 @@ from cartnet.importer.products.option_readings import OptionReader
 from cartnet.importer.products.parsed_file import COLUMN_OF, ParsedFile
 from cartnet.importer.products.prices.reader import PriceReader
 from cartnet.importer.products.scratch import DiskList
+from cartnet.importer.products.values.shipping import local_weight_unit
 from cartnet.importer.products.values.values import read_fields
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import Row
@@ -76,11 +77,6 @@ _REPEATED_SHEET: Final = Note(
     "If the sheets are versions of one list, such as for different regions, import only"
     " one sheet. These SKUs are in several sheets",
     is_warning=True,
-)
-_FREE: Final = Note(
-    "The price of these items is 0",
-    is_warning=True,
-    option=("omit_zero_prices", "true"),
 )
 _FREE_OMITTED: Final = Note(
     "These products were left out, because their price is 0. If they are already in"
@@ -188,6 +184,8 @@ class TableReader:
         if not parsed.file_error and (error := self._prices.currencies.file_error()):
             parsed.file_error = msgspec.structs.replace(error, sheet=self._sheet_name)
         parsed.other_readings[self._index] += self._prices.amounts.other_readings()
+        if question := self._prices.unit_question:
+            parsed.unit_questions[self._index] = question
         parsed.add_sheet_notices(self._table, self._notices())
         parsed.add_columns(self._table, self._context.used_fallbacks)
         yield 1
@@ -209,10 +207,7 @@ class TableReader:
             yield notice
         yield from self._prices.notices()
         yield from self._unknown_columns.notices(explained)
-        has_weights = self._header.positions.keys() & {"weight", "weight_grams"}
-        if self._table.options.weights and not has_weights:
-            text = "No weights were read. Choose the column that contains them."
-            yield Notice(text, {"columns": "weight_grams=TITLE"}, warning=True)
+        yield from self._weight_notices()
         if self._hidden_rows is None:
             yield Notice(
                 "This workbook does not reveal which rows are hidden, so all of them"
@@ -222,6 +217,20 @@ class TableReader:
         if self._has_float_ids and (first := self._first_number):
             text = f'The id "{first}" was read as {first.removesuffix(".0")}'
             yield Notice(f"{text}, and other ids were shortened in the same way.")
+
+    def _weight_notices(self) -> Iterator[Notice]:
+        header, options = self._header, self._table.options
+        if options.weights and not header.positions.keys() & {"weight", "weight_grams"}:
+            text = "No weights were read. Choose the column that contains them."
+            yield Notice(text, {"columns": "weight_grams=TITLE"}, warning=True)
+        elif header.source is None and "weight_grams" not in options.columns:
+            for at in header.unread_weights[:1]:
+                yield Notice(
+                    f"The column {quoted(header.titles[at])} was left out, because its"
+                    " title names no unit. To ship by weight, choose the unit.",
+                    {"weights": local_weight_unit(self._context)},
+                    warning=True,
+                )
 
     def _position(self, row: ProductRow) -> int:
         return self._parsed.position(self._index, row.row, row.variant or 0)
@@ -432,9 +441,6 @@ class TableReader:
             position = self._position(item_row.row)
             self._parsed.add_error(position, error.role or None, str(error))
             return None
-        header = self._header
-        if price == 0 and not (header.is_own_export or header.has_only_sale_prices):
-            item_row.row.notes.append(_FREE)
         has_option = item_row.label or fields.get("options")
         if self._has_guessed_groups and item_row.group and not has_option:
             item_row.row.notes.append(_GROUP_WITHOUT_OPTION)

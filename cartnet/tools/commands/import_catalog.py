@@ -19,9 +19,11 @@ The command gives up after 30 s without progress. If it was interrupted, run it 
 - ``--correct`` applies to every sheet, unless you name one. ``F[few]=3`` matches only
   whole cells, and ignores case.
 - ``--prices thousands`` and ``--prices decimals`` both read 50 as 50.00.
-- ``--weights`` also makes the import read a list's ``Weight`` column.
-- A price of 0 is normally imported with a warning. With ``--omit-zero-prices``, the
-  item keeps its current price, or is removed if you use ``--replace``.
+- ``--weights`` also makes the import read a list's ``Weight`` column that names no
+  unit.
+- A price of 0 creates no item and replaces no higher price, except in cartnet's own
+  export. The row's other cells apply, and ``--replace`` keeps its item. With
+  ``--omit-zero-prices``, the whole row is left out, so ``--replace`` removes its item.
 - With ``--heading-names``, ``8`` under the heading ``Steel channel`` becomes
   ``Steel channel 8``. If there are several sheets, this option and
   ``--heading-categories`` use the sheet's name in place of a missing heading.
@@ -161,10 +163,19 @@ def add_parser(commands: Subparsers) -> None:
         help="merge rows that agree in every imported column, even if an ignored"
         " column differs",
     )
-    parser.add_argument(
+    zero_prices = parser.add_mutually_exclusive_group()
+    zero_prices.add_argument(
         "--omit-zero-prices",
-        action="store_true",
-        help="leave out the rows whose price is 0",
+        action="store_const",
+        const=True,
+        help="leave out the rows whose price is 0, with all their cells",
+    )
+    zero_prices.add_argument(
+        "--allow-zero-prices",
+        action="store_const",
+        const=False,
+        dest="omit_zero_prices",
+        help="import a price of 0, which makes the item free",
     )
     parser.add_argument(
         "--ignore-tax",

@@ -307,7 +307,11 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
         keep_repeats=_parse_flag(query, "keep_repeats"),
         merge_repeats=_parse_flag(query, "merge_repeats"),
         omit_hidden_rows=_parse_flag(query, "omit_hidden_rows"),
-        omit_zero_prices=_parse_flag(query, "omit_zero_prices"),
+        omit_zero_prices=(
+            _parse_flag(query, "omit_zero_prices")
+            if "omit_zero_prices" in query
+            else None
+        ),
         all_cells=_parse_flag(query, "all_cells"),
         ignore_tax=_parse_flag(query, "ignore_tax"),
         update_options=_parse_flag(query, "update_options"),

@@ -335,7 +335,7 @@ def test_page_works_without_an_inventory_leader(
 
 def test_finished_import_closes_its_reminder(browsers, shop):
     page = open_page(browsers, shop, "import")
-    choose_files(page, {"a.csv": b"id,name,price,stock\nJUG,Jug,5,1\n"})
+    choose_files(page, {"a.csv": b"id,name,price,stock\nJUG,Jug,0.05,1\n"})
     start = page.get_by_role("button", name="Import 1 item")
     expect(start).to_be_enabled()
     held = []

@@ -63,7 +63,9 @@ def test_products_that_keep_other_filter_values_are_not_said_to_match(
 ):
     file = tmp_path / "rings.csv"
     owner = open_page(browsers, shop, "import")
-    file.write_text("sku,name,price,stock,filter_values\nRING,Ring,20,4,Colour:Red\n")
+    file.write_text(
+        "sku,name,price,stock,filter_values\nRING,Ring,20.00,4,Colour:Red\n"
+    )
     owner.locator(".import input[type=file]").set_input_files(file)
     click(owner, "Import 1 item")
     expect(owner.get_by_role("link", name="View products")).to_be_visible()

@@ -81,16 +81,17 @@ def test_command_line_uses_the_shops_currency(
 def test_page_asks_whether_prices_are_in_cents(
     chromium: Browser, euro_shop: ShopHelper
 ) -> None:
-    """Prices without decimals are read as cents until the user answers otherwise."""
+    """A list titled ``price`` cannot be imported until the user answers."""
     content = b"id,name,price\nx1,Thing,50\nx2,Other,70\n"
     with open_browsers(chromium, euro_shop.cluster) as browsers:
         page = open_page(browsers, euro_shop, "import")
         page.locator("#view input[type=file]").first.set_input_files(
             {"name": "products.csv", "mimeType": "text/csv", "buffer": content}
         )
-        expect(page.get_by_text("Did you mean 50.00 and 70.00?")).to_be_visible()
-        answer = page.get_by_role("button", name="Yes, multiply the prices by 100")
-        expect(answer).to_be_visible()
+        expect(page.get_by_text("In whole amounts, x1 costs 50.00.")).to_be_visible()
+        expect(page.get_by_text("In cents, x1 costs 0.50.")).to_be_visible()
+        expect(page.get_by_role("button", name="Import 2 items")).to_have_count(0)
+        answer = page.get_by_role("button", name="They are whole amounts")
 
         answer.click()
 

@@ -202,7 +202,7 @@ def test_wrong_longest_time_is_refused_at_its_field(open_shipping, longest, erro
 
 def test_finished_import_names_the_classes_without_rules(browsers, shop):
     page = open_page(browsers, shop, "import")
-    content = b"id,name,price,stock,shipping_class\nSOFA,Sofa,500,1,Bulky\n"
+    content = b"id,name,price,stock,shipping_class\nSOFA,Sofa,5.00,1,Bulky\n"
     choose_files(page, {"sofas.csv": content})
     click(page, "Import 1 item")
     expect(page.get_by_text("1 item imported.").first).to_be_visible()

@@ -149,7 +149,7 @@ def test_restore_to_the_moment_before_a_bad_import(tmp_path):
             second = math.ceil(time.time())  # The times of rounds are rounded up.
             eventually(lambda: time.time() > second, "the next second")
             before = datetime.fromtimestamp(second, UTC).isoformat()
-            (old.folder / "cheap.csv").write_text("sku,price\nA,1\nB,1\nC,1\n")
+            (old.folder / "cheap.csv").write_text("sku,price\nA,0.01\nB,0.01\nC,0.01\n")
             imported = old.tool("import-catalog", "cheap.csv")
             assert staff.item("A")["price"] == 1, imported.stderr
             dropped = [buy(ada)]

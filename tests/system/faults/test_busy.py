@@ -37,7 +37,7 @@ class BusyTests(SynchronousTestCase):
             )
             logins.start()
             catalogue = cluster.folder / "catalogue.csv"
-            rows = [f"I{n},Item {n},{n},{n}\n" for n in range(ITEMS)]
+            rows = [f"I{n},Item {n},{n}.50,{n}\n" for n in range(ITEMS)]
             catalogue.write_text("id,name,price,stock\n" + "".join(rows))
             imported = cluster.tool("import-catalog", "catalogue.csv")
             logins.join()

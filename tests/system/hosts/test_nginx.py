@@ -106,7 +106,7 @@ def test_uploads(cluster: ProcessCluster, urls: tuple[str, str]) -> None:
     picture = small(0).ljust(UPLOADED_PICTURE_BYTES_MAX, b"x")
     rows = UPLOADED_PICTURE_BYTES_MAX // 8_192 + 1
     catalogue = b"id,name,price,stock,unused\n" + b"".join(
-        (b"i%d,Item,100,1," % row).ljust(8_191, b"x") + b"\n" for row in range(rows)
+        (b"i%d,Item,1.00,1," % row).ljust(8_191, b"x") + b"\n" for row in range(rows)
     )
     for path, content_type, data in (
         ("pictures", "image/png", picture),

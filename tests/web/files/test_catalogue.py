@@ -102,7 +102,7 @@ class CatalogueFileTests(SynchronousTestCase):
 
     def test_check_counts_weights_without_staging_them(self) -> None:
         header = "id,name,price,weight_grams\n"
-        self.send(f"{header}a,A,1,\nb,B,1,\nc,C,1,\n")
+        self.send(f"{header}a,A,1.00,\nb,B,1,\nc,C,1,\n")
         file = f"{header}a,A,1,5\nb,B,2,5\nc,C,1,\nd,D,1,5\n"
 
         checked = self.send(file, "check=true").json

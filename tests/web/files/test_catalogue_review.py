@@ -95,14 +95,14 @@ def test_ambiguous_prices(shop, title, cells, prices, reversal):
 @pytest.mark.parametrize(
     ("rows", "price", "count"),
     [
-        ("mug,14", "0.14", "1 item"),
-        ("mug,14\njug,2500", "0.14", "1 item"),
-        ("mug,14\njug,90", "0.14", "2 items"),
+        ("mug,1400", "1400.00", "1 item"),
+        ("mug,1400\njug,25", "1400.00", "1 item"),
+        ("mug,1400\njug,900", "1400.00", "2 items"),
         ("mug,1295.00\njug,2500.00", "1295.00", "2 items"),
     ],
 )
 def test_weak_evidence_only_warns(shop, rows, price, count):
-    assert f"The price of {count} rises or falls" in shop.send(f"id,price\n{rows}\n")
+    assert f"The price of {count} rises or falls" in shop.send(f"id,Preis\n{rows}\n")
     assert shop.column("price")["mug"] == price
 
 
@@ -432,9 +432,8 @@ def test_weights_of_a_list(shop, title, query):
     assert shop.column("weight_grams") == {"jug": "2000", "mug": "1250"}
 
 
-@pytest.mark.parametrize("title", ["weight", "Weight (kg)"])
-def test_unit_of_weights_selects_their_column(shop, title):
-    text = f"id,name,price,{title}\nmug,Mug,12.95,0.3\njug,Jug,25.00,heavy\n"
+def test_unit_of_weights_selects_their_column(shop):
+    text = "id,name,price,weight\nmug,Mug,12.95,0.3\njug,Jug,25.00,heavy\n"
     for query in ("", "weights=kg&columns=weight_grams="):
         shop.send(text, query)
         assert shop.column("weight_grams") == {}

@@ -52,6 +52,13 @@ _FIELD: Final = re.compile(rf"(?:^|,)\s*({'|'.join(FIELDS)})\s*=")
 
 _TITLE_CHARACTERS_SHOWN: Final = 200
 
+_WEIGHT_UNIT: Final = re.compile(r" (?:k?g|kgs|(?:kilo)?grams|oz|lbs?|к?г)\Z")
+_WEIGHT: Final = re.compile(
+    r"(?:(?:shipping |gross )?weight|(?:versand|brutto)?gewicht"
+    rf"|poids|peso|waga|vikt|вес)(?: in| en)?(?:{_WEIGHT_UNIT.pattern})?"
+)
+"""Matches the normalised title of a column of weights."""
+
 _FIELDS_OF_ONE_ITEM: Final = (
     "stock",
     "gtin",
@@ -186,12 +193,23 @@ class Header:
             if title and position not in used
         )
 
-    def with_weights(self) -> Header:
-        """Return a header that also reads a column titled Weight, if it needs one."""
-        if self.positions.keys().isdisjoint(("weight", "weight_grams")):
-            for at, name in self.unknown.items():
-                if re.fullmatch(r"weight( in)?( (k?g|grams|oz|lbs?))?", name):
-                    return replace(self, positions={**self.positions, "weight": [at]})
+    @property
+    def unread_weights(self) -> list[int]:
+        """The indexes of the ignored columns of weights, unless another one is read."""
+        if self.positions.keys() & {"weight", "weight_grams"}:
+            return []
+        return [at for at, name in self.unknown.items() if _WEIGHT.fullmatch(name)]
+
+    def with_weights(self, *, needs_unit: bool) -> Header:
+        """Return a header that also reads a column titled Weight, if it needs one.
+
+        :param needs_unit: whether the title must name a unit, as in "Weight (kg)".
+        """
+        for at in self.unread_weights:
+            if not needs_unit or _WEIGHT_UNIT.search(self.unknown[at]):
+                unknown = {key: name for key, name in self.unknown.items() if key != at}
+                positions = {**self.positions, "weight": [at]}
+                return replace(self, positions=positions, unknown=unknown)
         return self
 
     def title_of(self, role: str) -> str:

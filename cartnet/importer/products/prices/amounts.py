@@ -44,7 +44,9 @@ _DASHED: Final = re.compile(r"\A(\d[\d ]{0,14})-(\d\d)(?=\D*\Z)")
 class AmountReader:
     """Converts cells to minor units, once all rows have been surveyed.
 
-    :ivar are_cents: whether the file gives its prices in minor units.
+    :ivar are_cents: whether the prices are read in minor units.
+    :ivar needs_unit: whether the prices may as well be cents as whole amounts, so that
+        they cannot be imported until the shop's prices or the user decide.
     :ivar guessed_decimal: the latest row in which an amount such as 1.299 was read as
         1.30 although no option says so, and that amount.
     """
@@ -54,14 +56,16 @@ class AmountReader:
         self._header = header = context.header
         self._options = options = context.options
         self._currency = context.currency
-        self._title = title = header.title_of("price")
-        # The title "price" suggests a file that a program wrote, with prices in cents.
-        # Workbooks are usually written by people, so there the title must be in lower
-        # case.
-        spelling = title if header.is_workbook else title.lower()
-        is_plain_list = header.source is None and spelling == "price"
+        self._title = header.title_of("price")
         self._reading = reading = options.prices or options.inferred_prices
-        self.are_cents = reading == "cents" or (reading is None and is_plain_list)
+        # Programs write this title above cents, and people above whole amounts.
+        self.needs_unit = (
+            reading is None
+            and header.source is None
+            and self._title == "price"
+            and self._currency.decimals > 0
+        )
+        self.are_cents = reading == "cents" or self.needs_unit
         self.guessed_decimal: tuple[ProductRow, int] | None = None
         self._has_fractions = self._has_guessed_thousands = False
         self._money_roles: set[str] = set()
@@ -99,6 +103,7 @@ class AmountReader:
         # A price that the user has typed does not prove the unit of the others.
         if not isinstance(row.text("price"), CorrectedText):
             self._are_unambiguous |= number.is_unambiguous or has_fraction
+            self.needs_unit &= not number.is_money
         return number.value
 
     def _survey_cell(self, row: ProductRow, role: str) -> ParsedNumber | None:
@@ -159,10 +164,7 @@ class AmountReader:
             )
         except ValueError as error:
             reason = str(error).replace(quoted(figure), quoted(cell))
-            # For a column titled "price", keep the short message that programs have
-            # always received. Add advice only for other hand-made lists.
-            is_by_hand = self._header.source is None and self._title != "price"
-            if is_by_hand and reason.endswith("is not a number"):
+            if self._header.source is None and reason.endswith("is not a number"):
                 reason += "; write only the amount in this cell, or skip the row"
             raise InvalidCell(role, reason) from None
         if separator and not number.thousands and self._reading is None:
@@ -241,13 +243,8 @@ class AmountReader:
             self._are_unambiguous
             or self._reading
             or not self._header.platform.may_use_cents
-            or (self._header.is_workbook and not self._may_be_for_cartnet())
+            or (self._header.is_workbook and self._title != "price")
         )
-
-    def _may_be_for_cartnet(self) -> bool:
-        """Return whether the titles suggest cartnet's format, with prices in cents."""
-        titles = {self._title.lower(), self._header.title_of("id").lower()}
-        return self._title == "price" or titles == {"id", "price"}
 
     def other_readings(self) -> Iterator[OtherReading]:
         """Yield the readings that neither an option nor the file itself rules out."""
@@ -256,19 +253,13 @@ class AmountReader:
             return
         if self._has_guessed_thousands and len(self._context.decimal_points) != 1:
             yield OtherReading("decimals", "thousands", 1 / 1000, 1000 * unit)
-        # Release 0.7.0 read an export without its stock as a list with prices in cents.
-        was_list = header.is_own_export and "stock" not in header.titles
-        may_use_cents = header.platform.may_use_cents or (
-            was_list and header.digest_column is None
-        )
+        # This title is common above both units, so a single known price decides.
+        items_min = 1 if self._title.lower() == "price" else 2
+        is_whole = self._are_unambiguous or self._has_fractions
         if self.are_cents:
-            yield OtherReading("whole", "cents", unit)
-        elif may_use_cents and not (self._are_unambiguous or self._has_fractions):
-            # Release 0.6.0 read a workbook's column "Price" as cents.
-            was_cents = header.is_workbook and self._title.lower() == "price"
-            yield OtherReading(
-                "cents", "whole", 1 / unit, items_min=1 if was_cents else 2
-            )
+            yield OtherReading("whole", "cents", unit, items_min=items_min)
+        elif header.platform.may_use_cents and not is_whole:
+            yield OtherReading("cents", "whole", 1 / unit, items_min=items_min)
 
     def notices(self) -> Iterator[Notice]:
         if (cells := self._with_unknown_text).count:

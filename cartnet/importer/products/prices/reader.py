@@ -6,10 +6,12 @@ For the manual:
 two of the resulting prices for you to check. In a currency with two decimals, these
 rules apply:
 
-- If the column is titled ``price`` and has only whole numbers, they are cents: ``859``
-  is 8.59. In a workbook, this applies only to a title in lower case.
-- If any value in the column has a separator, as in ``8,59``, then ``180`` is 180.00. It
-  is also 180.00 under any other title, and in a recognised platform's export.
+- If any value in the column has a separator, as in ``8,59``, then ``180`` is 180.00.
+- If the column has only whole numbers, and the shop has some of the file's items, their
+  present prices decide between cents and whole amounts.
+- Otherwise ``180`` is 180.00, except under the title ``price`` in lower case. Such a
+  list is refused until you choose the unit, as with ``--prices whole`` or
+  ``--prices cents``.
 - ``1.279`` is 1279.00, because exactly three digits follow a single separator. If other
   prices use that separator as their decimal point, it is 1.28.
 - ``compare_at_price`` and ``sale_price`` are read in the same unit as ``price``, unless
@@ -28,8 +30,9 @@ the price column yourself, as in ``--columns 'price=Price USD'``.
 from __future__ import annotations
 
 from decimal import Decimal
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
+from cartnet.base.currencies import format_amount
 from cartnet.importer.fields.notices import Notice
 from cartnet.importer.products.prices.amounts import AmountReader
 from cartnet.importer.products.prices.currency_check import CurrencyCheck
@@ -44,6 +47,19 @@ if TYPE_CHECKING:
     from cartnet.importer.fields.product_rows import ProductRow
     from cartnet.importer.fields.tables import Table
     from cartnet.importer.products.completion import ItemRow
+
+
+class UnitQuestion(NamedTuple):
+    """An example from a column whose numbers may be cents or whole amounts.
+
+    :ivar label: the SKU or name of the example's item.
+    :ivar whole: its price if the numbers are whole amounts, such as ``18.00``.
+    :ivar cents: its price if they are cents, such as ``0.18``.
+    """
+
+    label: str
+    whole: str
+    cents: str
 
 
 class PriceReader:
@@ -63,6 +79,7 @@ class PriceReader:
         self._sizes = SizeCheck(context, table.sheet)
         self._first: tuple[str, int] | None = None
         self._dearest = ("", -1)
+        self.unit_question: UnitQuestion | None = None
 
     def survey(self, row: ProductRow) -> None:
         """Note what a row's prices say about the whole column."""
@@ -88,18 +105,27 @@ class PriceReader:
             former = former or 0
         if not self._header.is_platform_export and "sale_price" in row.texts:
             price, former = self._sales.apply_to_list(row, price, former)
-        if price is not None:
-            is_named = self._header.source is None and not row.own_id
-            label = item.name if is_named else item.id
+        is_named = self._header.source is None and not row.own_id
+        label = item.name if is_named else item.id
+        if self.amounts.needs_unit and (amount := price or former):
+            self.unit_question = self.unit_question or self._ask_unit(label, amount)
+        if price:
             self._first = self._first or (label, price)
             if price > self._dearest[1]:
                 self._dearest = label, price
         return price, former
 
+    def _ask_unit(self, label: str, amount: int) -> UnitQuestion:
+        decimals = self._context.currency.decimals
+        number = amount if self.amounts.are_cents else amount // 10**decimals
+        whole = format_amount(number * 10**decimals, decimals)
+        return UnitQuestion(label, whole, format_amount(number, decimals))
+
     def notices(self) -> Iterator[Notice]:
         """Yield the notices about the whole column."""
         has_cents = self._context.currency.decimals > 0
-        if has_cents and self._first and not self.amounts.is_unit_known():
+        is_settled = self.amounts.needs_unit or self.amounts.is_unit_known()
+        if has_cents and self._first and not is_settled:
             yield self._unit_notice(self._first, self._dearest)
         yield from check_title(self._context, (row for _, row in self._table.preamble))
         yield from self.amounts.notices()
@@ -107,12 +133,12 @@ class PriceReader:
         yield from self.currencies.notices()
 
     def _unit_notice(self, first: tuple[str, int], dearest: tuple[str, int]) -> Notice:
-        """Return a warning that asks whether the prices are in cents or in whole units.
+        """Return a warning that asks whether whole amounts were meant as cents.
 
         It gives the first price and the highest price as examples.
         """
         decimals = self._context.currency.decimals
-        shift = decimals if self.amounts.are_cents else -decimals
+        shift = -decimals
 
         def cost(amount: int, shift: int = 0) -> str:
             return f"{Decimal(amount).scaleb(shift - decimals):.{decimals}f}"
@@ -122,6 +148,5 @@ class PriceReader:
         if dearest != first:
             text += f", and {dearest[0]}, the most expensive item, {cost(dearest[1])}"
             other += f" and {cost(dearest[1], shift)}"
-        other_unit = "whole" if self.amounts.are_cents else "cents"
-        options = {"prices": other_unit}
+        options = {"prices": "cents"}
         return Notice(f"{text}. Did you mean {other}?", options, warning=True)

@@ -10,6 +10,8 @@ BigCommerce, attributes that make no variants follow as lines such as
 - Attributes that WooCommerce hid from customers are left out, like BigCommerce's custom
   fields that begin with ``__``. So are Magento's attributes and Shopify's metafields,
   because the file does not say whether customers saw them.
+- WordPress's shortcodes, such as ``[vc_row]``, are dropped, but not the text between
+  their tags.
 - If a row has attributes but no description, only a new item gets them, so that your
   own text stays.
 - If the result is too long, the text is shortened before the attributes are, and the
@@ -32,6 +34,7 @@ from cartnet.importer.fields.cells.html_blocks import Run
 from cartnet.importer.fields.cells.html_markdown import to_markdown
 from cartnet.importer.fields.cells.html_text import plain_text
 from cartnet.importer.fields.cells.markdown_lines import format_lines
+from cartnet.importer.fields.cells.shortcodes import without_shortcodes
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.values.attributes import read_attributes
 from cartnet.importer.rows.text import quoted, shorten
@@ -62,7 +65,7 @@ def description_fields(item: ItemRow, context: Context) -> dict[str, str]:
     if is_wordpress := header.source == "WooCommerce":
         # WooCommerce shows a variation's description beside that of its product.
         texts += (parent.text("description") for parent in item.parents)
-        texts = [text.replace("\\n", "\n") for text in texts]
+        texts = [without_shortcodes(text.replace("\\n", "\n")) for text in texts]
     attributes = read_attributes(item, header) if header.source else ""
     if attributes and (markdown or "description" in context.options.columns):
         row.note("Attributes were left out, because you chose the description's column")

@@ -19,6 +19,7 @@ during the import:
 - ``sitename`` is removed with its separator, because the shop adds its own name.
 
 A text with any other placeholder, or with ``sitename`` within a sentence, is left out.
+So is a text in which an empty placeholder would leave a gap, as in ``Pipe by .``
 The preview counts those products, and names the first few.
 """
 
@@ -30,8 +31,10 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base.excerpts import shorten_at_word
 from cartnet.importer.fields.cells.html_text import plain_line, plain_text
+from cartnet.importer.fields.cells.shortcodes import without_shortcodes
 from cartnet.importer.products.values.categories import main_levels
 from cartnet.importer.products.values.seo_templates import (
+    EmptyPlaceholder,
     UnknownPlaceholder,
     resolve_template,
 )
@@ -90,6 +93,12 @@ def _read_text(name: str, plural: str, item: ItemRow, header: Header) -> str:
         return text
     try:
         return resolve_template(text, partial(_placeholder_value, item, header))
+    except EmptyPlaceholder:
+        item.row.note(
+            f"These {plural} were left out, because a placeholder in them is empty for"
+            " this product. You can write them in the product form"
+        )
+        return ""
     except UnknownPlaceholder as error:
         is_named = _NAMED_PLACEHOLDER.fullmatch(error.name)
         which = f'the placeholder "{error.name}"' if is_named else "a placeholder"
@@ -108,7 +117,8 @@ def _to_line(cell: str, is_wordpress: bool) -> str:
 
 @lru_cache(maxsize=8)
 def _summarise(description: str) -> str:
-    return one_line(plain_text(description.replace("\\n", "\n")))[:_CHARACTERS_READ]
+    text = without_shortcodes(description.replace("\\n", "\n"))
+    return one_line(plain_text(text))[:_CHARACTERS_READ]
 
 
 def _heading(item: ItemRow) -> str:

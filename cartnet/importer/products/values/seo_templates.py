@@ -26,6 +26,12 @@ _SEPARATOR: Final = re.compile(
 )
 """Matches ``sep``, or a sign that stands alone or next to the site's name."""
 
+_SENTENCE_END: Final = re.compile(r"(?<=[.!?]) ")
+
+
+class EmptyPlaceholder(Exception):
+    """A placeholder is empty, and would leave a gap in its sentence."""
+
 
 class UnknownPlaceholder(Exception):
     """A template has a placeholder without a known value.
@@ -47,6 +53,7 @@ def resolve_template(template: str, value_of: Callable[[str], str | None]) -> st
     :param template: one line without control characters.
     :param value_of: returns the value for a placeholder's name, or None if it has none.
     :raises UnknownPlaceholder: if a placeholder has no value.
+    :raises EmptyPlaceholder: if a sentence would have a gap, as in "Pipe by .".
     """
     marked, count = _PLACEHOLDER.subn(_mark, template)
     if not count:
@@ -65,6 +72,11 @@ def resolve_template(template: str, value_of: Callable[[str], str | None]) -> st
         rest = _MARKED.sub(fill, part.replace(_SITE_NAME, "")).strip()
         if rest and _SITE_NAME in part:
             raise UnknownPlaceholder("sitename")
+        for sentence in _SENTENCE_END.split(part.replace(_SITE_NAME, "")):
+            # The page number is empty on every first page, so templates allow for that.
+            values = [fill(m) for m in _MARKED.finditer(sentence) if m[1] != "page"]
+            if not all(values) and _MARKED.sub("", sentence).strip():
+                raise EmptyPlaceholder
         if rest and text:
             text += f" {separator.replace(_SEP, '-')} "
         text += rest

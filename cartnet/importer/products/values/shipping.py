@@ -58,7 +58,7 @@ def read_weight(row: ProductRow, context: Context) -> int | None:
     """Return the weight in grams. An empty cell in cartnet's export clears it.
 
     :raises InvalidCell: if the weight is invalid. In another platform's export, or
-        in a column that only the ``weights`` option selected, it is ignored instead.
+        in a list's column with a title such as "Weight", it is ignored instead.
     """
     header = context.header
     role = "weight" if "weight" in row.texts else "weight_grams"
@@ -81,6 +81,11 @@ def read_weight(row: ProductRow, context: Context) -> int | None:
     return int(grams)
 
 
+def local_weight_unit(context: Context) -> WeightUnit:
+    """Return the unit that is usual where the shop's currency is used."""
+    return "lb" if context.currency.code in (None, "USD") else "kg"
+
+
 def _stated_unit(row: ProductRow, role: str, context: Context) -> WeightUnit | None:
     """Return the unit that the file gives for a weight, or else the user's choice."""
     texts = (row.text(role), row.text("weight unit"), context.header.title_of(role))
@@ -93,8 +98,7 @@ def _convert(
     """Convert a weight to whole grams."""
     header, cell = context.header, row.number(role)
     figure = _WORD.sub("", cell) if isinstance(cell, str) and _unit_in(cell) else cell
-    local: WeightUnit = "lb" if context.currency.code in (None, "USD") else "kg"
-    usual = unit or header.platform.weight_unit or local
+    usual = unit or header.platform.weight_unit or local_weight_unit(context)
     # Fractions with three digits are common in kilograms, and rare in grams.
     amount = context.parse_number(figure, decimals=0 if usual == "g" else 3).value
     if unit is None and amount:

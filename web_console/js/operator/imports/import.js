@@ -31,6 +31,8 @@ import {
   reportSummary,
   rowRemarks,
   skippedList,
+  unitQuestion,
+  unitRequest,
   withSheetWarning,
 } from "./import_report.js";
 import { importResult } from "./import_result.js";
@@ -45,7 +47,6 @@ const REMEMBERED_OPTIONS = [
   "keep_repeats",
   "merge_repeats",
   "omit_hidden_rows",
-  "omit_zero_prices",
 ];
 const HEADING_OPTIONS = {
   heading_categories: ["Use headings as categories", null],
@@ -289,7 +290,7 @@ export class ImportPage {
         "To change them back, tick “Import unedited cells too”."
       : "Importing this file would change nothing.";
     const counts = changeCounts(report);
-    const request = columnRequest(report);
+    const request = columnRequest(report) ?? unitRequest(report);
     const summary = request ?? reportSummary(report);
     this.#shownLayout = this.#chosenLayout;
     this.problem.replaceChildren();
@@ -309,7 +310,7 @@ export class ImportPage {
     );
     setChildren(
       this.report,
-      errorCount > 0 && errorList(report, preview),
+      errorCount > 0 && (unitQuestion(report, preview) ?? errorList(report, preview)),
       badRowList(report),
       importNotices(report, preview),
       h(
@@ -332,7 +333,7 @@ export class ImportPage {
           report.source !== "WordPress" && this.#replaceField(removed),
           this.#confirmationField(report),
           errorCount > 0
-            ? h("p", { class: "muted" }, "Deal with the errors above to continue.")
+            ? h("p", { class: "muted" }, request ?? "Deal with the errors above to continue.")
             : count + removed > 0
               ? this.importButton
               : h("p", {}, noChanges),

@@ -22,10 +22,15 @@ const CHANGES = { added: ["New", "accent"], changed: ["Changed", ""] };
 const ALTERNATIVES = {
   merge_repeats: { true: "Import rows with the same name and price once" },
   omit_hidden_rows: { true: "Leave out the hidden rows" },
-  omit_zero_prices: { true: "Leave out the rows with a price of 0" },
+  omit_zero_prices: {
+    true: "Leave out the rows with a price of 0",
+    false: "Give these items away for free",
+  },
   prices: { thousands: "Read 1.279 as 1279.00", decimals: "Read 1.279 as 1.28" },
   weights: { kg: "The weights are in kilograms", lb: "The weights are in pounds" },
 };
+
+const UNITS = { whole: "They are whole amounts", cents: "They are cents" };
 
 /** Return the label of the button that applies a notice's option, if it has one. */
 function optionLabel(name, value, isQuestion) {
@@ -49,6 +54,36 @@ export function columnRequest({ notices }) {
   return columns.includes(",")
     ? "Choose which columns contain the name and the price."
     : `Choose which column contains the ${columns.split("=")[0]}.`;
+}
+
+/** Return whether a notice is an answer to the question which unit the prices have. */
+function isUnitAnswer({ warning, options = {} }) {
+  return !warning && options.prices in UNITS;
+}
+
+/** Return the request to choose the unit of the prices, or null if it is known. */
+export function unitRequest({ notices }) {
+  return notices.some(isUnitAnswer) ? "Choose what the prices mean." : null;
+}
+
+/** Create the question whether prices are whole amounts or cents, or null if that is known. */
+export function unitQuestion({ notices }, preview) {
+  const answers = notices.filter(isUnitAnswer);
+  if (!answers.length) return null;
+  return h(
+    "div",
+    { class: "notice warn", role: "alert" },
+    icon("warning"),
+    h(
+      "div",
+      { class: "stack-s grow wrap-anywhere" },
+      h("p", { class: "title" }, "The prices have no decimals. Are they whole amounts or cents?"),
+      answers.map(({ text, options }) => [
+        h("p", {}, text),
+        optionButton(UNITS[options.prices], () => preview(options)),
+      ]),
+    ),
+  );
 }
 
 /** Create the list of errors that block the import, with a button to skip their rows. */
@@ -156,9 +191,9 @@ function reasonList(list, count) {
  */
 export function importNotices({ notices }, preview) {
   // These options have controls of their own.
-  const shown = notices.filter(
-    ({ options = {} }) => !(options.stock || options.skip_bad_rows || options.keep_repeats),
-  );
+  const shown = notices
+    .filter(({ options = {} }) => !(options.stock || options.skip_bad_rows || options.keep_repeats))
+    .filter((notice) => !isUnitAnswer(notice));
   const decisions = shown.filter(({ warning }) => !warning);
   const warning = ({ text, options = {} }) =>
     h(
