@@ -23,7 +23,8 @@ from typing import (
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
+from cartnet.base.limits import ITEM_IDS_MAX, SMALL_CATALOGUE_ITEMS_MAX
+from cartnet.importer.fields.notices import Notice
 from cartnet.importer.plan.comparison import Query, Summary
 from cartnet.importer.plan.import_plan import ImportPlan
 from cartnet.shop.assembly.shop_info import GET_SHOP
@@ -39,6 +40,7 @@ from cartnet.shop.catalogue.calls import (
     LIST_ITEMS,
     STAGE_ITEMS,
 )
+from cartnet.shop.catalogue.last_imports import FIND_LAST_IMPORTS, RECORD_LAST_IMPORTS
 from cartnet.shop.catalogue.results import DescribedItems, Imported
 from cartnet.shop.sales.calls import LIST_SALES
 from cartnet.shop.settings.entries import ShippingMethod
@@ -59,6 +61,20 @@ IMPORT_WAIT_SECONDS: Final = 1.0
 """The interval at which an import asks whether an earlier import job has finished."""
 
 _RUNNING: Final = ("staging", "merging")
+
+_NOT_RECORDED: Final = Notice(
+    "The import has taken effect, but the shop could not record the file's prices and"
+    " stock. Importing this file again may therefore put sold units back into stock.",
+    warning=True,
+)
+
+
+class _ItemId(msgspec.Struct):
+    id: str
+
+
+class _PageOfIds(msgspec.Struct):
+    items: list[_ItemId]
 
 
 class Progress(msgspec.Struct, frozen=True):
@@ -131,6 +147,8 @@ class Importer:
         self._plan = plan
         self._batches = (f"{run_id}-{number}" for number in count(1))
         self._progress = progress
+        self._shop_ids: tuple[str, ...] = ()
+        self._uses_records = False
 
     async def run(self, name: str, *, replace: bool, dry_run: bool) -> ImportResult:
         """Import the file, which :func:`read_plan` must have read.
@@ -140,6 +158,7 @@ class Importer:
         :raises ApiError: if the shop rejects the import, or stays unavailable.
         """
         await self._find_picture_copies()
+        await self._identify_shop()
         while True:
             await self._compare(replace, dry_run)
             if await self._plan.run(ImportPlan.revise_prices):
@@ -168,6 +187,9 @@ class Importer:
             removed=counts.removed,
             imported=not dry_run,
         )
+        if self._uses_records and not dry_run and not await self._record_values():
+            notices = (_NOT_RECORDED, *report.notices)
+            report = msgspec.structs.replace(report, notices=notices)
         return ImportResult(report, item_count, summary.is_first, counts.revision)
 
     # --- Comparing ---
@@ -177,6 +199,32 @@ class Importer:
         while urls := await self._plan.run(ImportPlan.next_links, copies):
             self._progress(Progress("comparing"))
             copies = (await self._send(FIND_PICTURE_COPIES(urls=tuple(urls)))).copies
+
+    async def _identify_shop(self) -> None:
+        """Fetch the shop's ids, if the file may repeat values that are out of date.
+
+        They stay unknown until a rolling upgrade has ended. The file is then imported
+        as in the previous release.
+        """
+        is_snapshot = await self._plan.run(ImportPlan.is_snapshot)
+        if not (is_snapshot or await self._plan.run(ImportPlan.has_digests)):
+            return
+        try:
+            self._shop_ids = (await self._send(FIND_LAST_IMPORTS(ids=()))).shop_ids
+        except ApiError as error:
+            # The processes of the previous release do not know the call, or its path.
+            is_unknown = error.code in ("bad_request", "not_found")
+            if not (is_unknown or "upgrading" in error.details):
+                raise
+        self._uses_records = is_snapshot and bool(self._shop_ids)
+
+    async def _fetch_last_imports(self, ids: Sequence[str]) -> None:
+        """Give the plan the shop's records of the items that it compares next."""
+        lookups = [
+            FIND_LAST_IMPORTS(ids=tuple(ids[start : start + ITEM_IDS_MAX]))
+            for start in range(0, len(ids), ITEM_IDS_MAX)
+        ]
+        await self._plan.run(ImportPlan.use_last_imports, await self._send_all(lookups))
 
     async def _compare(self, replace: bool, dry_run: bool) -> None:
         plan = self._plan
@@ -190,15 +238,21 @@ class Importer:
             tax_classes,
             has_sales,
             shipping_classes,
+            self._shop_ids,
         )
         while query is not None:
             self._progress(Progress("comparing", min(query.compared, total), total))
             if query.is_past_end:
                 query = await plan.run(ImportPlan.compare_rest)
             elif query.ids and (found := await self._look_up(query.ids)) is not None:
+                if self._uses_records:
+                    await self._fetch_last_imports(query.ids)
                 query = await plan.run(ImportPlan.compare_items, found)
             else:
                 page = await self._send_raw(list_items_after(query.after))
+                if self._uses_records:
+                    listed = msgspec.json.decode(page, type=_PageOfIds).items
+                    await self._fetch_last_imports([each.id for each in listed])
                 query = await plan.run(ImportPlan.compare_page, page)
 
     async def _fetch_classes(self) -> tuple[list[str], list[str]]:
@@ -292,12 +346,26 @@ class Importer:
             uploads = [
                 call(batch=batch, part=next(numbers), items=items) for items in encoded
             ]
-            for response in await self._shop.call_all(uploads):
-                if isinstance(response, ApiError):
-                    raise response
+            await self._send_all(uploads)
             sent += sum(part.size for part in parts)
             self._progress(Progress("uploading", sent, summary.to_send))
         return next(numbers)
+
+    async def _record_values(self) -> bool:
+        """Record the file's prices and stock. Return False if the shop has failed."""
+        await self._plan.run(ImportPlan.begin_records)
+        try:
+            while parts := await self._plan.run(
+                ImportPlan.next_parts, IMPORT_WINDOW_PARTS
+            ):
+                encoded: list[Any] = [msgspec.Raw(part.items) for part in parts]
+                await self._send_all([RECORD_LAST_IMPORTS(items=e) for e in encoded])
+        except ApiError as error:
+            # While an older process runs, nothing is recorded, so nothing is outdated.
+            return "upgrading" in error.details
+        except OSError:
+            return False
+        return True
 
     async def _commit(self, call: BoundCall[T]) -> T:
         self.is_committing = True
@@ -311,10 +379,16 @@ class Importer:
         return call.decode_response(await self._send_raw(call))
 
     async def _send_raw(self, call: BoundCall[object]) -> bytes:
-        (response,) = await self._shop.call_all([call])
-        if isinstance(response, ApiError):
-            raise response
+        (response,) = await self._send_all([call])
         return response
+
+    async def _send_all(self, calls: Sequence[BoundCall[object]]) -> list[bytes]:
+        responses = []
+        for response in await self._shop.call_all(calls):
+            if isinstance(response, ApiError):
+                raise response
+            responses.append(response)
+        return responses
 
 
 def list_items_after(after: str | None) -> BoundCall[DescribedItems]:

@@ -54,6 +54,7 @@ class CsvExport:
 
     :param for_editing: whether to add a column of digests, by which an import finds
         the edited cells.
+    :param shop_id: the id by which the digests name this shop.
     """
 
     def __init__(
@@ -63,7 +64,9 @@ class CsvExport:
         decimal: str = ".",
         *,
         for_editing: bool = False,
+        shop_id: str | None = None,
     ) -> None:
+        self._shop_id = shop_id
         self._for_editing = for_editing
         self._decimals = decimals
         self._separator = separator
@@ -102,7 +105,7 @@ class CsvExport:
         # Quoting every cell preserves leading spaces.
         escaped = [cell.replace('"', '""') for cell in cells[: self._columns]]
         if self._for_editing:
-            escaped.append(make_digest(item) if item else DIGEST_TITLE)
+            escaped.append(make_digest(item, self._shop_id) if item else DIGEST_TITLE)
         return '"' + f'"{self._separator}"'.join(escaped)
 
     def _cells(self, item: DescribedItem) -> tuple[str, ...]:

@@ -27,6 +27,7 @@ from cartnet.importer.plan.report import (
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.writer import CsvExport
 from cartnet.ops.errors import ToolError
+from cartnet.shop.api.calls import GET_SHOP_ID
 from cartnet.tools.catalogue_upload import (
     CatalogueUpload,
     call_directly,
@@ -250,7 +251,11 @@ def export_catalogue(parsed: Namespace, configuration: Configuration) -> None:
     def download(client: OperatorClient) -> None:
         decimals = fetch_currency(client).decimals
         export = CsvExport(
-            decimals, parsed.separator, parsed.decimal, for_editing=parsed.for_editing
+            decimals,
+            parsed.separator,
+            parsed.decimal,
+            for_editing=parsed.for_editing,
+            shop_id=client.send(GET_SHOP_ID()).id,
         )
         after, count = None, 0
         while True:

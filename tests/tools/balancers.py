@@ -84,6 +84,10 @@ class FakeShop:
             return {"ok": {"sales": []}}
         if call == "get_shop":
             return {"ok": {"currency": None, "decimals": 2}}
+        if call == "get_shop_id":
+            return {"ok": {"id": "shop"}}
+        if call == "find_last_imports":
+            return {"ok": {"items": [], "sold": [], "shop_ids": ["shop"]}}
         if call == "list_items":
             return {"ok": {"revision": 0, "items": self.listed, "next": None}}
         if self.before:

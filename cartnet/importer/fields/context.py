@@ -57,7 +57,8 @@ class ImportOptions:
     :ivar omit_zero_prices: whether to leave out the rows whose price is 0. With
         False, such prices are imported. With None, they create no item and replace no
         higher price, but the rows' other cells apply.
-    :ivar all_cells: whether to import even the unedited cells of an export for editing.
+    :ivar all_cells: whether to import even the unedited cells of an export for editing,
+        and the cells that another platform's export repeats.
     :ivar ignore_tax: whether to ignore the file's tax rates and classes.
     :ivar update_options: whether products that are already in the shop get the
         options and variants that new ones would.

@@ -24,6 +24,7 @@ from cartnet.importer.plan.changes import (
 )
 from cartnet.importer.plan.damage import SimilarIds
 from cartnet.importer.plan.items import ItemChecker
+from cartnet.importer.plan.old_cells import OldCells
 from cartnet.importer.plan.option_items import RETIRED, OptionItems, RetiredItem
 from cartnet.importer.plan.option_spellings import OptionSpellings
 from cartnet.importer.plan.price_changes import PriceChanges
@@ -41,7 +42,7 @@ from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Import
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS, is_demo_item
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable, Iterator, Mapping
+    from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
     from sqlite3 import Connection
 
     from cartnet.importer.plan.copied_pictures import CopiedPictures
@@ -113,6 +114,8 @@ class Comparison:
     :param tax_classes: the classes for which the shop has a rate.
     :param protected_ids: a sheet's name for each id that must not be removed.
     :param has_sales: whether the shop has any sale, even one that has not started.
+    :param shop_ids: the shop's present and former id. There are none if the file does
+        not need them, or if the shop cannot yet record imports.
     :ivar left_out: the valid rows that give no item.
     :ivar wrongly_removed: such an id that the file would remove, and its sheet's name.
     """
@@ -131,10 +134,13 @@ class Comparison:
         tax_classes: Collection[str],
         protected_ids: DiskMap[str] | None,
         has_sales: bool,
+        shop_ids: Sequence[str],
     ) -> None:
+        self.old_cells = OldCells(parsed, scratch)
+        self._drops_old_cells = bool(shop_ids)
         self.prices = PriceChanges(parsed, decimals)
         self.wrongly_removed: tuple[str, str] | None = None
-        self._checker = ItemChecker(parsed, tax_classes)
+        self._checker = ItemChecker(parsed, tax_classes, shop_ids)
         self._similar_ids = SimilarIds(scratch)
         self._protected_ids = protected_ids
         self._has_sales = has_sales
@@ -336,7 +342,10 @@ class Comparison:
                 self._untracked.add(row, row)
             if self._has_markdown_column and is_markdown_outdated(old, item):
                 self._outdated_markdown.add(row, row)
-            changes = changed_fields(old, self._keep_tracking(row, old, item))
+            item = self._keep_tracking(row, old, item)
+            if self._drops_old_cells:
+                item = self.old_cells.drop(row, old, item)
+            changes = changed_fields(old, item)
             if old is not None and "price" in changes and self._matches_chosen_names:
                 self._repriced_by_name.add(row, row)
             if old is not None and "name" in changes and self._is_demo:
@@ -457,6 +466,7 @@ class Comparison:
     def notices(self, *, has_errors: bool) -> Iterator[Notice]:
         yield from self.prices.notices()
         yield from self._checker.findings.notices()
+        yield from self.old_cells.findings.notices()
         yield from self._source.findings.notices()
         yield from self._spellings.notices()
         if self._unstocked.count:

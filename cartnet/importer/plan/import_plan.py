@@ -14,6 +14,7 @@ from cartnet.base.limits import (
     IMPORT_JOB_PART_ITEMS_MAX,
     IMPORT_PART_BYTES_MAX,
     IMPORT_PART_DELIMITERS_MAX,
+    ITEM_IDS_MAX,
     JSON_DELIMITERS_MAX,
     STAGED_ITEMS_MAX,
 )
@@ -33,6 +34,7 @@ from cartnet.importer.products.reader import FileReader
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import quoted
 from cartnet.importer.rows.wxr import HEAD_BYTES, is_wxr
+from cartnet.shop.catalogue.last_imports import FIND_LAST_IMPORTS
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
 
 if TYPE_CHECKING:
@@ -148,6 +150,16 @@ class ImportPlan:
             return False
         return self.parsed.has_tax_classes or bool(self.parsed.shipping_classes)
 
+    def has_digests(self) -> bool:
+        """Return whether the file is an export for editing."""
+        tables = () if self._slugs else self.parsed.tables
+        return any(each.header.digest_column is not None for each in tables)
+
+    def is_snapshot(self) -> bool:
+        """Return whether the file is another platform's export, and no feed."""
+        tables = () if self._slugs else self.parsed.tables
+        return any(each.header.is_snapshot for each in tables)
+
     def next_links(self, copies: dict[str, str]) -> list[str]:
         """Return the next batch of the file's picture links to look up in the shop.
 
@@ -162,12 +174,14 @@ class ImportPlan:
         tax_classes: Sequence[str] = (),
         has_sales: bool = False,
         shipping_classes: Sequence[str] = (),
+        shop_ids: Sequence[str] = (),
     ) -> tuple[Query, int]:
         """Start comparing afresh. Return the first query and the number of items.
 
         :param tax_classes: the classes for which the shop has a rate.
         :param has_sales: whether the shop has any sale.
         :param shipping_classes: the classes that the shop's shipping methods name.
+        :param shop_ids: see :class:`Comparison`.
         """
         self._parts = iter(())
         if self._slugs:
@@ -189,9 +203,15 @@ class ImportPlan:
             tax_classes=tax_classes,
             protected_ids=reader.skipped_ids if replace and reader.skipped else None,
             has_sales=has_sales,
+            shop_ids=shop_ids,
         )
         self._comparison = self._make_comparison()
         return Query(), self.parsed.item_count
+
+    def use_last_imports(self, responses: list[bytes]) -> None:
+        """Take the shop's records of the items that are compared next."""
+        decode = FIND_LAST_IMPORTS.decode_response
+        self._comparison.old_cells.use(list(map(decode, responses)))
 
     def compare_page(self, page: bytes) -> Query | None:
         """Compare a page from ``list_items``, and return the next query, if any."""
@@ -233,6 +253,11 @@ class ImportPlan:
             if for_job
             else _split(changes, STAGED_ITEMS_MAX, IMPORT_PART_DELIMITERS_MAX)
         )
+
+    def begin_records(self) -> None:
+        """Start handing out, as parts, the values to record after the import."""
+        records = self._comparison.old_cells.records()
+        self._parts = _split(records, ITEM_IDS_MAX, _JOB_PART_DELIMITERS_MAX)
 
     def next_parts(self, limit: int) -> list[Part]:
         return list(islice(self._parts, limit))

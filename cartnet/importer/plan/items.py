@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.damage import is_damaged
 from cartnet.importer.plan.findings import Findings
-from cartnet.importer.products.edits import merge_edits
+from cartnet.importer.products.edits import hash_shop_id, merge_edits
 from cartnet.importer.products.linked_options import make_readable, without_copy_number
 from cartnet.importer.products.values.categories import (
     TOO_MANY_CATEGORIES,
@@ -23,7 +23,6 @@ from cartnet.shop.settings.tax_classes import shop_class
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping, Sequence
 
-    from cartnet.importer.fields.columns.headers import Header
     from cartnet.importer.products.parsed_file import ParsedFile
     from cartnet.shop.catalogue.commands import StagedItem
     from cartnet.shop.catalogue.results import DescribedItem
@@ -49,6 +48,9 @@ _NO_DIGEST: Final = Note(
     "Even unedited cells are imported for {items}, whose export_digest is missing,"
     " damaged or from another row",
     is_warning=True,
+)
+_OTHER_SHOP: Final = Note(
+    "Another shop has made this export, so even unedited cells are imported for {items}"
 )
 _RESTOCKED: Final = Note(
     "Units that were sold since this export may be sold again, unless you ignore its"
@@ -176,9 +178,14 @@ class ItemChecker:
     """Checks each item of a file. ``old`` is always the shop's item, if it has one.
 
     :param tax_classes: the classes for which the shop has a rate.
+    :param shop_ids: the ids by which the shop's own exports may name it. Without any,
+        every export counts as its own.
     """
 
-    def __init__(self, parsed: ParsedFile, tax_classes: Collection[str]) -> None:
+    def __init__(
+        self, parsed: ParsedFile, tax_classes: Collection[str], shop_ids: Sequence[str]
+    ) -> None:
+        self._own_hashes = set(map(hash_shop_id, shop_ids))
         self.findings = Findings(parsed)
         self._parsed = parsed
         self._tax_classes = {STANDARD_CLASS, *tax_classes}
@@ -192,13 +199,15 @@ class ItemChecker:
     def _refuses_price(self, row: int, item: StagedItem) -> bool:
         """Return whether a price is 0, which in most files means that it is unknown."""
         is_allowed = self._parsed.options.omit_zero_prices is False
-        return item.price == 0 and not (is_allowed or self._header(row).is_own_export)
+        return item.price == 0 and not (
+            is_allowed or self._parsed.header_at(row).is_own_export
+        )
 
     def adapt(
         self, row: int, old: DescribedItem | None, item: StagedItem
     ) -> StagedItem:
         """Return the values that a row asks for, given what the shop has."""
-        header = self._header(row)
+        header = self._parsed.header_at(row)
         if old is not None and header.has_only_sale_prices:
             item = _apply_sale(old, item)
             if not item.compare_at_price and (item.price or 0) > _regular_price(old):
@@ -273,7 +282,7 @@ class ItemChecker:
     ) -> StagedItem:
         """Keep the owner's own tax, and leave out a class that has no rate here."""
         own = old and (old.tax or old.tax_class)
-        if item.tax and own and "tax" not in self._header(row).positions:
+        if item.tax and own and "tax" not in self._parsed.header_at(row).positions:
             if own != "0.00":
                 self.findings.add(_KEPT_TAX, row, "0 %")
             return replace(item, tax=None)
@@ -301,9 +310,14 @@ class ItemChecker:
     def _merge_export(
         self, row: int, old: DescribedItem, item: StagedItem
     ) -> StagedItem:
-        header, add = self._header(row), self.findings.add
+        header, add = self._parsed.header_at(row), self.findings.add
         if header.digest_column is not None and not self._parsed.options.all_cells:
-            if (edits := self._parsed.edits.get(str(row))) is not None:
+            exporter = self._parsed.exporters.get(str(row))
+            if exporter and self._own_hashes and exporter not in self._own_hashes:
+                add(_OTHER_SHOP, row)
+            elif (edits := self._parsed.edits.get(str(row))) is None:
+                add(_NO_DIGEST, row)
+            else:
                 item, kept, overwritten = merge_edits(edits, item, old, header)
                 for note, names in ((_KEPT, kept), (_CONFLICT, overwritten)):
                     if names:
@@ -312,7 +326,6 @@ class ItemChecker:
                 if {"price", "tax", "tax_class"}.intersection(kept):
                     add(_KEPT_PRICE, row)
                 return item
-            add(_NO_DIGEST, row)
         if old.tax and self._parsed.small_rates.get(str(row)) == old.tax:
             item = replace(item, tax=None)
         if old.track_stock and item.track_stock is False:
@@ -327,7 +340,7 @@ class ItemChecker:
         self, row: int, old: DescribedItem | None, changes: Mapping[str, Any]
     ) -> None:
         """Warn of the doubtful ones among the changes that a row makes."""
-        header, add = self._header(row), self.findings.add
+        header, add = self._parsed.header_at(row), self.findings.add
         if changes.get("tax") == "0" and header.is_platform_export:
             add(_UNTAXED, row)
         elif old is not None and changes.get("tax"):
@@ -361,9 +374,6 @@ class ItemChecker:
         # The reader of workbooks returns a formula's error as an empty cell.
         if header.is_workbook and header.is_own_export and "" in texts.values():
             add(_CLEARED, row, ", ".join(name for name in texts if not texts[name]))
-
-    def _header(self, row: int) -> Header:
-        return self._parsed.tables[self._parsed.sheet_index(row)].header
 
 
 def _would_replace(stored: object, given: object) -> bool:

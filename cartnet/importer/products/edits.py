@@ -1,12 +1,14 @@
 """Finds the cells that were edited in an export, for a three-way merge with the shop.
 
 An export for editing has a digest in each row. For each field that is not blank, the
-digest has a letter that names the field, and a hash of the value. It begins
-with a hash of the item's id and of the other hashes. A digest consists of letters, so
-that no spreadsheet takes it for a number, and replacing digits or points spares it.
+digest has a letter that names the field, and a hash of the value. It ends with a hash
+of the shop's id, unless an earlier release made it, and begins with a hash of the
+item's id and of the other hashes. A digest consists of letters, so that no spreadsheet
+takes it for a number, and replacing digits or points spares it.
 
 All of a row's cells are applied if the shop lacks its item, or if its digest belongs to
-another row. An import that replaces the catalogue keeps the items of unedited rows.
+another row or another shop. An import that replaces the catalogue keeps the items of
+unedited rows.
 """
 
 from __future__ import annotations
@@ -38,20 +40,32 @@ _FIELDS: Final = """
     seo_description
     """.split()
 # No hash contains one of these letters.
-_ALPHABET: Final = ascii_uppercase + "aeioulmsxy"
+_ALPHABET: Final = ascii_uppercase + "aeioulmsx"
+_SHOP_LETTER: Final = "y"
 _LETTERS: Final = {name: _ALPHABET[at] for at, name in enumerate(_FIELDS)}
 _HASH_LETTERS: Final = 8
 _CONSONANTS: Final = str.maketrans("0123456789ae", "ghjknpqrtvwz")
 
 
-def make_digest(item: DescribedItem) -> str:
+def make_digest(item: DescribedItem, shop_id: str | None) -> str:
     """Return the digest for an item's row in an export."""
     hashes = "".join(
         letter + found
         for name, letter in _LETTERS.items()
         if (found := _hash_field(item, name))
     )
+    if shop_id:
+        hashes += _SHOP_LETTER + hash_shop_id(shop_id)
     return _hash(f"{item.id}\n{hashes}") + hashes
+
+
+def hash_shop_id(shop_id: str) -> str:
+    return _hash(shop_id)
+
+
+def find_exporter(digest: str) -> str:
+    """Return the :func:`hash_shop_id` in a valid digest, or else an empty string."""
+    return digest.partition(_SHOP_LETTER)[2]
 
 
 def find_edits(digest: str, item: StagedItem, header: Header) -> Edits | None:

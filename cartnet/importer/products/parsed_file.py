@@ -62,6 +62,7 @@ class ParsedFile:
     :ivar has_unknown_ids: whether it is unclear which item an invalid row describes.
     :ivar has_repeated_ids: whether rows are invalid because they share an id.
     :ivar edits: the edits in each row that has a valid digest, by position.
+    :ivar exporters: the hash of the shop that each of those digests names, if any.
     :ivar other_readings: for each sheet, the other ways to read its prices.
     :ivar unit_questions: an example for each sheet whose prices have no known unit, by
         the sheet's index.
@@ -78,6 +79,7 @@ class ParsedFile:
         self.options = tables[0].options
         self.table = table
         self.edits = DiskMap[Edits](scratch, "edits")
+        self.exporters = DiskMap[str](scratch, "exporters")
         # An export's tax cells such as 0.15, which may mean 0.15 % or 15 %.
         self.small_rates = DiskMap[str](scratch, "small_rates")
         # The amounts such as 1.299 that were read as 1.30, but may mean 1299.00.
@@ -111,6 +113,9 @@ class ParsedFile:
 
     def sheet_index(self, position: int) -> int:
         return position // self._prices_per_row // _ROWS_PER_SHEET
+
+    def header_at(self, position: int) -> Header:
+        return self.tables[self.sheet_index(position)].header
 
     def remark(self, position: int, name: str | None, reason: str) -> Remark:
         """Build the report's remark on the row at a position.

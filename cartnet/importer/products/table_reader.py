@@ -25,6 +25,7 @@ from cartnet.importer.fields.product_rows import Note, ProductRow, cell_text, pa
 from cartnet.importer.products.completion import ItemRow, RowCompleter
 from cartnet.importer.products.edits import (
     find_edits,
+    find_exporter,
     is_exported_rate,
     warn_of_empty_cells,
 )
@@ -358,6 +359,8 @@ class TableReader:
                 edits = find_edits(digest, item, self._header)
                 if edits is not None:
                     parsed.edits[str(position)] = edits
+                    if exporter := find_exporter(digest):
+                        parsed.exporters[str(position)] = exporter
                     warn_of_empty_cells(digest, row, item)
             for note in dict.fromkeys(row.notes):
                 parsed.add_note(note, position, item_row.id)

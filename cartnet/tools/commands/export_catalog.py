@@ -31,11 +31,19 @@ def add_parser(commands: Subparsers) -> None:
         metavar="FILE",
         help="the CSV file to write [default: standard output]",
     )
-    parser.add_argument(
+    digests = parser.add_mutually_exclusive_group()
+    digests.add_argument(
         "--for-editing",
         action="store_true",
-        help="add a column by which an import finds the cells that you have edited,"
-        " and leaves the others as they are in the shop",
+        default=True,
+        help="add the column export_digest, by which an import into this shop applies"
+        " only the cells that you have edited; this is the default",
+    )
+    digests.add_argument(
+        "--no-digest",
+        action="store_false",
+        dest="for_editing",
+        help="leave out that column, for a program that does not expect it",
     )
     parser.add_argument(
         "--separator",

@@ -4,7 +4,8 @@ For the manual:
 
 The command gives up after 30 s without progress. If it was interrupted, run it again.
 
-- An old file can put sold units back in stock. ``--columns stock=`` prevents that.
+- A price list or a feed sets the stock that it gives, even if units have been sold
+  since it was made. ``--columns stock=`` ignores its stock.
 - ``--columns compare_at_price=`` ignores all of the file's sales.
 - In ``--columns``, write a column's letter in upper case. If another column has the
   title ``C``, write ``column C`` for the third column. ``hidden=`` ignores all columns
@@ -190,7 +191,8 @@ def add_parser(commands: Subparsers) -> None:
     parser.add_argument(
         "--all-cells",
         action="store_true",
-        help="import even the unedited cells of a file exported with --for-editing",
+        help="import even the unedited cells of this shop's export, and the prices and"
+        " stock that another platform's export repeats",
     )
     parser.add_argument(
         "--replace",

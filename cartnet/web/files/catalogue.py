@@ -20,6 +20,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import STOCK_MAX
 from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.shop.api.calls import GET_SHOP_ID
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import LIST_ITEMS
 from cartnet.web.files.csv_format import (
@@ -187,13 +188,17 @@ class CatalogueFileHandlers:
 
         reject_cross_origin(request)
         query = read_query(request, (*FORMAT_PARAMETERS, "for_editing"))
-        for_editing = _parse_flag(query, "for_editing")
+        for_editing = _parse_flag(query, "for_editing", default="true")
         chosen = pop_csv_format(query)
         shop = ShopClient(self._calls, self._environment.clock, request)
         await require_catalogue_permission(shop)
         info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
         export = CsvExport(
-            info.decimals, chosen.separator, chosen.decimal, for_editing=for_editing
+            info.decimals,
+            chosen.separator,
+            chosen.decimal,
+            for_editing=for_editing,
+            shop_id=(await shop.send(GET_SHOP_ID())).id,
         )
 
         def format_page(response: bytes) -> tuple[bytes, str | None]:
@@ -331,5 +336,5 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
         raise ApiError("bad_request", str(error)) from None
 
 
-def _parse_flag(query: Mapping[str, str], name: str) -> bool:
-    return require_one_of(name, query.get(name, "false"), ("true", "false")) == "true"
+def _parse_flag(query: Mapping[str, str], name: str, default: str = "false") -> bool:
+    return require_one_of(name, query.get(name, default), ("true", "false")) == "true"

@@ -415,7 +415,7 @@ class CatalogueFileTests(SynchronousTestCase):
             client.transport, "writeSequence", lambda d: write_and_pause(b"".join(d))
         )
         self.console.calls.release()
-        self.assertRegex(client.transport.value(), rb'"A"[^B]*$')
+        self.assertRegex(client.transport.value(), rb'(?s)"A"(?!.*"B")')
 
         with patch.object(
             catalogue.ShopClient, "send_raw", side_effect=ApiError("forbidden", "no")

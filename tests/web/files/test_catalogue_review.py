@@ -56,7 +56,7 @@ class CatalogueOwner:
     def offers(self, **options: str) -> bool:
         return any(each["options"] == options for each in self.report["notices"])
 
-    def export(self, query: str = "for_editing=true") -> Rows:
+    def export(self, query: str = "") -> Rows:
         text = self.request("GET", f"catalogue.csv?{query}").body.decode("utf-8-sig")
         return list(csv.DictReader(io.StringIO(text, newline="")))
 
@@ -184,7 +184,7 @@ def test_cell_that_cannot_be_cleared(shop):
     assert shop.send([jug]) == ""
 
 
-@pytest.mark.parametrize("query", ["", "for_editing=true"])
+@pytest.mark.parametrize("query", ["for_editing=false", ""])
 def test_small_tax_rate_without_its_apostrophe(shop, query):
     shop.send("id,tax\nmug,0.15%\njug,0.5%\n")
     jug, mug = shop.export(query)
@@ -192,6 +192,20 @@ def test_small_tax_rate_without_its_apostrophe(shop, query):
     assert shop.column("tax") == {"jug": "0.50", "mug": "0.15"}
     shop.send([jug | {"tax": "0.19"}, mug | {"tax": "15"}])
     assert shop.column("tax") == {"jug": "19.00", "mug": "15.00"}
+
+
+def test_default_export_keeps_later_changes(shop):
+    rows = shop.export()
+    shop.send("id,stock\nmug,0\n")
+    shop.send(rows)
+    assert shop.column("stock")["mug"] == "0"
+
+
+def test_prices_of_zero_need_an_option(shop):
+    assert "give goods away" in shop.send("id,price\nmug,0.00\n")
+    assert shop.column("price")["mug"] == "12.95"
+    shop.send("id,price\nmug,0.00\n", "omit_zero_prices=false")
+    assert shop.column("price")["mug"] == "0.00"
 
 
 def test_price_that_reaches_the_compare_at_price(shop):
@@ -255,7 +269,7 @@ def test_any_column_can_be_deleted(shop):
 
 def test_any_cell_can_be_edited(shop):
     shop.send([details(2)])
-    _, wanted = shop.export("")
+    _, wanted = shop.export("for_editing=false")
     derived = {
         "options": "option",
         "option": "options",
@@ -265,13 +279,13 @@ def test_any_cell_can_be_edited(shop):
         shop.send([details(1)])
         _, before = shop.export()
         shop.send([before | {name: cell}])
-        _, after = shop.export("")
+        _, after = shop.export("for_editing=false")
         assert after[name] == cell
         assert {n for n in after if after[n] != before[n]} <= {name, derived.get(name)}
 
 
 def test_plain_export_warns_of_what_it_undoes(shop):
-    rows = shop.export("")
+    rows = shop.export("for_editing=false")
     shop.send("id,stock,hidden\nmug,1,\njug,9,yes\n")
     warnings = shop.send(rows)
     assert "raises the stock of 1 item: mug (1 to 5)" in warnings

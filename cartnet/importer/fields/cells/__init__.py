@@ -8,6 +8,7 @@ Read in this order::
     dates.py           recognises the dates that spreadsheets make of prices and SKUs
     flags.py           the words for yes and no
     legends.py         recognises a colour legend, such as "Grey rows: sold out"
+    shortcodes.py      removes WordPress's shortcodes
     html_text.py       converts HTML to plain text
     html_markdown.py   converts HTML to Markdown
     html_blocks.py     reads HTML as a list of formatted blocks

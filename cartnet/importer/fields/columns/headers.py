@@ -33,6 +33,7 @@ from cartnet.importer.fields.columns.known_platforms import (
     CARTNET,
     PLATFORMS,
     PRICE_LIST,
+    PRODUCT_FEED,
     WOOCOMMERCE,
 )
 from cartnet.importer.fields.columns.labels import NAME_LABEL, find_optional_columns
@@ -141,6 +142,14 @@ class Header:
     def is_platform_export(self) -> bool:
         """Whether another platform exported the file, so that its rules apply."""
         return self.source is not None and not self.is_own_export
+
+    @cached_property
+    def is_snapshot(self) -> bool:
+        """Whether the file shows another shop's state, which may be out of date.
+
+        A price list or a feed, by contrast, says what the values are to be.
+        """
+        return self.is_platform_export and self.platform is not PRODUCT_FEED
 
     @cached_property
     def digest_column(self) -> int | None:

@@ -383,11 +383,13 @@ export class ImportPage {
   }
 
   /** Create the checkbox that keeps the current stock, if the file would overwrite it. */
-  #keepStockField({ columns, changed, unchanged }) {
+  #keepStockField({ columns, changed, unchanged, source }) {
     const kept = this.#layout.keepsStock;
     const usesOnlyEdits =
       this.#options.all_cells !== "true" &&
       this.#layout.chosenSheets.every(({ titles }) => titles.includes("export_digest"));
+    const usesOnlyChanges =
+      this.#options.all_cells !== "true" && ![null, "cartnet", "a product feed"].includes(source);
     const overwrites = changed > 0 && columns.some(({ field }) => field === "stock");
     if (!(overwrites || (kept && changed + unchanged > 0))) return null;
     const onchange = (checked) => {
@@ -398,8 +400,10 @@ export class ImportPage {
       ? "The stock in the file will be ignored."
       : usesOnlyEdits
         ? "Tick this to ignore even the stock that you have edited."
-        : "Unless you tick this, the stock in the file will replace the current stock, and " +
-          "units sold since the file was created will be in stock again.";
+        : usesOnlyChanges
+          ? "Tick this to ignore even the stock that has changed since your last import."
+          : "Unless you tick this, the stock in the file will replace the current stock, and " +
+            "units sold since the file was created will be in stock again.";
     return optionField("import-keep-stock", "Keep current stock", kept, onchange, hint);
   }
 

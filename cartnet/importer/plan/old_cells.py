@@ -1,0 +1,109 @@
+"""Keeps another platform's export from undoing sales and the owner's prices.
+
+The shop remembers each item's price and stock in the last export of another platform.
+A price or stock that has not changed since that file changes nothing in the shop. If
+the earlier stock is unknown, the file can lower the stock of an item that has been
+sold, but cannot raise it. The option ``all_cells`` turns both rules off. They do not
+apply to price lists and product feeds.
+"""
+
+from __future__ import annotations
+
+from hashlib import blake2s
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base.limits import STOCK_MAX
+from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.plan.changes import changed_fields
+from cartnet.importer.plan.findings import Findings
+from cartnet.importer.products.scratch import DiskList
+from cartnet.shop.catalogue.last_imports import LastImport
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Sequence
+    from sqlite3 import Connection
+
+    from cartnet.importer.products.parsed_file import ParsedFile
+    from cartnet.shop.catalogue.commands import StagedItem
+    from cartnet.shop.catalogue.last_imports import LastImports
+    from cartnet.shop.catalogue.results import DescribedItem
+
+_KEPT: Final = Note(
+    "The file's price or stock is the same as in the last import, so what has changed"
+    " in the shop since then is kept for {items}",
+    option=("all_cells", "true"),
+)
+_NOT_RAISED: Final = Note(
+    "The file may still count units that you have sold here, so it does not raise the"
+    " stock of {items}",
+    is_warning=True,
+    option=("all_cells", "true"),
+)
+
+_REDUCTION_FIELDS: Final = ("compare_at_price",)
+_STOCK_FIELDS: Final = ("stock", "track_stock")
+
+
+class OldCells:
+    """Drops the prices and stock that a file repeats, and collects its new ones."""
+
+    def __init__(self, parsed: ParsedFile, scratch: Connection) -> None:
+        self.findings = Findings(parsed)
+        self._parsed = parsed
+        self._last: dict[str, LastImport] = {}
+        self._sold: set[str] = set()
+        self._records = DiskList[LastImport](scratch, "last_imports")
+
+    def use(self, responses: Sequence[LastImports]) -> None:
+        """Take the shop's records of the items that are compared next."""
+        self._last = {each.item: each for part in responses for each in part.items}
+        self._sold = {each for part in responses for each in part.sold}
+
+    def drop(self, row: int, old: DescribedItem | None, item: StagedItem) -> StagedItem:
+        """Return a row's item without the values that the shop must not take over."""
+        if not self._parsed.header_at(row).is_snapshot:
+            return item
+        last = self._last.get(item.item) if old else None
+        last = last or LastImport(item.item)
+        given = _values_of(item)
+        record = LastImport(
+            item.item,
+            last.price if given.price is None else given.price,
+            given.reduction or last.reduction,
+            last.stock if given.stock is None else given.stock,
+        )
+        if record != last:
+            self._records.append(record)
+        if old is None or self._parsed.options.all_cells:
+            return item
+        repeated: list[str] = []
+        if given.price in (None, last.price):
+            repeated.append("price")
+            repeated += _REDUCTION_FIELDS if given.reduction == last.reduction else ()
+        if given.stock is not None and given.stock == last.stock:
+            repeated += _STOCK_FIELDS
+        if kept := [name for name in changed_fields(old, item) if name in repeated]:
+            self.findings.add(_KEPT, row, ", ".join(kept))
+        is_raised = (given.stock or 0) > old.stock
+        if last.stock is None and is_raised and item.item in self._sold:
+            units = "unlimited" if given.stock == STOCK_MAX else given.stock
+            self.findings.add(_NOT_RAISED, row, f"{old.stock}, not {units}")
+            repeated += _STOCK_FIELDS
+        return replace(item, **dict.fromkeys(repeated))
+
+    def records(self) -> Iterator[bytes]:
+        """Yield the JSON of the values to record after the import."""
+        return map(msgspec.json.encode, self._records)
+
+
+def _values_of(item: StagedItem) -> LastImport:
+    values = [getattr(item, name) for name in _REDUCTION_FIELDS]
+    reduction = None
+    if any(each is not None for each in values):
+        encoded = msgspec.json.encode([each or None for each in values])
+        reduction = blake2s(encoded, digest_size=8).hexdigest()
+    stock = STOCK_MAX if item.track_stock is False else item.stock
+    return LastImport(item.item, item.price, reduction, stock)
