@@ -37,8 +37,8 @@ from cartnet.shop.carts import calls as carts_calls
 from cartnet.shop.carts import machine as carts_machine
 from cartnet.shop.carts.handlers import CartHandlers
 from cartnet.shop.catalogue import calls as catalogue_calls
+from cartnet.shop.catalogue import last_imports, picture_copies
 from cartnet.shop.catalogue import machine as catalogue_machine
-from cartnet.shop.catalogue import picture_copies
 from cartnet.shop.catalogue.handlers import CatalogueHandlers
 from cartnet.shop.catalogue.routes import CatalogueRoutes
 from cartnet.shop.checkout import calls as checkout_calls
@@ -542,6 +542,7 @@ FEATURES: Final = (
         catalogue_calls.PICTURE_COPY_CALLS,
         inventory=picture_copies.INVENTORY,
     ),
+    Feature("catalogue", last_imports.CALLS, inventory=last_imports.INVENTORY),
     Feature(
         "shopping",
         (shop_info.GET_SHOP,),

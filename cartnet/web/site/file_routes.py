@@ -172,7 +172,9 @@ FILE_ROUTES: Final = (
                 "type": "string",
                 "enum": ["whole", "cents", "thousands", "decimals"],
                 "description": "whether a price without decimals is in whole"
-                " currency units or in cents, or what the last digits of 1.279 are",
+                " currency units or in cents, or what the last digits of 1.279 are. A"
+                " column `price` of whole numbers needs it, unless the shop's prices"
+                " show the unit",
             },
             "weights": {
                 "type": "string",
@@ -206,11 +208,14 @@ FILE_ROUTES: Final = (
             },
             "omit_zero_prices": {
                 **_FLAG,
-                "description": "leave out the rows whose price is 0",
+                "description": "true leaves out the rows whose price is 0, and false"
+                " imports such prices. By default, a price of 0 creates no item and"
+                " replaces no higher price, but the row's other cells apply",
             },
             "all_cells": {
                 **_FLAG,
-                "description": "import the unedited cells of an export for editing too",
+                "description": "import even the unedited cells of this shop's export,"
+                " and the prices and stock that another platform's export repeats",
             },
             "ignore_tax": {
                 **_FLAG,
@@ -245,7 +250,7 @@ FILE_ROUTES: Final = (
             "for_editing": {
                 **_FLAG,
                 "description": "add the column `export_digest`, by which an import"
-                " finds the edited cells",
+                " into this shop applies only the edited cells; true by default",
             },
         },
         description="It has the regular prices, even during a sale. A large catalogue"

@@ -41,6 +41,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
             {"fingerprint": 32 * "a", "item": "x", "created_at": 0, "rating": 5}
         ]
     },
+    "record_last_imports": {"items": [{"item": "A", "stock": 1}]},
     "find_picture_copies": {"urls": ["https://a.example/a"]},
     "use_picture_copy": {
         "url": "https://a.example/a",

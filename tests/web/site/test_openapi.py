@@ -74,6 +74,7 @@ BODIES: dict[str, Any] = {
     "get_product_ratings": {"items": ["A"]},
     "change_product_review": {"reply": "Thank you."},
     "remove_redirect": {"source": "/a"},
+    "record_last_imports": {"items": [{"item": "A", "stock": 1}]},
     "find_picture_copies": {"urls": ["https://a.example/a"]},
     "use_picture_copy": {
         "url": "https://a.example/a",

@@ -132,6 +132,8 @@ def edit_catalogue(call: Client, shop: Bookshop) -> None:
     picture = call("upload_picture", file=photos.small(1))["picture"]
     call("use_picture_copy", url=url, picture=picture, items=["pen"])
     call("find_picture_copies", urls=[url])
+    call("record_last_imports", items=[{"item": "pen", "price": 300, "stock": 1}])
+    call("find_last_imports", ids=["pen"])
     call("put_sale", sale="spring", percent="10")
     shop.run(1)
 

@@ -1,0 +1,168 @@
+"""A file that is out of date undoes neither sales nor the owner's prices."""
+
+from __future__ import annotations
+
+import pytest
+from typing_extensions import override
+
+from cartnet.base.errors import ApiError
+from cartnet.importer.writer import CsvExport
+from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.catalogue.results import DescribedItems
+from tests.importer.importing_shop import ImportingShop, texts
+
+
+def shopify(price="20.00", stock=3, former="", name="Lamp"):
+    return (
+        "Handle,Title,Variant SKU,Variant Price,Variant Compare At Price,"
+        "Variant Inventory Tracker,Variant Inventory Qty\n"
+        f"lamp,{name},lamp,{price},{former},shopify,{stock}\n"
+    )
+
+
+class LampShop(ImportingShop):
+    """A shop with one lamp.
+
+    :ivar failures: the error with which each of some calls fails.
+    """
+
+    def __init__(self, text):
+        self.failures = {}
+        super().__init__()
+        self.import_text(text)
+        account = {"username": "ann", "password": "correct horse"}
+        self.ask("create_account", **account)
+        self._customer = self.ask("login", **account)["session"]
+
+    @override
+    async def call_all(self, calls):
+        if calls and calls[0].name in self.failures:
+            return [self.failures[calls[0].name]]
+        return await super().call_all(calls)
+
+    def sell(self, quantity):
+        for _ in range(quantity):
+            self.order(self._customer, "lamp")
+
+    def edit(self, **fields):
+        self.ask("change_item", self.operator, item="lamp", **fields)
+
+    def export_as(self, shop_id):
+        export = CsvExport(2, for_editing=True, shop_id=shop_id)
+        return export.format(DescribedItems(tuple(self.items.values()), None))
+
+    @property
+    def lamp(self):
+        lamp = self.items["lamp"]
+        return lamp.price, lamp.compare_at_price, lamp.stock
+
+
+LIST = "SKU,Name,Price,Stock\nlamp,Lamp,20.00,3\n"
+FEED = (
+    "id,title,price,availability,link,image_link,quantity_to_sell_on_facebook\n"
+    "lamp,Lamp,20.00,in stock,,,3\n"
+)
+
+
+def test_repeated_export_changes_neither_price_nor_stock():
+    shop = LampShop(shopify())
+    shop.sell(3)
+    shop.edit(price=1500, compare_at_price=2000)
+
+    report = shop.import_text(shopify(name="Desk lamp"))
+
+    assert shop.lamp == (1500, 2000, 0)
+    assert shop.items["lamp"].name == "Desk lamp"
+    assert "kept for 1 item: lamp (price, stock, compare_at_price)" in texts(report)
+    shop.import_text(shopify(), all_cells=True)
+    assert shop.lamp == (2000, None, 3)
+
+
+def test_changed_cells_apply_once():
+    shop = LampShop(shopify())
+    shop.sell(1)
+    shop.edit(price=1500)
+
+    shop.import_text(shopify(stock=9))
+    assert shop.lamp == (1500, None, 9)
+    shop.sell(1)
+    shop.import_text(shopify("22.00", 9, "30.00"))
+    assert shop.lamp == (2200, 3000, 8)
+    shop.import_text(shopify("22.00", 9))
+    assert shop.lamp == (2200, None, 8)
+
+
+@pytest.mark.parametrize(
+    ("sold", "given", "stock"), [(2, 3, 1), (1, 1, 1), (0, 9, 9), (1, 2, 2)]
+)
+def test_unknown_stock_is_not_raised_after_a_sale(sold, given, stock):
+    shop = LampShop(LIST)
+    if sold:
+        shop.sell(sold)
+
+    report = shop.import_text(shopify(stock=given))
+
+    assert shop.items["lamp"].stock == stock
+    assert ("does not raise the stock" in texts(report)) == (stock != given)
+    shop.import_text(shopify(stock=given))
+    assert shop.items["lamp"].stock == stock
+
+
+def test_unknown_stock_does_not_become_unlimited():
+    shop = LampShop(LIST)
+    shop.sell(1)
+    shop.import_text(shopify().replace("shopify,3", ",0"))
+    assert shop.items["lamp"].stock == 2
+
+
+def test_removed_item_comes_back_with_all_its_cells():
+    shop = LampShop(shopify())
+    shop.ask("remove_item", shop.operator, item="lamp")
+    shop.import_text(shopify())
+    assert shop.lamp == (2000, None, 3)
+
+
+@pytest.mark.parametrize("text", [LIST, FEED])
+def test_lists_and_feeds_set_what_they_say(text):
+    shop = LampShop(text)
+    shop.edit(price=1500)
+    shop.import_text(text)
+    assert shop.items["lamp"].price == 2000
+
+
+@pytest.mark.parametrize(
+    "error",
+    [still_upgrading("the shop", "wait"), ApiError("bad_request", "there is no call")],
+)
+def test_import_works_as_before_during_a_rolling_upgrade(error):
+    shop = LampShop(LIST)
+    shop.sell(1)
+    shop.failures = dict.fromkeys(("find_last_imports", "record_last_imports"), error)
+
+    report = shop.import_text(shopify())
+
+    assert shop.lamp == (2000, None, 3)
+    assert "could not record" not in texts(report)
+
+
+def test_failure_to_record_is_reported_with_the_import():
+    shop = LampShop(LIST)
+    shop.failures = {"record_last_imports": ApiError("unavailable", "no leader")}
+
+    report = shop.import_text(shopify(stock=5))
+
+    assert report.imported
+    assert "could not record" in report.notices[0].text
+
+
+@pytest.mark.parametrize(("exporter", "stock"), [("own", 0), (None, 0), ("other", 3)])
+def test_only_another_shop_applies_unedited_cells(exporter, stock):
+    shop = LampShop(LIST)
+    own_id = shop.ask("get_shop_id", shop.operator)["id"]
+    export = shop.export_as(own_id if exporter == "own" else exporter)
+    shop.sell(3)
+
+    report = shop.import_text(export)
+
+    assert shop.items["lamp"].stock == stock
+    assert ("Another shop" in texts(report)) == (exporter == "other")
