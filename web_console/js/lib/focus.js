@@ -1,6 +1,32 @@
-// Keeps a keyboard user's place when the focused control is removed or hidden.
+// Keeps a keyboard user's place when the focused control is removed or hidden, and selects the
+// number in a field that gets the focus.
 
 import { isRendered } from "./dom.js";
+
+const NUMBER_FIELDS = "input:is([inputmode=numeric], [inputmode=decimal], [type=number])";
+
+/**
+ * From now on, select the whole number in a field that gets the focus, so that typing replaces it.
+ * A second click places the caret as usual.
+ */
+export function selectNumbersOnFocus() {
+  let kept = null; // The field that has kept the focus while another window is in front.
+  let clicked = null; // The field that is getting the focus from the pointer.
+  addEventListener("focusout", ({ target }) => {
+    kept = target === document.activeElement ? target : null;
+  });
+  addEventListener("focusin", ({ target }) => {
+    if (target !== kept && target.matches?.(NUMBER_FIELDS)) target.select();
+  });
+  addEventListener("pointerdown", ({ target }) => {
+    clicked = target !== document.activeElement && target.matches?.(NUMBER_FIELDS) ? target : null;
+  });
+  // Some browsers place the caret only after the field has got the focus.
+  addEventListener("click", ({ target }) => {
+    if (target === clicked) target.select();
+    clicked = null;
+  });
+}
 
 /**
  * From now on, pass a lost focus to the heading of the smallest part of the page that contained it.

@@ -7,6 +7,8 @@ const DIGIT = /\p{Nd}/u;
 const GROUP_SEPARATORS = /(\d)[ '’`´_٬](?=\d{3}(?!\d))/g;
 // Includes Indian grouping: 1,00,000.
 const THOUSANDS = /^\d*$|^[1-9]\d{0,2}([.,'])(\d{2,3}\1)*\d{3}$/;
+// 1.250 and 1,250 are each a thousand times larger in one language than in another.
+const AMBIGUOUS = /^[1-9]\d{0,2}[.,]\d{3}$/;
 const CURRENCY_WORDS = "[Kk]r|Kč|zł|S?[Ff]r|R[s$]|Ft|lei|лв|руб|円|元|chf|[Ee]uro?|gbp|usd";
 const CURRENCY = String.raw`(?:${CURRENCY_WORDS})\.?|[A-Z]{3}|[A-Z]{0,2}(?!¢)\p{Sc}`;
 const CURRENCY_AFFIX = new RegExp(
@@ -57,13 +59,32 @@ export function parseInteger(text) {
  * invalid or ambiguous.
  */
 export function parseAmount(text, decimals) {
-  return parseScaled(
-    toAscii(text)
-      .replace(CURRENCY_AFFIX, "")
-      .replace(/[.,][-–—]+$/, ""),
-    decimals,
-  );
+  const digits = toAscii(text)
+    .replace(CURRENCY_AFFIX, "")
+    .replace(/[.,][-–—]+$/, "");
+  const isAsShown = decimals === 3 && digits.includes("."); // Fields show such prices as 1.250.
+  return decimals >= 3 && AMBIGUOUS.test(digits) && !isAsShown
+    ? null
+    : parseScaled(digits, decimals);
 }
+
+/**
+ * Parse a measure such as a weight, and multiply it by 10 ** decimals, which must be 3 or more.
+ * Returns null if it is invalid, or ambiguous like 1.000.
+ */
+export function parseMeasure(text, decimals) {
+  const digits = toAscii(text);
+  return AMBIGUOUS.test(digits) ? null : parseScaled(digits, decimals);
+}
+
+/** Format a measure for a field, so that `parseMeasure` accepts it: 1.125 becomes "1.1250". */
+export function formatMeasure(number) {
+  return AMBIGUOUS.test(number) ? `${number}0` : String(number);
+}
+
+/** The advice for a text that `parseMeasure` has refused. */
+export const MEASURE_ADVICE =
+  "such as 31.5 or 1000. Since 1.125 can be read in two ways, write 1125 or 1.1250";
 
 /**
  * Parse a percentage below 100 into the API's form, such as "8.1". Returns null if it is invalid or

@@ -4,6 +4,7 @@ import { announce } from "../lib/announce.js";
 import { onOutcome } from "../lib/api.js";
 import { connectionBadge } from "../lib/connection_badge.js";
 import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
+import { selectNumbersOnFocus } from "../lib/focus.js";
 import { formatTime, plural } from "../lib/format.js";
 import { Socket } from "../lib/socket.js";
 import { onStorageChange } from "../lib/storage.js";
@@ -360,4 +361,5 @@ function clusterProblem({ groups, replicas, problems }) {
   return problems.length ? ["warn", plural(problems.length, "problem")] : null;
 }
 
+selectNumbersOnFocus();
 new OperatorPage();

@@ -3,7 +3,7 @@
 
 import { api, onOutcome } from "../lib/api.js";
 import { oncePerFrame, setAttribute, setChildren } from "../lib/dom.js";
-import { recoverLostFocus } from "../lib/focus.js";
+import { recoverLostFocus, selectNumbersOnFocus } from "../lib/focus.js";
 import { gettext } from "../lib/i18n.js";
 import { Socket } from "../lib/socket.js";
 import { readStored, writeStored } from "../lib/storage.js";
@@ -286,6 +286,7 @@ for (const store of [session, cart, checkout]) store.subscribe(drawSoon);
 socket.addEventListener("state", drawSoon);
 wideScreen.addEventListener("change", drawSoon);
 recoverLostFocus();
+selectNumbersOnFocus();
 startRouter(show);
 session.load();
 show().then(() => dispatchEvent(new Event("shopstarted")), reportError); // See early.js.

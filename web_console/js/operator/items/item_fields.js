@@ -20,7 +20,15 @@ import {
 } from "../../../generated/constants.js";
 import { h, setAttribute, setText } from "../../lib/dom.js";
 import { decimals, formatAmount, formatInteger, formatMoney } from "../../lib/format.js";
-import { normaliseText, parseAmount, parseInteger, parseRate } from "../../lib/input.js";
+import {
+  formatMeasure,
+  MEASURE_ADVICE,
+  normaliseText,
+  parseAmount,
+  parseInteger,
+  parseMeasure,
+  parseRate,
+} from "../../lib/input.js";
 import { SelectField } from "../widgets/fields.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
 import { capitalise } from "../widgets/words.js";
@@ -56,10 +64,7 @@ const PARSERS = {
     const digits = gtinDigits(text);
     return digits === "" || GTIN.test(digits) ? [digits] : [null, "8, 12, 13 or 14 digits"];
   },
-  net_content: (text) => [
-    text && parseDecimal(text),
-    "a number such as 1500 or 0.75, without a thousands separator",
-  ],
+  net_content: (text) => [text && parseDecimal(text), `a number ${MEASURE_ADVICE}`],
   preorder_date: (text, { validity }) => [validity.valid ? text : null, "a complete date, or none"],
   price: (text) => {
     const amount = parseAmount(text, decimals);
@@ -126,12 +131,10 @@ function parseFilterValues(text) {
   return bytes > FILTER_VALUES_BYTES_MAX ? [null, "fewer or shorter values"] : [entries];
 }
 
-/** Parse a positive number into the API's form. "1,000" could be 1 or 1000, so it is refused. */
-function parseDecimal(typed) {
-  const text = normaliseText(typed);
-  const [, whole, fraction = "0"] = /^(\d{0,9})(?:[.,](\d{1,6}))?$/.exec(text) ?? [];
-  const number = Number(`${whole}.${fraction}`);
-  return number > 0 && !/^[1-9]\d{0,2}[.,]\d{3}$/.test(text) ? String(number) : null;
+/** Parse a positive number with up to nine digits and six decimals into the API's form. */
+function parseDecimal(text) {
+  const millionths = parseMeasure(text, 6);
+  return millionths && millionths < 1e15 ? String(millionths / 1e6) : null;
 }
 
 function gtinDigits(text) {
@@ -162,6 +165,7 @@ const FORMATTERS = {
   compare_at_price: (amount) => (amount ? formatAmount(amount) : ""),
   filter_values: (entries) => entries.map((entry) => entry.replace(/: */, ": ")).join("\n"),
   lead_days: (days) => (days ? String(days) : ""),
+  net_content: formatMeasure,
   weight_grams: (grams) => (grams ? String(grams) : ""),
   tax: (rate) => (rate > 0 && rate < 1 ? `${rate} %` : rate),
 };

@@ -113,6 +113,11 @@ export class ItemRow {
       autocomplete: "off",
       "aria-label": `Stock of ${id}`,
       title: "Enter the stock, or +12 to add 12 units",
+      onbeforeinput: ({ data }) => {
+        // A sign begins a change, which must not run into the digits of the stock.
+        if (/^[-+−–]/.test(normaliseText(data ?? "")) && this.#stockAtEdit === null)
+          this.stock.select();
+      },
       oninput: () => {
         this.#stockAtEdit ??= this.item.stock;
       },
@@ -193,7 +198,10 @@ export class ItemRow {
     const { stock } = this.item;
     this.#stockAtEdit = null;
     // Assigning the same value again would clear the user's selection.
-    if (this.stock.value !== String(stock)) this.stock.value = stock;
+    if (this.stock.value !== String(stock)) {
+      this.stock.value = stock;
+      if (this.stock === document.activeElement) this.stock.select();
+    }
     this.stock.dataset.level =
       stock === 0 ? "out" : isLowOnStock(this.item, this.shop) ? "low" : "";
     this.stock.removeAttribute("aria-invalid");

@@ -3,7 +3,7 @@
 import { DELIVERY_DAYS_MAX, OTHER_COUNTRIES } from "../../../generated/constants.js";
 import { h, setText } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
-import { parseAmount } from "../../lib/input.js";
+import { formatMeasure, MEASURE_ADVICE, parseMeasure } from "../../lib/input.js";
 import { listShippingClasses } from "../items/shipping_fields.js";
 import { ClassOverview } from "../shipping/class_overview.js";
 import { ClassRulesField, isMeantForPickup, listsFor, rulesOf } from "../shipping/class_rules.js";
@@ -187,9 +187,9 @@ function methodRow(countries, draft, removeButton) {
   ];
   const freeFrom = moneyField("free_from", "Free for orders from", draft, { placeholder: "Never" });
   const weight = new NumberField("max_weight_grams", "Weight limit", {
-    parse: (text) => parseAmount(text, 3) || null,
-    format: (grams) => String(grams / 1000),
-    expected: () => "a weight in kilograms, such as 31.5",
+    parse: (text) => parseMeasure(text, 3) || null,
+    format: (grams) => formatMeasure(grams / 1000),
+    expected: () => `a weight in kilograms, ${MEASURE_ADVICE}`,
     unit: "kg",
     placeholder: "No limit",
   });
