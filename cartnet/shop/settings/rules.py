@@ -20,7 +20,8 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.settings.commands import SaveSettings
 
-_SALE_NOTICE_DAYS: Final = 2
+_OLD_SALE_NOTICE_DAYS: Final = 2
+"""The default notice of a sale until the upgrade from release 0.13.0 has ended."""
 
 
 def saved(tables: Tables) -> Settings | None:
@@ -54,8 +55,10 @@ def sale_notice_days(tables: Tables) -> int | None:
     settings = saved(tables)
     if settings is not None and settings.sale_notice_days is not None:
         return settings.sale_notice_days
+    if versions.UNANNOUNCED_SALES.is_available(group.version(tables)):
+        return 0
     is_new_shop = group.first_version(tables) >= versions.V11
-    return _SALE_NOTICE_DAYS if is_new_shop else None
+    return _OLD_SALE_NOTICE_DAYS if is_new_shop else None
 
 
 @lru_cache(maxsize=1)

@@ -181,7 +181,7 @@ def test_reprice_all_pages(browsers, shop):
 
 def test_form_says_when_the_prices_become_public(browsers, shop):
     page = open_page(browsers, shop, "settings?show=reductions")
-    expect(field(page, "Notice of a sale")).to_have_attribute("placeholder", "2")
+    expect(field(page, "Notice of a sale")).to_have_attribute("placeholder", "0")
     fill(page, {"Notice of a sale": "10"})
     save(page)
     assert saved(shop)["sale_notice_days"] == 10

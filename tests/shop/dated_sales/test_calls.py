@@ -66,7 +66,7 @@ def test_retry_with_a_key_does_not_restart_a_sale(market):
 
 
 def test_new_shop_has_no_sales(market):
-    assert market.ask("list_sales", market.operator) == {"sales": [], "notice_days": 2}
+    assert market.ask("list_sales", market.operator) == {"sales": [], "notice_days": 0}
 
 
 def test_excluded_item_keeps_its_price(market):

@@ -8,7 +8,7 @@ import pytest
 
 from cartnet.base.limits import INTEGER_MAX
 from cartnet.config.shop import ShopConfig
-from cartnet.shop.settings import rules as settings
+from cartnet.shop.catalogue import sale_periods
 from tests.web.feeds.reader import parse
 from tests.web.pages.shop_fixture import PagesTestCase
 
@@ -24,7 +24,7 @@ class SaleDateTests(PagesTestCase):
 
     def setUp(self):
         super().setUp()
-        self.patch(settings, "_SALE_NOTICE_DAYS", None)  # As in an older shop.
+        self.patch(sale_periods, "sale_notice_days", lambda _: 100 * 365)
 
     def sale(self, percent, starts_at, ends_at, **selection):
         name = f"{percent}-{starts_at}"

@@ -37,7 +37,13 @@ class NoticeTests(AppTestCase):
         self.console.clock.advance(0)
         return parse(wire.open_response().read())["lamp"]
 
-    def test_new_shop_gives_two_days(self):
+    def test_sale_is_secret_until_it_starts(self):
+        self.schedule(10)
+        self.console.clock.advance(9)
+        self.assertNotIn("g:sale_price", self.entry())
+
+    def test_notice_begins_the_given_days_ahead(self):
+        self.call("change_settings", expected_version=0, sale_notice_days=2)
         self.schedule(2 * DAY + 10)
         self.console.clock.advance(9)
         self.assertNotIn("g:sale_price", self.entry())
@@ -47,11 +53,11 @@ class NoticeTests(AppTestCase):
     def test_setting_outlasts_a_save_without_it(self):
         self.schedule(DAY)
         steps = [
-            ({"currency": "EUR"}, 2),
+            ({"currency": "EUR"}, 0),
             ({"sale_notice_days": 0}, 0),
-            ({"name": "Other"}, 0),
             ({"sale_notice_days": 40}, 40),
-            ({"sale_notice_days": None}, 2),
+            ({"name": "Other"}, 40),
+            ({"sale_notice_days": None}, 0),
         ]
         for version, (changes, days) in enumerate(steps):
             self.call("change_settings", expected_version=version, **changes)
