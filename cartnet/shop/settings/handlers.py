@@ -19,7 +19,14 @@ from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.dispatcher import Listener
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.machines.results import NEEDS_VERSION
-from cartnet.shop.settings import calls, opening, payment_details, rules, upgrade
+from cartnet.shop.settings import (
+    calls,
+    decimal_point,
+    opening,
+    payment_details,
+    rules,
+    upgrade,
+)
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.feed import SettingsFeed
 from cartnet.shop.settings.model import Settings, settings_from_file
@@ -113,6 +120,7 @@ class SettingsHandlers(Listener):
             settings = apply_changes(settings, changes, has_stripe=self._has_stripe)
             await self._check_ask(settings, context)
             await self._check_removed_methods(before, settings, context)
+            await self._check_decimals(before, settings, changes, context)
             if before.closed and await self._dispatcher.read_linearizable(
                 context, rules.awaits_opening
             ):
@@ -156,6 +164,24 @@ class SettingsHandlers(Listener):
                 " every host. Finish the upgrade, and save again.",
                 {NEEDS_VERSION: needed},
             )
+
+    async def _check_decimals(
+        self,
+        before: Settings,
+        after: Settings,
+        changes: dict[str, Any],
+        context: RequestContext,
+    ) -> None:
+        """Refuse to move the decimal point of the shop's own prices."""
+        applies = versions.FIXED_DECIMAL_POINT.is_available(
+            self._dispatcher.store.version
+        )
+        if applies and before.decimals != after.decimals:
+            refusal = await self._dispatcher.read_linearizable(
+                context, lambda t: decimal_point.check_change(t, before, after, changes)
+            )
+            if refusal is not None:
+                raise refusal
 
     async def _check_removed_methods(
         self, before: Settings, after: Settings, context: RequestContext

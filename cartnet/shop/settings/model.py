@@ -137,10 +137,12 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar timezone: The IANA time zone of the dates in emails, spreadsheets and revenue
         figures.
     :ivar currency: The currency of all prices. Changing it converts no amounts: CHF
-        12.50 becomes JPY 1250. Each order keeps the currency that it was placed with.
+        12.50 becomes EUR 12.50. Each order keeps the currency that it was placed with.
     :ivar decimals: The currency's number of decimal places. If you change ``currency``
-        without it, or send null, it becomes the number that ISO 4217 gives. Changing it
-        converts no amounts.
+        without it, or send null, it becomes the number that ISO 4217 gives. It cannot
+        change while the shop has prices of its own: in products other than the demo's
+        and the samples, in discount codes, or in shipping and payment settings that the
+        same change does not replace.
     :ivar pages: The footer's links to the imprint, the terms and similar pages.
     :ivar accept: The name of the entry in ``pages`` that customers must accept with
         each order, such as ``Terms``.
@@ -225,7 +227,7 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar home_categories: Whether the home page shows the top categories with pictures.
     :ivar home_offers: Whether the home page shows some reduced products.
     :ivar sale_notice_days: How many days ahead the product feed announces a sale. Null
-        means 2, or no limit in a shop that was created before release 0.10.0.
+        means 0, so a sale's prices stay secret until it starts.
     :ivar picture_shape: The shape of the frames around products' pictures: ``square``,
         ``portrait`` (3:4) or ``landscape`` (4:3). Null leaves it to the theme.
     :ivar home_text: A few sentences about the shop for the home page, in Markdown.

@@ -394,7 +394,7 @@ def test_amounts_are_not_saved_after_a_change_of_currency(
     change(shop, currency="EUR", shipping_methods=[PARCEL])
     page = open_page(browsers, shop, "settings?show=shipping")
     fill(page, {"Price": "8"})
-    change(shop, currency="JPY")
+    change(shop, currency="JPY", shipping_methods=[PARCEL])
 
     click(page, "Save")
 
@@ -604,7 +604,8 @@ def test_unsaved_changes_are_kept(browsers: Browsers, shop: ShopHelper) -> None:
 
 
 def test_change_of_currency(browsers: Browsers, shop: ShopHelper) -> None:
-    """The page warns before and after, and reads amounts in the new currency."""
+    """The page keeps the decimal point, and reads amounts in the new currency."""
+    browsers.allow_error("400")
     change(shop, currency="EUR", shipping_methods=[PARCEL])
     page = open_page(browsers, shop, "settings?show=currency")
     currency = page.get_by_role("combobox", name="Currency")
@@ -617,10 +618,15 @@ def test_change_of_currency(browsers: Browsers, shop: ShopHelper) -> None:
     )
     assert decimals_by_code == {code: iso_decimals(code) for code in decimals_by_code}
     currency.select_option("JPY")
-    expect(section(page, "Currency")).to_contain_text("€12.50 will cost ¥1,250")
+    click(page, "Save")
+    expect_error(currency, "EUR 12.50 would become JPY 1250")
+    currency.select_option("USD")
+    expect(section(page, "Currency")).to_contain_text("€12.50 will cost $12.50")
+    change(shop, shipping_methods=[PARCEL | {"price": 0}])
+    currency.select_option("JPY")
     save(page)
     open_settings(page, "shipping")
-    expect(field(page, "Price")).to_have_value("590")
+    expect(field(page, "Price")).to_have_value("0")
     fill(page, {"Price": "5.90"})
     click(page, "Save")
     expect_error(field(page, "Price"), "Enter an amount")

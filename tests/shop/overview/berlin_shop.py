@@ -40,6 +40,13 @@ class BerlinShop(Market):
         self.staff("change_settings", expected_version=version, **settings)
         self.run(1)
 
+    def change_currency(self, currency: str, **settings: Any) -> None:
+        """Change the currency, even to one with other decimals."""
+        self.staff("change_item", item="A", price=0)
+        self.configure(currency=currency, **settings)
+        self.staff("change_item", item="A", price=1000)
+        self.run(1)
+
     def pay(self, order: Any) -> None:
         self.staff(
             "confirm_payment", order=order["id"], amount=order["total"], reference="r"

@@ -59,7 +59,7 @@ def trade_at_random(shop: CountingShop, random: Random) -> Counter[str]:
             shop.visit(count, name, campaign=campaign.strip())
             visits[shop.now.date().isoformat()] += count
             if random.random() < 0.1:
-                shop.configure(currency=random.choice(["EUR", "JPY"]))
+                shop.change_currency(random.choice(["EUR", "JPY"]))
             if random.random() < 0.15:
                 shop.enter_order()
             arrival = {"query": f"utm_source={name}&utm_campaign={campaign}"}

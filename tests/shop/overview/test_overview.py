@@ -73,7 +73,7 @@ def test_days_follow_the_time_zone(shop: BerlinShop) -> None:
 def test_saved_settings(shop: BerlinShop) -> None:
     """Currencies stay apart, and the saved time zone replaces the file's."""
     shop.order(shop.ann)
-    shop.configure(currency="JPY", timezone="Asia/Tokyo")
+    shop.change_currency("JPY", timezone="Asia/Tokyo")
     shop.order(shop.ann)
     shop.order(shop.bob)
 

@@ -112,7 +112,9 @@ export function currencySection({ draft }) {
     update(settings) {
       saved = settings;
       const now = { currency: currency.value ?? null, decimals: decimals.value };
-      const text = changesPrices(saved, now) ? conversionWarning(saved, now, "will cost") : "";
+      let text = changesPrices(saved, now) ? conversionWarning(saved, now, "will cost") : "";
+      if (saved.decimals !== now.decimals)
+        text = "The decimal places can change only while the shop has no prices of its own.";
       if (warning.dataset.text === text) return;
       warning.dataset.text = text;
       setChildren(warning, text !== "" && warningNotice("Prices are not converted", text));

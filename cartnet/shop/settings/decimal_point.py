@@ -1,0 +1,90 @@
+"""Keeps a change of currency from moving the decimal point of existing prices.
+
+Amounts are stored in minor units, so other decimals would turn CHF 12.50 into JPY 1250.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+from cartnet.base.currencies import Currency
+from cartnet.base.errors import ApiError
+from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.rules import INITIAL_ITEMS
+from cartnet.shop.discounts import rules as discounts
+from cartnet.shop.settings import stripe_amounts
+from cartnet.shop.settings.sample import SAMPLE_SETTINGS
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.settings.model import Settings
+
+_ITEMS_READ_MAX: Final = 500
+"""A catalogue of this size holds more than the demo items and the samples."""
+
+_EXAMPLE_AMOUNT: Final = 1250
+
+
+def check_change(
+    tables: Tables, before: Settings, after: Settings, changes: Mapping[str, Any]
+) -> ApiError | None:
+    """Return the reason to refuse other decimals, if the shop has prices of its own.
+
+    :param changes: The given settings. Their amounts already have the new decimals.
+    """
+    steps = []
+    if _has_priced_items(tables):
+        steps.append("export and delete your products")
+    if any(d.amount or d.minimum for d in discounts.list_all(tables).discounts):
+        steps.append("remove the discount codes that have amounts")
+    if _has_shipping_prices(before, changes):
+        steps.append("clear the shipping prices")
+    if "payment_methods" not in changes and _has_payment_minimums(before):
+        steps.append("clear the payment methods' minimum orders")
+    if not steps:
+        return None
+    old, new = (
+        Currency(each.currency, each.decimals).format(_EXAMPLE_AMOUNT)
+        for each in (before, after)
+    )
+    return ApiError(
+        "bad_request",
+        f"This would move the decimal point of your prices: {old} would become {new}."
+        f" Keep {before.decimals} decimal places, or first {', and '.join(steps)}."
+        " After the change, enter or import them with their new amounts.",
+        {"field": "decimals" if after.currency == before.currency else "currency"},
+    )
+
+
+def _has_priced_items(tables: Tables) -> bool:
+    demo = {(item.id, item.name, item.price) for item in INITIAL_ITEMS}
+    rows = view.page(tables, "", _ITEMS_READ_MAX)
+    return len(rows) == _ITEMS_READ_MAX or any(
+        row.price
+        and (row.item, row.name, row.price) not in demo
+        and not row.item.startswith("sample-")
+        for row in rows
+    )
+
+
+def _has_shipping_prices(settings: Settings, changes: Mapping[str, Any]) -> bool:
+    """Return whether the change would keep an amount for shipping that is in use."""
+    if not settings.shipping_methods:
+        flat = {"shipping", "shipping_free_from"} - changes.keys()
+        return any(getattr(settings, name) for name in flat)
+    return "shipping_methods" not in changes and any(
+        method.price or method.free_from or method.surcharges
+        for method in settings.shipping_methods
+        if method not in SAMPLE_SETTINGS["shipping_methods"]
+    )
+
+
+def _has_payment_minimums(settings: Settings) -> bool:
+    # Stripe's own minimum follows the currency.
+    stripes = stripe_amounts.minimum(Currency(settings.currency, settings.decimals))
+    return any(
+        method.minimum and (method.id, method.minimum) != ("stripe", stripes)
+        for method in settings.payment_methods
+    )
