@@ -101,6 +101,40 @@ def test_missing_rates_replace_a_blank_row(browsers: Browsers, shop: ShopHelper)
     assert [rate["country"] for rate in saved(shop)["tax_rates"]] == ["DE"]
 
 
+@pytest.mark.parametrize(
+    ("country", "rate", "region", "code"),
+    [("US", "8.75", "New York", "NY"), ("CA", "13", "Ontario", "ON")],
+)
+def test_missing_rates_ask_for_the_state(browsers, shop, country, rate, region, code):
+    change(shop, country=country, shipping_methods=[PARCEL | {"countries": [country]}])
+    page = open_page(browsers, shop, "settings?show=tax")
+    click(page, "Add the missing rates")
+    state = field(section(page, "Tax"), "State or region")
+    expect(state).to_be_visible()
+    fill(page, {"Standard rate": rate})
+
+    click(page, "Save")
+
+    expect_error(state, "that has this rate")
+    state.select_option(label=region)
+    save(page)
+    assert [each["region"] for each in saved(shop)["tax_rates"]] == [code]
+
+
+def test_eu_countries_without_a_rate_get_the_home_rates(browsers, shop):
+    parcel = PARCEL | {"countries": ["DE", "FR", "CH"]}
+    rates = [{"country": "DE", "rate": "19"}]
+    change(shop, country="DE", tax_rates=rates, shipping_methods=[parcel])
+    page = open_page(browsers, shop, "settings?show=tax")
+    tax = section(page, "Tax")
+    expect(tax.get_by_text("No tax rate for Switzerland", exact=True)).to_be_visible()
+    expect(tax).to_contain_text("without a rate get your own rates")
+
+    click(tax, "Add each EU country's rates")
+
+    expect(tax.get_by_role("group", name="France")).to_be_visible()
+
+
 def test_german_shop(browsers: Browsers, shop: ShopHelper) -> None:
     """An owner follows the setup guide, and ships to three countries at two rates."""
     page = open_page(browsers, shop, "")

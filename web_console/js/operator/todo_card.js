@@ -6,6 +6,7 @@ import { api } from "../lib/api.js";
 import { h, setChildren } from "../lib/dom.js";
 import { formatIsoDate, plural } from "../lib/format.js";
 import { needsSeries, noSeriesRow } from "./books/books_notices.js";
+import { loadDistanceSales, missingRatesRow } from "./books/distance_sales.js";
 import { findOrders } from "./orders/order_api.js";
 import { UnsettledExchanges } from "./orders/order_copies.js";
 import { isPreorderHold, orderName } from "./orders/order_labels.js";
@@ -66,14 +67,16 @@ export class TodoCard {
   /** Refresh the rows about settings. */
   async checkSettings() {
     if (!this.account.hasPermission("settings")) return;
-    const [lacksSeries, taxTable] = await Promise.all([
+    const [lacksSeries, taxTable, salesAbroad] = await Promise.all([
       needsSeries(this.account),
       attempt(() => api("GET", "/tax-table")),
+      loadDistanceSales(this.account),
     ]);
     const unusable = taxTable?.unusable_count ?? 0;
     setChildren(
       this.#settings,
       lacksSeries && noSeriesRow(),
+      missingRatesRow(salesAbroad),
       unusable > 0 &&
         todoRow({
           title: `The tax rates of ${plural(unusable, "postcode")} are never charged`,

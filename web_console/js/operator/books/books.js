@@ -12,6 +12,7 @@ import { section } from "../widgets/sections.js";
 import { lossNotices, noSeriesNotice } from "./books_notices.js";
 import { PeriodPicker, periodIn } from "./books_period.js";
 import { journalTable, reportTable } from "./books_tables.js";
+import { distanceSalesSection, loadDistanceSales } from "./distance_sales.js";
 import { loadUninvoicedNotice } from "./uninvoiced_orders.js";
 
 // The report for a year of a large shop takes longer than other calls.
@@ -59,12 +60,14 @@ export class Books {
     this.picker.show(period, today);
     const reportQuery = new URLSearchParams({ ...period, ...this.#split });
     try {
-      const [report, page, uninvoiced] = await Promise.all([
+      const [report, page, uninvoiced, abroad] = await Promise.all([
         api("GET", `/tax-report?${reportQuery}`, { timeout: REPORT_TIMEOUT_MS }),
         loadJournal(period),
         loadUninvoicedNotice(this.account, () => this.opened(query)),
+        loadDistanceSales(this.account),
       ]);
-      if (period === this.#period) this.#show(report, page, period.until >= today, uninvoiced);
+      if (period !== this.#period) return;
+      this.#show(report, page, period.until >= today, uninvoiced, abroad);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (period !== this.#period) return;
@@ -74,7 +77,7 @@ export class Books {
     }
   }
 
-  #show(report, page, isOpen, uninvoiced) {
+  #show(report, page, isOpen, uninvoiced, abroad) {
     if (!report.keeps_books) {
       setChildren(this.body, noSeriesNotice(this.account));
       return;
@@ -103,6 +106,7 @@ export class Books {
           reportTable("Lost documents", lost),
         ),
       !isLong && this.#downloads(),
+      distanceSalesSection(abroad, this.account),
       section("journal", "Journal", "Every document, oldest first.", this.#journal(page)),
     );
   }

@@ -4,6 +4,8 @@ import {
   OTHER_COUNTRIES,
   TAX_CLASS_CHARACTER,
   TAX_CLASS_CHARACTERS_MAX,
+  VAT_COUNTRIES,
+  VAT_TERRITORIES,
 } from "../../../generated/constants.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { USUAL_TAX_CLASSES } from "../items/item_fields.js";
@@ -28,8 +30,11 @@ import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { placeFields } from "../widgets/place_fields.js";
 import { capitalise, formatList } from "../widgets/words.js";
 
-/** The countries in which each state or province sets its own sales tax. */
-const TAXED_BY_REGION = ["US", "CA"];
+/** The countries whose regions set their own sales tax, with the rate that applies in all of them. */
+const TAXED_BY_REGION = {
+  US: { region: "state", federalRate: 0 },
+  CA: { region: "province", federalRate: 5 },
+};
 
 /** The values of `shipping_tax` that are not tax classes. */
 const SHIPPING_RULES = { goods: "Like the products in the order", none: "No tax" };
@@ -46,13 +51,13 @@ export function taxSection({ countries, draft }) {
   const shipping = new SelectField("shipping_tax", "Tax on shipping", []);
   const placeIn = (country) => ({
     country,
-    region: country === draft.country && TAXED_BY_REGION.includes(country) ? draft.region : null,
+    region: country === draft.country && country in TAXED_BY_REGION ? draft.region : null,
   });
   const places = new Map([[EU, EU_NAME], ...countries]);
   const rates = new TaxRates(places, () => placeIn(rates.rows.length ? null : draft.country));
   const flat = percentField("tax", "Flat rate", { placeholder: "No tax" });
   const note = h("p", { class: "notice" });
-  const warning = h("div", { role: "status" });
+  const warning = h("div", { class: "stack-s", role: "status" });
   const byPostcode = h(
     "div",
     { class: "row-s" },
@@ -63,11 +68,23 @@ export function taxSection({ countries, draft }) {
       "Local rates for the places above. Their file may also exempt shipping.",
     ),
   );
-  const showUntaxed = (codes) => {
-    if (warning.dataset.codes === String(codes)) return;
-    warning.dataset.codes = codes;
+  const showUnlisted = (codes) => {
+    const hasHomeRates =
+      isInVatArea(draft) && rates.value.some(({ country }) => country === draft.country);
+    const atHome = codes.filter((code) => hasHomeRates && VAT_COUNTRIES.includes(code));
+    const untaxed = withUnion(
+      codes.filter((code) => !atHome.includes(code)),
+      servedCountries(draft),
+    );
+    const shown = JSON.stringify([untaxed, atHome, hasHomeRates]);
+    if (warning.dataset.shown === shown) return;
+    warning.dataset.shown = shown;
     const add = (named) => rates.addMissing(named.map(placeIn));
-    setChildren(warning, codes.length > 0 && untaxedNotice(codes, countries, draft.country, add));
+    setChildren(
+      warning,
+      untaxed.length > 0 && untaxedNotice(untaxed, countries, draft.country, add),
+      hasHomeRates && homeRatesHint(atHome, add),
+    );
   };
   return {
     description:
@@ -85,7 +102,7 @@ export function taxSection({ countries, draft }) {
     update(saved) {
       const hasRates = rates.rows.length > 0;
       flat.element.hidden = hasRates || saved.tax === null;
-      rates.update(draft.country);
+      rates.update(draft.country, saved.tax_rates);
       const classes = new Set([...rates.value.map((rate) => rate.class), shipping.value]);
       shipping.setChoices([
         ...Object.entries(SHIPPING_RULES),
@@ -95,7 +112,8 @@ export function taxSection({ countries, draft }) {
       ]);
       setText(note, describeFlatRate(saved, hasRates));
       const hasFlatRate = !flat.element.hidden && flat.value !== undefined;
-      showUntaxed(hasFlatRate ? [] : untaxedCountries(servedCountries(draft), rates.value));
+      const isUnlisted = (code) => !rates.value.some(({ country }) => country === code);
+      showUnlisted(hasFlatRate ? [] : servedCountries(draft).filter(isUnlisted));
     },
     complete: (changes) => (changes.tax_rates?.length ? { tax: null } : {}),
   };
@@ -115,9 +133,35 @@ function servedCountries({ shipping_methods: methods, country }) {
   return [...new Set(codes)];
 }
 
-/** Return the served countries that have no rate. One code may stand for the member states. */
-function untaxedCountries(served, rates) {
-  const untaxed = served.filter((code) => !rates.some(({ country }) => country === code));
+/** Return whether the shop's own address is in the EU's VAT area. */
+function isInVatArea({ country, postcode }) {
+  const code = (postcode ?? "").toUpperCase().replace(country === "GB" ? /[^A-Z0-9]/g : /\D/g, "");
+  const prefixes = Object.keys(VAT_TERRITORIES[country] ?? {});
+  return VAT_COUNTRIES.includes(country) !== prefixes.some((prefix) => code.startsWith(prefix));
+}
+
+/** Explain the home rates, and offer rows for the served countries that get them. */
+function homeRatesHint(codes, add) {
+  return h(
+    "div",
+    { class: "row-s" },
+    codes.length > 0 &&
+      h(
+        "button",
+        { type: "button", class: "button", onclick: () => add(codes) },
+        "Add each EU country's rates",
+      ),
+    h(
+      "span",
+      { class: "hint" },
+      "Places in the EU's VAT area without a rate get your own rates. That is allowed until your " +
+        "sales there exceed €10,000 in a year.",
+    ),
+  );
+}
+
+/** Return the untaxed countries, with one code for the member states if most are served. */
+function withUnion(untaxed, served) {
   const lacksUnion = euExceptions(served) !== null && untaxed.filter(isMember).length > 1;
   return lacksUnion ? [EU, ...untaxed.filter((code) => !isMember(code))] : untaxed;
 }
@@ -140,6 +184,16 @@ function untaxedNotice(codes, countries, home, add) {
         "Add the missing rates",
       ),
   );
+}
+
+/** Return the error for a new rate that would charge one region's tax in the whole country. */
+function regionError(country, region, rate, savedRates) {
+  const local = TAXED_BY_REGION[country];
+  if (!local || region || !(Number(rate) > local.federalRate)) return null;
+  const isSaved = savedRates.some(
+    (each) => each.country === country && !each.region && Number(each.rate) === Number(rate),
+  );
+  return isSaved ? null : `Choose the ${local.region} that has this rate. Each sets its own.`;
 }
 
 /**
@@ -167,7 +221,7 @@ class TaxRates extends FieldList {
       "p",
       { class: "hint" },
       "A class without a rate gets the standard rate. A region's rates replace its country's. " +
-        "Places that are not listed are not taxed.",
+        "Outside the EU, places that are not listed are not taxed.",
     );
     this.euHint = h(
       "p",
@@ -237,8 +291,11 @@ class TaxRates extends FieldList {
     return cell?.[name] ?? cell?.rate;
   }
 
-  /** @param home the shop's own country, if it has been chosen */
-  update(home) {
+  /**
+   * @param home the shop's own country, if it has been chosen
+   * @param savedRates the setting as it was last saved
+   */
+  update(home, savedRates) {
     this.euHint.hidden = !this.rows.some(({ value }) => value.country === EU);
     this.canadaNotice.hidden = !this.rows.some(({ value }) => value.country === "CA");
     this.hint.hidden = this.addClassButton.hidden = this.rows.length === 0;
@@ -256,6 +313,7 @@ class TaxRates extends FieldList {
       country.check = () =>
         (isRepeated && `${place} already has a row.`) ||
         (needsHome && "Choose your own country under “Shop details” first.");
+      region.check = () => regionError(country.value, region.value, standard.value, savedRates);
       for (const { input } of others) input.placeholder = standard.value ?? "";
       row.element.ariaLabel = place || "New tax rate";
     }
