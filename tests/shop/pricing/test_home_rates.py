@@ -146,6 +146,21 @@ def test_staff_orders_get_the_home_rates(shop):
         assert rates(order) == expected
 
 
+@pytest.mark.parametrize(("address", "expected"), [(PARIS, ["19"]), (TENERIFE, [])])
+def test_swaps_and_additions_are_taxed_like_their_order(shop, address, expected):
+    shop.staff("put_item", item="cup", name="Cup", price=1990, stock=9)
+    order = shop.pay(shop.buy(units={"mug": 1}, address=address))
+    swaps = [{"item": "mug", "to": "cup", "quantity": 1}]
+    swapped = shop.staff("swap_items", order=order["id"], swaps=swaps, key="swap")
+    args = {"lines": [{"item": "mug", "quantity": 1}], "address": address}
+    args |= {"copied_from": order["id"], "ships_with": order["id"]}
+    addition = shop.staff("create_order", key="add", **args)
+
+    assert rates(swapped) == rates(addition) == expected
+    *_, replacement = shop.documents(order)
+    assert categories(replacement) == {"S" if expected else "G"}
+
+
 @pytest.mark.parametrize("shop", [versions.V14], indirect=True)
 def test_the_old_rule_holds_until_the_upgrade_ends(shop):
     assert rates(sell(shop, PARIS)) == []

@@ -190,6 +190,8 @@ def test_small_tax_rate_without_its_apostrophe(shop, query):
     jug, mug = shop.export(query)
     shop.send([jug | {"tax": "0.5"}, mug | {"tax": "0.15"}])
     assert shop.column("tax") == {"jug": "0.50", "mug": "0.15"}
+    shop.send([jug | {"tax": "0,5"}, mug | {"tax": "0,15"}])
+    assert shop.column("tax") == {"jug": "0.50", "mug": "0.15"}
     shop.send([jug | {"tax": "0.19"}, mug | {"tax": "15"}])
     assert shop.column("tax") == {"jug": "19.00", "mug": "15.00"}
 

@@ -73,6 +73,6 @@ function advice(/** @type {Api.DistanceSales} */ { threshold, missing_rates: cod
   const countries =
     codes.length > COUNTRIES_NAMED_MAX
       ? `the ${codes.length} countries that still get yours`
-      : formatList(namedCountries(codes).map(({ name }) => name));
+      : formatList(namedCountries(codes).map((/** @type {Api.Place} */ { name }) => name));
   return `Your sales there are above ${formatMoney(threshold, EUROS)}. Add the rates of ${countries}.`;
 }

@@ -82,7 +82,7 @@ export function taxSection({ countries, draft }) {
     const add = (named) => rates.addMissing(named.map(placeIn));
     setChildren(
       warning,
-      untaxed.length > 0 && untaxedNotice(untaxed, countries, draft.country, add),
+      untaxed.length > 0 && untaxedNotice(untaxed, countries, draft.country, hasHomeRates, add),
       hasHomeRates && homeRatesHint(atHome, add),
     );
   };
@@ -166,12 +166,13 @@ function withUnion(untaxed, served) {
   return lacksUnion ? [EU, ...untaxed.filter((code) => !isMember(code))] : untaxed;
 }
 
-function untaxedNotice(codes, countries, home, add) {
+function untaxedNotice(codes, countries, home, hasHomeRates, add) {
   const named = codes.filter((code) => code !== OTHER_COUNTRIES);
   const names = named.map((code) =>
     code === EU ? `countries of the ${EU_NAME}` : (countries.get(code) ?? code),
   );
-  if (codes.includes(OTHER_COUNTRIES)) names.push("the rest of the world");
+  if (codes.includes(OTHER_COUNTRIES))
+    names.push(hasHomeRates ? "the rest of the world outside the EU" : "the rest of the world");
   return warningNotice(
     `No tax rate for ${formatList(names)}`,
     codes.includes(home) || (codes.includes(EU) && home && isMember(home))
