@@ -640,6 +640,7 @@ def test_unsaved_changes_are_kept(browsers: Browsers, shop: ShopHelper) -> None:
 def test_change_of_currency(browsers: Browsers, shop: ShopHelper) -> None:
     """The page keeps the decimal point, and reads amounts in the new currency."""
     browsers.allow_error("400")
+    browsers.allow_error("409")  # The price is cleared behind the page's back.
     change(shop, currency="EUR", shipping_methods=[PARCEL])
     page = open_page(browsers, shop, "settings?show=currency")
     currency = page.get_by_role("combobox", name="Currency")

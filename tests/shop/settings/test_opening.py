@@ -7,7 +7,6 @@ import pytest
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig, Terms
 from cartnet.shop.settings.commands import StartClosed
-from tests.shop.checkout.test_closed_shop import assert_closed
 from tests.shop.market import Market
 
 CLOSED = ShopConfig(start_closed=True)
@@ -29,6 +28,12 @@ def buy(market, **args):
     return market.order(guest, "tea", contact={"email": "ada@example.com"}, **args)
 
 
+def assert_closed(market):
+    with pytest.raises(ApiError) as raised:
+        buy(market)
+    assert raised.value.details == {"reason": "shop_closed"}
+
+
 def test_new_shop_is_closed_and_empty(start):
     market = start()
 
@@ -36,7 +41,7 @@ def test_new_shop_is_closed_and_empty(start):
     settings = market.ask("get_settings", market.operator)
     assert (settings["version"], settings["closed"]) == (0, True)
     assert market.ask("get_shop")["closed"]
-    assert_closed(buy, market)
+    assert_closed(market)
 
 
 def test_trial_link_works_before_the_first_save(start):
@@ -54,7 +59,7 @@ def test_shop_does_not_open_without_a_decision_on_payment(start, closed):
         with pytest.raises(ApiError, match="no payment method") as raised:
             market.change_settings(closed=closed)
         assert raised.value.details == {"field": "payment_methods"}
-        assert_closed(buy, market)
+        assert_closed(market)
 
 
 @pytest.mark.parametrize(
