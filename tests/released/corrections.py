@@ -30,6 +30,8 @@ INTENDED: Final[Sequence[Difference]] = [
         released="there",
         today="(missing)",
     ),
+    # By default, the feed no longer announces a sale before it starts.
+    Difference(request="*sales*", at="*.notice_days", released="2", today="0"),
 ]
 """The deliberate differences from the latest release. Each release starts with none."""
 
