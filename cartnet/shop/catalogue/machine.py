@@ -234,7 +234,7 @@ def _set_stock(
 
 
 def _success(tables: Tables) -> InventoryChanged:
-    return InventoryChanged(view.revision(tables))
+    return InventoryChanged(view.revision_after_command(tables))
 
 
 INVENTORY: Final = Part(

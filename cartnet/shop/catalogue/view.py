@@ -279,11 +279,23 @@ def revision(tables: Tables) -> int:
     """Return the log index of the catalogue's latest change, or 0 if there is none."""
     latest: int | None = tables.notes.get(ItemRow)
     if latest is None:
-        tables.flush()
-        tables.cursor.execute(LATEST_REVISION)
-        latest = int(tables.cursor.fetchone()[0])
+        latest = _stored_revision(tables)
         tables.note(ItemRow, latest)
     return max(latest, reloaded_at(tables))
+
+
+def revision_after_command(tables: Tables) -> int:
+    """Return the revision that reads will show. Call this after a command's last write.
+
+    On PostgreSQL, revisions come from a counter, so the command's log index is none.
+    """
+    return _stored_revision(tables) if tables.is_shared else revision(tables)
+
+
+def _stored_revision(tables: Tables) -> int:
+    tables.flush()
+    tables.cursor.execute(LATEST_REVISION)
+    return int(tables.cursor.fetchone()[0])
 
 
 def reloaded_at(tables: Tables) -> int:

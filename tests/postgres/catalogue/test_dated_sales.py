@@ -77,6 +77,12 @@ class SaleTests(TestCase):
             assert after.revision == before.revision + 1
             assert (await ada.order()).total == price
 
+    async def test_new_price_returns_the_revision_that_reads_show(self) -> None:
+        store = (await self.process()).groups["it"]
+        await store.propose(AdvanceSales())  # It takes a log index, but no revision.
+        changed = await store.propose(set_price(120))
+        assert changed.revision == await store.read(view.revision)
+
     async def test_slow_clock_does_not_restart_a_sale(self) -> None:
         slow, fast = await self.process(), await self.process()
         fast.advance_clock(50)
