@@ -66,7 +66,8 @@ export function formValues(item) {
 
 /** Return a hidden copy of an item, without its stock, its sale and everything that identifies it. */
 export function copyOf(item) {
-  const { group, gtin, handle, position, variant_position, ...rest } = withoutSale(item);
+  const { group, gtin, handle, position, variant_position, scheduled_sale, ...rest } =
+    withoutSale(item);
   const unset = { id: "", stock: 0, seo_title: "", seo_description: "" };
   return { ...rest, ...unset, title: titleOf(item), hidden: true };
 }

@@ -2,13 +2,9 @@
 
 import { ITEM_IDS_MAX } from "../../../generated/constants.js";
 import { ApiError, api } from "../../lib/api.js";
-import { listSales } from "../items/sale_api.js";
 
 /** This many new prices fit into one part of an import job, however long the ids are. */
 const PART_ITEMS = 150;
-
-// A retry must have the same arguments, even if a sale has been created since.
-const hasSalesByKey = new Map();
 
 /**
  * Apply an edit atomically, and resolve to the catalogue's new revision.
@@ -21,21 +17,18 @@ const hasSalesByKey = new Map();
  */
 export async function changeItems(edit, key, onProgress) {
   const { add = [], remove = [] } = edit;
-  const changes = await withRegularPrices(edit.changes ?? [], add, key);
+  const changes = withRegularPrices(edit.changes ?? [], add);
   if (changes.length > ITEM_IDS_MAX) return changeInJob(changes, key, onProgress);
   const body = { items: pack(changes), add, remove };
   return (await api("PATCH", "/inventory", { body, key })).revision;
 }
 
-/** Send `regular_price` once sales exist, because a `price` that equals a sale price is ignored. */
-async function withRegularPrices(changes, add, key) {
-  const isRepriced = ([id, { price }]) => price !== undefined && !add.includes(id);
-  if (changes.some(isRepriced) && !hasSalesByKey.has(key))
-    hasSalesByKey.set(key, (await listSales()).sales.length > 0);
-  if (!hasSalesByKey.get(key)) return changes;
+/** Send `regular_price`, because a `price` that equals a sale price is ignored. */
+function withRegularPrices(changes, add) {
   return changes.map((change) => {
     const [id, { price, ...fields }] = change;
-    return isRepriced(change) ? [id, { ...fields, regular_price: price }] : change;
+    const isRepriced = price !== undefined && !add.includes(id);
+    return isRepriced ? [id, { ...fields, regular_price: price }] : change;
   });
 }
 

@@ -191,9 +191,12 @@ export class ProductPage {
     const existing = stored.flatMap(({ item }) => {
       const live = this.live.get(item.id);
       if (!live) return live === null ? [] : item;
-      // The watch has none of these texts.
+      // The watch lacks these texts and the item's own sale, which a new price may have ended.
       const { description, description_markdown, seo_title, seo_description } = item;
-      return { ...live, description, description_markdown, seo_title, seo_description };
+      const texts = { description, description_markdown, seo_title, seo_description };
+      const isRepriced = live.price !== item.price || live.regular_price !== item.regular_price;
+      if (isRepriced && item.scheduled_sale) this.loader.start();
+      return { ...live, ...texts, scheduled_sale: item.scheduled_sale };
     });
     const opened = existing.find(({ id }) => id === this.id) ?? existing[0];
     if (!opened) return this.#showGone();

@@ -138,7 +138,8 @@ export function repriceDialog(getItems) {
   const free = h("p", { class: "hint warning", role: "status" });
   return {
     verb: "Reprice",
-    description: "This changes the regular prices permanently. Sales are taken off the new prices.",
+    description:
+      "This changes the regular prices permanently. Sales are taken off the new prices. Sale prices that an import or an app has scheduled are cancelled.",
     fields: [method, amount],
     content: [fieldRow(method, amount), free],
     update() {

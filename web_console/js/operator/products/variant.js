@@ -1,8 +1,8 @@
 // The fields that belong to one variant of a product, and the changes that they amount to.
 
 import { setText } from "../../lib/dom.js";
-import { formatInteger, formatMoney, plural } from "../../lib/format.js";
-import { parseInteger } from "../../lib/input.js";
+import { decimals, formatInteger, formatMoney, plural } from "../../lib/format.js";
+import { parseAmount, parseInteger } from "../../lib/input.js";
 import {
   GtinField,
   ItemField,
@@ -22,6 +22,7 @@ import {
 } from "../items/item_values.js";
 import { areValid } from "../widgets/fields.js";
 import { NetContentField } from "./net_content_field.js";
+import { CancelSaleField, describeOwnSale } from "./own_sale.js";
 import { PicturesField } from "./pictures_field.js";
 import { SkuField } from "./sku_field.js";
 
@@ -54,6 +55,7 @@ export class Variant {
     this.usualPrice = text("compare_at_price", "Compare-at price", {
       hint: "A higher price to show struck through.",
     });
+    this.cancelSale = new CancelSaleField();
     this.stock = text("stock", "In stock");
     this.stock.input.addEventListener("input", () => {
       this.#stockAtEdit ??= formValues(this.item).stock;
@@ -113,7 +115,7 @@ export class Variant {
   get #fields() {
     return [
       ...[this.name, this.price, this.usualPrice, this.stock, this.preorderDate, this.forSale],
-      ...[this.gtin, this.netContent, this.weight, this.group, this.#pictures],
+      ...[this.gtin, this.netContent, this.weight, this.group, this.cancelSale, this.#pictures],
     ].filter(Boolean);
   }
 
@@ -176,7 +178,10 @@ export class Variant {
     this.stock.element.hidden = !values.track_stock;
     const preorderLabel = this.item.preorder_date ? "Left to order" : "Expected units";
     setText(this.stock.label, this.preorderDate.text ? preorderLabel : "In stock");
-    setText(this.price.hint, describeReduction(this.item));
+    const isRepriced =
+      this.price.touched && parseAmount(this.price.text, decimals) !== values.price;
+    const ownSale = describeOwnSale(this.item, isRepriced || this.cancelSale.value);
+    setText(this.price.hint, describeReduction(this.item, ownSale));
     const [typed, sold] = [parseInteger(this.stock.text), this.#stockAtEdit - values.stock];
     const hints = [
       this.#changesStock &&
@@ -251,10 +256,13 @@ function describeWaiting({ preorder_date: date, track_stock: isTracked }, units)
 }
 
 /** Say what customers see of a stored item's reduction. */
-function describeReduction({ price, regular_price: regular, prior_price: prior, hidden }) {
+function describeReduction(item, ownSale) {
+  const { price, regular_price: regular, prior_price: prior, hidden } = item;
   const hasPrior = prior !== undefined && !hidden;
+  const hasOtherSale = regular !== undefined && price !== item.scheduled_sale?.price;
   return [
-    regular !== undefined && `A sale reduces ${formatMoney(regular)} to ${formatMoney(price)}.`,
+    hasOtherSale && `A sale reduces ${formatMoney(regular)} to ${formatMoney(price)}.`,
+    ownSale,
     hasPrior &&
       (prior > price
         ? `Customers see the 30-day price of ${formatMoney(prior)} struck through.`

@@ -130,6 +130,7 @@ export class VariantRow {
     if (!isShown || this.details.firstChild) return;
     const { name, usualPrice, gtin, netContent, weight, group, pictures } = this.variant;
     this.details.append(
+      this.variant.cancelSale.element,
       fieldRow(this.variant.preorderDate),
       fieldRow(usualPrice, gtin),
       fieldRow(netContent, weight),

@@ -66,6 +66,7 @@ export class VariantsCard {
       setChildren(
         this.content,
         fieldRow(price, usualPrice),
+        variant.cancelSale.element,
         h("div", { class: "field-row" }, this.tracked, stock.element),
         fieldRow(variant.preorderDate),
         fieldRow(sku, gtin),

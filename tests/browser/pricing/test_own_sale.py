@@ -1,0 +1,63 @@
+"""The product form shows an item's own sale, and cancels it."""
+
+from __future__ import annotations
+
+import re
+import time
+
+from playwright.sync_api import expect
+
+from tests.browser.browsers import violations
+from tests.browser.operator_page import (
+    add_shirts,
+    open_item,
+    open_page,
+    save_item,
+    stored,
+)
+
+DAY = 86_400
+
+
+def open_tent(browsers, shop, **sale):
+    sale = {"price": 10000, "ends_at": int(time.time()) + 3 * DAY, **sale}
+    shop.put_item("TENT", "Tent", price=20000, stock=5, scheduled_sale=sale)
+    page = open_page(browsers, shop, "items")
+    open_item(page, "TENT")
+    return page
+
+
+def test_future_sale_is_shown_and_can_be_cancelled(browsers, shop):
+    page = open_tent(browsers, shop, starts_at=int(time.time()) + DAY)
+    shop.operator.call("update_inventory", {"item": "TENT", "quantity_change": -1})
+    expect(page.get_by_label("In stock")).to_have_value("4")
+    expect(page.get_by_text(re.compile("100.00 begins on .* ends on"))).to_be_visible()
+    assert violations(page) == []
+    page.get_by_label("Cancel this sale").check()
+    save_item(page)
+    expect(page.get_by_label("Cancel this sale")).to_be_hidden()
+    assert "scheduled_sale" not in stored(shop, "TENT")
+
+
+def test_sale_price_can_become_the_price(browsers, shop):
+    page = open_tent(browsers, shop)
+    price = page.get_by_label("Price", exact=True)
+    expect(price).to_have_value("200.00")
+    price.fill("100")
+    expect(page.get_by_text("Saving will cancel the sale price")).to_be_visible()
+    save_item(page)
+    tent = stored(shop, "TENT")
+    assert (tent["price"], tent.get("regular_price")) == (10000, None)
+
+
+def test_variant_keeps_its_sale_until_somebody_cancels_it(browsers, shop):
+    item = add_shirts(shop)[0]
+    shop.operator.call("change_item", {"item": item, "scheduled_sale": {"price": 7}})
+    page = open_page(browsers, shop, "items")
+    open_item(page, item)
+    page.get_by_label("SEO title").fill("Shirts")
+    save_item(page)
+    note = page.locator(".variant-note").get_by_text("The sale price is")
+    expect(note).to_be_visible()
+    shop.operator.call("change_item", {"item": item, "scheduled_sale": {}})
+    expect(note).to_have_count(0)
