@@ -1,12 +1,17 @@
+// @ts-check
 // An item's own sale in the product form: its description, and the box that cancels it.
 
 import { formatDeadline, formatMoney } from "../../lib/format.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
 
-/** Say when an item's own sale begins and ends, and whether saving will cancel it. */
+/**
+ * Say when an item's own sale begins and ends, and whether saving will cancel it.
+ * @param {Partial<Api.ShownItem>} item
+ * @param {boolean} isCancelled
+ */
 export function describeOwnSale({ scheduled_sale: sale }, isCancelled) {
   if (!sale) return "";
-  const price = formatMoney(sale.price);
+  const price = formatMoney(sale.price ?? 0);
   if (isCancelled) return `Saving will cancel the sale price of ${price}.`;
   return [
     sale.starts_at
@@ -33,6 +38,7 @@ export class CancelSaleField extends CheckboxField {
     this.input.checked = isTouched;
   }
 
+  /** @param {unknown} sale */
   showValue(sale) {
     this.element.hidden = !sale;
     if (!sale) this.touched = false;
