@@ -149,6 +149,7 @@ class Importer:
         self._progress = progress
         self._shop_ids: tuple[str, ...] = ()
         self._uses_records = False
+        self._can_schedule = True
 
     async def run(self, name: str, *, replace: bool, dry_run: bool) -> ImportResult:
         """Import the file, which :func:`read_plan` must have read.
@@ -172,6 +173,9 @@ class Importer:
                 counts = summary.counts if dry_run else await self._upload(summary)
                 break
             except ApiError as error:
+                if await self._must_drop_dates(error):
+                    self._can_schedule = False
+                    continue
                 if error.details.get("state") not in _RUNNING:
                     raise
             # The other job may change the catalogue, so compare again afterwards.
@@ -192,6 +196,14 @@ class Importer:
             report = msgspec.structs.replace(report, notices=notices)
         return ImportResult(report, item_count, summary.is_first, counts.revision)
 
+    async def _must_drop_dates(self, error: ApiError) -> bool:
+        """Return whether an older process keeps the shop from storing dated sales."""
+        return (
+            self._can_schedule
+            and "upgrading" in error.details
+            and await self._plan.run(ImportPlan.has_scheduled_sales)
+        )
+
     # --- Comparing ---
 
     async def _find_picture_copies(self) -> None:
@@ -201,13 +213,17 @@ class Importer:
             copies = (await self._send(FIND_PICTURE_COPIES(urls=tuple(urls)))).copies
 
     async def _identify_shop(self) -> None:
-        """Fetch the shop's ids, if the file may repeat values that are out of date.
+        """Fetch the shop's ids, if the file needs its records or has dated sales.
 
         They stay unknown until a rolling upgrade has ended. The file is then imported
         as in the previous release.
         """
         is_snapshot = await self._plan.run(ImportPlan.is_snapshot)
-        if not (is_snapshot or await self._plan.run(ImportPlan.has_digests)):
+        if not (
+            is_snapshot
+            or await self._plan.run(ImportPlan.has_digests)
+            or await self._plan.run(ImportPlan.has_scheduled_sales)
+        ):
             return
         try:
             self._shop_ids = (await self._send(FIND_LAST_IMPORTS(ids=()))).shop_ids
@@ -216,6 +232,7 @@ class Importer:
             is_unknown = error.code in ("bad_request", "not_found")
             if not (is_unknown or "upgrading" in error.details):
                 raise
+            self._can_schedule = False
         self._uses_records = is_snapshot and bool(self._shop_ids)
 
     async def _fetch_last_imports(self, ids: Sequence[str]) -> None:
@@ -239,6 +256,7 @@ class Importer:
             has_sales,
             shipping_classes,
             self._shop_ids,
+            self._can_schedule,
         )
         while query is not None:
             self._progress(Progress("comparing", min(query.compared, total), total))

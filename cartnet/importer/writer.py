@@ -12,6 +12,7 @@ from cartnet.importer.fields.columns.column_names import (
 )
 from cartnet.importer.products.edits import make_digest
 from cartnet.importer.products.options import format_options
+from cartnet.importer.products.prices.sale_dates import format_sale
 from cartnet.importer.rows.text import escape_cell
 from cartnet.shop.catalogue.results import DescribedItem
 
@@ -28,7 +29,8 @@ _LARGE_WIDTH_MIN: Final = EXPORTED_FIELDS.index("extra_categories")
 _WITH_EXTRA_CATEGORIES: Final = EXPORTED_FIELDS.index("preorder_date")
 _WITH_SELLING_FIELDS: Final = EXPORTED_FIELDS.index("shipping_class")
 _WITH_SHIPPING_FIELDS: Final = EXPORTED_FIELDS.index("filter_values")
-_WITH_SEARCH_FIELDS: Final = len(EXPORTED_FIELDS)
+_WITH_SEARCH_FIELDS: Final = EXPORTED_FIELDS.index("scheduled_sale")
+_WITH_SALES: Final = len(EXPORTED_FIELDS)
 
 _WIDTHS: Final = (
     EXPORTED_FIELDS.index("tax_class"),
@@ -38,6 +40,7 @@ _WIDTHS: Final = (
     _WITH_SELLING_FIELDS,
     _WITH_SHIPPING_FIELDS,
     _WITH_SEARCH_FIELDS,
+    _WITH_SALES,
 )
 """The numbers of columns that an export can have."""
 
@@ -110,6 +113,7 @@ class CsvExport:
 
     def _cells(self, item: DescribedItem) -> tuple[str, ...]:
         """Return an item's cells in the order of ``EXPORTED_FIELDS``."""
+        sale = item.scheduled_sale
         return (
             _text(item.id),
             _text(item.name),
@@ -144,6 +148,7 @@ class CsvExport:
             _text("\n".join(item.filter_values or ())),
             _text(item.seo_title),
             _text(item.seo_description),
+            format_sale(sale, self._decimals, self._decimal) if sale else "",
         )
 
     def _amount(self, amount: int) -> str:
@@ -165,6 +170,8 @@ def _flag(value: bool) -> str:
 
 def _announced_width(page: DescribedItems, item_count: int) -> int:
     """Return the number of columns that the items on later pages may need."""
+    if page.has_scheduled_sales:
+        return _WITH_SALES
     if page.has_search_fields:
         return _WITH_SEARCH_FIELDS
     if page.has_shipping_fields:

@@ -6,9 +6,11 @@ import shutil
 import sys
 import tempfile
 from contextlib import closing, contextmanager
-from datetime import UTC, datetime
+from dataclasses import replace
+from datetime import datetime
 from os import urandom  # noqa: TID251 (commands use the real system)
 from typing import IO, TYPE_CHECKING, Final
+from zoneinfo import ZoneInfo
 
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
@@ -31,7 +33,7 @@ from cartnet.shop.api.calls import GET_SHOP_ID
 from cartnet.tools.catalogue_upload import (
     CatalogueUpload,
     call_directly,
-    fetch_currency,
+    fetch_locale,
     probe_currency,
     run_blocking,
 )
@@ -67,18 +69,19 @@ class CatalogueFile:
             raise ToolError(f"{path}: {error.strerror or error}") from None
 
     def read(
-        self, currency: Currency, progress: Callable[[Progress], object]
+        self, currency: Currency, timezone: str, progress: Callable[[Progress], object]
     ) -> PlanHost:
-        """Read the file with prices in ``currency``, and cache the result.
+        """Read the file for a shop's currency and time zone, and cache the result.
 
         :raises ToolError: if the file has errors.
         """
         if self._plan is not None:
-            if currency == self._currency:
+            if (currency, timezone) == (self._currency, self._options.timezone):
                 return self._plan
             self._plan.close()
         self._currency = None
-        today = datetime.now(UTC).date()
+        self._options = replace(self._options, timezone=timezone)
+        today = datetime.now(ZoneInfo(timezone)).date()
         plan = PlanHost(self._file, self._options, currency, today, call_directly)
         self._plan = plan
         try:
@@ -166,10 +169,10 @@ def import_catalogue(parsed: Namespace, configuration: Configuration) -> list[st
             show_progress(progress)
 
         try:
-            currency = fetch_currency(client)
+            currency, timezone = fetch_locale(client)
         except (ApiError, OSError) as error:
             raise ToolError(f"{error}; nothing was imported") from None
-        plan = file.read(currency, progress)
+        plan = file.read(currency, timezone, progress)
         return _import(
             parsed, CatalogueUpload(client, plan, urandom(8).hex(), progress)
         )
@@ -183,7 +186,7 @@ def import_catalogue(parsed: Namespace, configuration: Configuration) -> list[st
                 configuration.shop.currency, configuration.shop.decimals
             )
             try:
-                file.read(configured, show_progress)
+                file.read(configured, configuration.shop.timezone, show_progress)
             except ToolError:
                 if probe_currency(configuration) in (None, configured):
                     raise
@@ -249,9 +252,9 @@ def export_catalogue(parsed: Namespace, configuration: Configuration) -> None:
     """
 
     def download(client: OperatorClient) -> None:
-        decimals = fetch_currency(client).decimals
+        currency, _ = fetch_locale(client)
         export = CsvExport(
-            decimals,
+            currency.decimals,
             parsed.separator,
             parsed.decimal,
             for_editing=parsed.for_editing,

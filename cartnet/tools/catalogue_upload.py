@@ -41,6 +41,7 @@ class _ShopResponse(msgspec.Struct):
 
     currency: str | None = None
     decimals: int = 2
+    timezone: str = "UTC"
 
 
 class _ItemResponse(msgspec.Struct):
@@ -62,10 +63,10 @@ async def call_directly(function: Callable[..., T], *args: object) -> T:
     return function(*args)
 
 
-def fetch_currency(client: OperatorClient) -> Currency:
-    """Return the currency of the shop's prices."""
+def fetch_locale(client: OperatorClient) -> tuple[Currency, str]:
+    """Return the currency of the shop's prices, and the shop's time zone."""
     shop = client.send(GET_SHOP().decoded_as(_ShopResponse))
-    return Currency(shop.currency, shop.decimals)
+    return Currency(shop.currency, shop.decimals), shop.timezone
 
 
 def probe_currency(configuration: Configuration) -> Currency | None:

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from cartnet.importer.products.prices.sale_dates import start_of_day
 from cartnet.shop.catalogue.commands import StagedItem
+from tests.importer.files import TODAY
 
 
 class Export(NamedTuple):
@@ -21,9 +23,11 @@ def describe(item: StagedItem) -> str:
     stock = "unlimited" if item.track_stock is False else f"stock {item.stock}"
     options = ", ".join(f"{k}: {v}" for k, v in (item.options or {}).items())
     pictures = item.pictures or filter(None, [item.picture])
+    sale = item.scheduled_sale and item.scheduled_sale.at(start_of_day(TODAY, "UTC"))
     parts = (
         f"{item.item} {item.price}",
         item.compare_at_price and f"was {item.compare_at_price}",
+        sale and f"sale {sale.price}",
         stock != "stock None" and stock,
         item.hidden and "hidden",
         item.group and f"{item.group} [{options or item.option}]",
@@ -98,7 +102,8 @@ kit,,bundle,,Kit,1,Catalog,50,80,,3,1,1,1,fixed,"name=A,sku=e",
 mix,,bundle,,Mix,1,Catalog,50,,,3,1,1,1,dynamic,"name=A,sku=e",
 """,
         [
-            "v-s 3000; was 3950; stock 7; Vest [Size: S, Fit type: Slim]; in Men > Tops",
+            "v-s 3950; sale 3000; stock 7; Vest [Size: S, Fit type: Slim];"
+            " in Men > Tops",
             "v-m 3950; stock 0; Vest [Size: M, Fit type: Slim]; in Men > Tops",
             "e 200; unlimited",
             "kit 4000; was 5000; stock 3",
@@ -342,7 +347,7 @@ Unit price,"Image URLs (x,y,z...)"
 2,0,Shelf,13,19.99,5,,0000-00-00,,,0,,
 """,
         [
-            "D 9001; was 10001; stock 8; in Desks; 1250 g; a b",
+            "D 10001; sale 9001; stock 8; in Desks; 1250 g; a b",
             "2 1499; was 1999; stock 0; hidden",
         ],
     ),
@@ -373,8 +378,8 @@ k-l,Kite - Large,out of stock,19 EUR,,9 EUR,2031-01-01/2031-02-01,,k,L,,,active
 y,Yo-yo,in_stock,4.00 EUR,,,,75,y,M,,,archived
 """,
         [
-            "k-s 1200; was 1500; unlimited; Kite [Size: S]; in Toys > Air; 227 g; a",
-            "k-l 1900; stock 0; Kite [Size: L]; in Toys > Air; 227 g; a",
+            "k-s 1500; sale 1200; unlimited; Kite [Size: S]; in Toys > Air; 227 g; a",
+            "k-l 1900; sale 900; stock 0; Kite [Size: L]; in Toys > Air; 227 g; a",
             "y 400; stock 75; hidden",
         ],
     ),

@@ -75,7 +75,12 @@ def test_importing_again_changes_nothing(case: str) -> None:
     """Neither does importing cartnet's export of the result."""
     text = EXPORTS[case].text
     rows = (fields.updated(None, item, 0) for item in changes(text, currency="EUR"))
-    shop = [DescribedItem(**asdict(to_response(row, None))) for row in rows]
+    shop = [
+        DescribedItem(
+            **asdict(to_response(row, None)), scheduled_sale=fields.scheduled_sale(row)
+        )
+        for row in rows
+    ]
     unchanged = [StagedItem(item.id) for item in shop]
 
     assert changes(text, shop, currency="EUR") == unchanged

@@ -196,11 +196,11 @@ def test_negative_amount_with_a_currency(cell: str) -> None:
 @pytest.mark.parametrize(
     ("start", "end", "price", "warning"),
     [
-        ("", "", 500, "does not end by itself: 1"),
-        ("2030-06-15 0:00:00", "2030-06-15 23:59:59", 500, "does not end by itself"),
-        ("01.06.2030", "6/30/30, 9:00 AM", 500, "does not end by itself"),
+        ("", "", 500, "gives their sale no end: 1"),
+        ("2030-06-01", "", 500, "gives their sale no end: 1"),
         ("", "2030-06-14", 900, ""),
-        ("2030-06-16", "", 900, "will not begin by itself"),
+        ("", "8/9/2030", 900, "the shorter period applies"),
+        ("2030-07-02", "2030-06-30", 900, "are unclear"),
         ("", "7/1/2030", 900, "are unclear"),
         ("", "Midsummer", 900, "are unclear"),
     ],

@@ -51,6 +51,7 @@ NEW_NAMES: Final = {
         *("extra_categories", "preorder_date", "text_field", "variant_position"),
         *("shipping_class", "lead_days"),
         *("filter_values", "seo_title", "seo_description"),
+        "scheduled_sale",
     ],
 }
 """Fields that list names, and those that may follow the names in an old archive."""
@@ -111,6 +112,8 @@ PATTERNS: Final = {
     r"^\d{10}-": "TIME-",
     r"\bgroups, \d+ rows\b": "groups, N rows",
     r"\b\d+ bytes\b": "N bytes",
+    # An export's last column names the shop, whose id is random.
+    r'[,;]"(export_digest|[b-z]{8}A[A-Za-z]{17,})"': "",
 }
 """Patterns for text that differs from run to run, with their placeholders."""
 

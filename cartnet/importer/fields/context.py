@@ -42,6 +42,7 @@ class ImportOptions:
     :ivar stock: the default stock for new items that have none in the file.
     :ivar prices: the meaning of ambiguous prices.
     :ivar inferred_prices: that meaning, if the shop's prices have decided it.
+    :ivar timezone: the shop's time zone, for the dates of sales.
     :ivar weights: the unit of the weights, if the file does not name one.
     :ivar skip_bad_rows: whether to import the other rows if some have errors.
     :ivar sheets: the sheets to import. If empty, all recognised sheets are imported.
@@ -87,6 +88,7 @@ class ImportOptions:
     ignore_tax: bool = False
     update_options: bool = False
     inferred_prices: PriceReading | None = None
+    timezone: str = "UTC"
 
     def omits_row(self, number: int) -> bool:
         return any(first <= number <= last for first, last in self.omit_rows)

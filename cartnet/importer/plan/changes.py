@@ -35,6 +35,9 @@ def changed_fields(old: DescribedItem | None, new: StagedItem) -> dict[str, Any]
         # Send the option even if it is unchanged, or the shop would derive a new one
         # from the options.
         changes["option"] = new.option
+    if "price" in changes and new.scheduled_sale:
+        # A new price would cancel the sale.
+        changes["scheduled_sale"] = new.scheduled_sale
     if "description" in changes or "description_markdown" in changes:
         changes.pop("description_markdown", None)
         changes |= _description_changes(new)

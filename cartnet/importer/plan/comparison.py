@@ -116,6 +116,8 @@ class Comparison:
     :param has_sales: whether the shop has any sale, even one that has not started.
     :param shop_ids: the shop's present and former id. There are none if the file does
         not need them, or if the shop cannot yet record imports.
+    :param now: the Unix time for which the file's sales are compared.
+    :param can_schedule: whether the shop can store a sale with dates.
     :ivar left_out: the valid rows that give no item.
     :ivar wrongly_removed: such an id that the file would remove, and its sheet's name.
     """
@@ -135,7 +137,11 @@ class Comparison:
         protected_ids: DiskMap[str] | None,
         has_sales: bool,
         shop_ids: Sequence[str],
+        now: int,
+        can_schedule: bool,
     ) -> None:
+        self._now = now
+        self._can_schedule = can_schedule
         self.old_cells = OldCells(parsed, scratch)
         self._drops_old_cells = bool(shop_ids)
         self.prices = PriceChanges(parsed, decimals)
@@ -345,6 +351,9 @@ class Comparison:
             item = self._keep_tracking(row, old, item)
             if self._drops_old_cells:
                 item = self.old_cells.drop(row, old, item)
+            item = self._checker.update_sale(
+                row, item, self._now, can_schedule=self._can_schedule
+            )
             changes = changed_fields(old, item)
             if old is not None and "price" in changes and self._matches_chosen_names:
                 self._repriced_by_name.add(row, row)
@@ -401,7 +410,7 @@ class Comparison:
         self, row: int, item: str, old: DescribedItem | None, changes: dict[str, Any]
     ) -> None:
         change = StagedItem(item, **changes)
-        if self._has_sales and old is not None:
+        if old is not None and (self._has_sales or old.scheduled_sale):
             # The shop would ignore a ``price`` that equals the item's price in a sale.
             change = msgspec.structs.replace(
                 change, price=None, regular_price=change.price
@@ -545,7 +554,10 @@ def _outcome(
     new = msgspec.structs.replace(old or DescribedItem(item, "", 0, 0), **changes)
     stock = changes.get("stock", 0) if "track_stock" in changes else new.stock
     stock = stock if new.track_stock else STOCK_MAX
-    former = new.compare_at_price or 0
+    former, sale = new.compare_at_price or 0, changes.get("scheduled_sale")
+    if sale and sale.starts_at is None and sale.price < new.price:
+        former = max(former, new.price)
+        new = msgspec.structs.replace(new, price=sale.price)
     return Outcome(
         item,
         new.name,

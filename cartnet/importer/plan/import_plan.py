@@ -30,6 +30,7 @@ from cartnet.importer.plan.option_survey import OptionSurvey
 from cartnet.importer.plan.report import Outcome, Report
 from cartnet.importer.plan.slugs import NO_SLUGS, SlugImport
 from cartnet.importer.products.parsed_file import IMPORT_ERRORS_SHOWN_MAX, ParsedFile
+from cartnet.importer.products.prices.sale_dates import start_of_day
 from cartnet.importer.products.reader import FileReader
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import quoted
@@ -87,6 +88,7 @@ class ImportPlan:
         scratch: Connection,
     ) -> None:
         self._options = options
+        self._now = start_of_day(today, options.timezone)
         self._decimals = currency.decimals
         self._scratch = scratch
         self._copies = CopiedPictures(scratch)
@@ -150,6 +152,9 @@ class ImportPlan:
             return False
         return self.parsed.has_tax_classes or bool(self.parsed.shipping_classes)
 
+    def has_scheduled_sales(self) -> bool:
+        return not self._slugs and self.parsed.has_scheduled_sales
+
     def has_digests(self) -> bool:
         """Return whether the file is an export for editing."""
         tables = () if self._slugs else self.parsed.tables
@@ -175,13 +180,14 @@ class ImportPlan:
         has_sales: bool = False,
         shipping_classes: Sequence[str] = (),
         shop_ids: Sequence[str] = (),
+        can_schedule: bool = True,
     ) -> tuple[Query, int]:
         """Start comparing afresh. Return the first query and the number of items.
 
         :param tax_classes: the classes for which the shop has a rate.
         :param has_sales: whether the shop has any sale.
         :param shipping_classes: the classes that the shop's shipping methods name.
-        :param shop_ids: see :class:`Comparison`.
+        :param shop_ids: see :class:`Comparison`, also for ``can_schedule``.
         """
         self._parts = iter(())
         if self._slugs:
@@ -204,6 +210,8 @@ class ImportPlan:
             protected_ids=reader.skipped_ids if replace and reader.skipped else None,
             has_sales=has_sales,
             shop_ids=shop_ids,
+            now=self._now,
+            can_schedule=can_schedule,
         )
         self._comparison = self._make_comparison()
         return Query(), self.parsed.item_count

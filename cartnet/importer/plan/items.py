@@ -16,7 +16,7 @@ from cartnet.importer.products.values.categories import (
     those_that_fit,
 )
 from cartnet.importer.rows.text import quoted
-from cartnet.shop.catalogue.details import SEO_FIELDS
+from cartnet.shop.catalogue.details import SEO_FIELDS, ScheduledSale
 from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.shop.settings.tax_classes import shop_class
 
@@ -141,6 +141,14 @@ _ZERO_IGNORED: Final = Note(
 _ZERO_LEFT_OUT: Final = _ZERO_IGNORED._replace(
     text="The file's price of 0 would give goods away, so the import leaves out {items}"
 )
+_SCHEDULED: Final = Note(
+    "The sale of {items} starts and ends by itself, on the dates in the file"
+)
+_UNSCHEDULED: Final = Note(
+    "The dates of sales are left out until the shop's upgrade has finished. Import the"
+    " file again then, so that the sale of {items} starts and ends by itself",
+    is_warning=True,
+)
 _PREORDER_STOCK: Final = Note(
     "A pre-order's stock must exclude the units that wait in orders, or they are sold"
     " twice. The file sets the stock of {items} on pre-order",
@@ -216,6 +224,8 @@ class ItemChecker:
             self.findings.add(_ZERO_IGNORED, row)
             former = item.compare_at_price or None
             item = replace(item, price=None, compare_at_price=former)
+        if old and old.scheduled_sale and header.has_sales and item.price is not None:
+            item = replace(item, scheduled_sale=item.scheduled_sale or ScheduledSale())
         if old is not None and header.is_own_export:
             item = self._merge_export(row, old, item)
         elif old is not None:
@@ -252,6 +262,25 @@ class ItemChecker:
             if not own_rate:
                 note = _NO_ZERO_RATE if name == "zero-rate" else _NO_RATE
                 self.findings.add(note, row, name)
+        return item
+
+    def update_sale(
+        self, row: int, item: StagedItem, now: int, *, can_schedule: bool
+    ) -> StagedItem:
+        """Return an item with its sale as the shop would store it at the time ``now``.
+
+        :param can_schedule: False during a rolling upgrade. A running sale then becomes
+            the price, as in the previous release.
+        """
+        if not item.scheduled_sale:
+            return item
+        sale = item.scheduled_sale.at(now)
+        if can_schedule or not sale:
+            return replace(item, scheduled_sale=sale)
+        self.findings.add(_UNSCHEDULED, row)
+        item = replace(item, scheduled_sale=None)
+        if sale.starts_at is None and item.price is not None:
+            return replace(item, price=sale.price, compare_at_price=item.price)
         return item
 
     def _keep_search_fields(
@@ -349,6 +378,8 @@ class ItemChecker:
             add(_CLASSIFIED, row, changes["tax_class"])
         if changes.get("price") == 0 and (old or not header.is_own_export):
             add(_FREE, row)
+        if changes.get("scheduled_sale"):
+            add(_SCHEDULED, row)
         if old is None:
             return
         if old.preorder_date and changes.keys() & {"stock", "track_stock"}:

@@ -43,7 +43,7 @@ _NOT_RAISED: Final = Note(
     option=("all_cells", "true"),
 )
 
-_REDUCTION_FIELDS: Final = ("compare_at_price",)
+_REDUCTION_FIELDS: Final = ("compare_at_price", "scheduled_sale")
 _STOCK_FIELDS: Final = ("stock", "track_stock")
 
 

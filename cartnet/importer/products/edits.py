@@ -37,7 +37,7 @@ _FIELDS: Final = """
     weight_grams requires_shipping compare_at_price track_stock options pictures title
     brand gtin net_content handle description_markdown extra_categories preorder_date
     text_field variant_position shipping_class lead_days filter_values seo_title
-    seo_description
+    seo_description scheduled_sale
     """.split()
 # No hash contains one of these letters.
 _ALPHABET: Final = ascii_uppercase + "aeioulmsx"
@@ -166,6 +166,8 @@ def _normalise(item: StagedItem | DescribedItem, name: str) -> str:
             return "\n".join(value)
         case "text_field":
             return f"{value.label}\n{value.max_length}\n{value.required}"
+        case "scheduled_sale":
+            return f"{value.price}\n{value.starts_at}\n{value.ends_at}"
         case "pictures":
             return " ".join(value[1:])
     return str(value).replace("\r\n", "\n").replace("\r", "\n")

@@ -93,6 +93,7 @@ class ParsedFile:
         self.columns: tuple[Column, ...] = ()
         self.columns_left_out: tuple[str, ...] = ()
         self.has_tax_classes = False
+        self.has_scheduled_sales = False
         self.shipping_classes: set[str] = set()
         self.has_option_readings = False
         self.item_rows = 0

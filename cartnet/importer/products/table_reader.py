@@ -348,6 +348,7 @@ class TableReader:
             self._reject_repeat(item_row.id, item, position, first)
         elif item is not None:
             parsed.has_tax_classes |= bool(item.tax_class)
+            parsed.has_scheduled_sales |= bool(item.scheduled_sale)
             if item.shipping_class and len(parsed.shipping_classes) < _CLASSES_KEPT:
                 parsed.shipping_classes.add(item.shipping_class)
             parsed.lost_addresses.record_if_lost(item_row, item.handle, self._header)
@@ -436,7 +437,7 @@ class TableReader:
                     " from; give the row a SKU or another name",
                 )
             self._check_optional_stock(item_row.row)
-            price, former_price = self._prices.convert(item_row)
+            price, former_price, sale = self._prices.convert(item_row)
             fields = read_fields(item_row, self._context)
         except InvalidCell as error:
             if self._drop_optional_cell(item_row.row, error):
@@ -447,7 +448,9 @@ class TableReader:
         has_option = item_row.label or fields.get("options")
         if self._has_guessed_groups and item_row.group and not has_option:
             item_row.row.notes.append(_GROUP_WITHOUT_OPTION)
-        return StagedItem(price=price, compare_at_price=former_price, **fields)
+        return StagedItem(
+            price=price, compare_at_price=former_price, scheduled_sale=sale, **fields
+        )
 
     def _check_optional_stock(self, row: ProductRow) -> None:
         """Reject a cell under a title such as "In stock", unless it is a quantity.

@@ -38,7 +38,7 @@ from cartnet.shop.catalogue.commands import (
     RenameCategory,
     StagedItem,
 )
-from cartnet.shop.catalogue.details import DETAILS
+from cartnet.shop.catalogue.details import DETAILS, ScheduledSale
 from cartnet.shop.catalogue.renaming import emptied_groups, rename_rules, renames
 from cartnet.shop.catalogue.results import ImportStatus, Item
 from cartnet.shop.catalogue.tables import (
@@ -262,15 +262,20 @@ def _add(
 
 def _is_resent(tables: Tables, staged: ImportedItemRow, row: ImportedItemRow) -> bool:
     """Return whether ``row`` repeats an item that has been staged."""
-    if staged.part != row.part or not sale_prices.schedule(tables).sales:
+    if staged.part != row.part or staged == row:
         return staged == row
     # The same item resolves to other prices if a sale has started or ended meanwhile.
     first, second = (
-        replace(view.decode_change(each), price=None, compare_at_price=None)
+        view.decode_change(each)
         for each in (staged.change, row.change)
         if each is not None
     )
-    return first == second
+    timed: dict[str, None] = {}
+    if sale_prices.schedule(tables).sales:
+        timed |= dict.fromkeys(("price", "compare_at_price"))
+    if first.scheduled_sale is not None and second.scheduled_sale is not None:
+        timed["scheduled_sale"] = None
+    return bool(timed) and replace(first, **timed) == replace(second, **timed)
 
 
 def duplicate(item: str) -> CommandRejected:
@@ -360,6 +365,8 @@ def _restoring(tables: Tables, sample: Item) -> StagedItem:
         if each.since <= old_rules.LARGE_CATALOGUES.since
         or getattr(current, each.name) != each.default
     }
+    if (row := view.get(tables, sample.id)) and row.sale_price is not None:
+        cleared["scheduled_sale"] = ScheduledSale()
     change = StagedItem(sample.id, sample.name, None, sample.stock, **cleared)
     return replace(change, description="", regular_price=sample.price)
 

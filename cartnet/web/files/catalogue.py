@@ -5,10 +5,12 @@ The spreadsheet modules take several MiB, so they are imported on first use.
 
 from __future__ import annotations
 
+import dataclasses
 from contextlib import closing
-from datetime import UTC, datetime
+from datetime import datetime
 from io import BytesIO
 from typing import IO, TYPE_CHECKING, Any, Final, get_args
+from zoneinfo import ZoneInfo
 
 import msgspec
 from twisted.internet.defer import DeferredLock
@@ -157,7 +159,9 @@ class CatalogueFileHandlers:
         try:
             info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
             currency = Currency(info.currency, info.decimals)
-            today = datetime.fromtimestamp(environment.wall(), UTC).date()
+            options = dataclasses.replace(options, timezone=info.timezone)
+            zone = ZoneInfo(info.timezone)
+            today = datetime.fromtimestamp(environment.wall(), zone).date()
             with closing(
                 PlanHost(file, options, currency, today, environment.in_thread)
             ) as plan:

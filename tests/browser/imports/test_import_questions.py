@@ -152,9 +152,7 @@ def test_page_skips_bad_rows_with_one_click(
         page.get_by_role("button", name="Skip this row").click()
 
         expect(page.get_by_text("1 row with errors will be skipped")).to_be_visible()
-        expect(
-            page.get_by_text("sale does not end by itself: page-jug")
-        ).to_be_visible()
+        expect(page.get_by_text("gives their sale no end: page-jug")).to_be_visible()
         assert violations(page) == []
         page.get_by_role("button", name="Import 1 item").click()
         expect(page.get_by_text("1 row with errors not imported")).to_be_visible()

@@ -51,6 +51,7 @@ Field = Literal[
     "filter_values",
     "seo_title",
     "seo_description",
+    "scheduled_sale",
 ]
 """A field that a column can hold. Previews publish this list, so new fields go last.
 
@@ -80,6 +81,9 @@ overlong name, description, category or option is shortened.
 :column sale_price: A reduced price; ``price`` then becomes the compare-at price. An
     empty cell or 0 ends the reduction. Without a ``price`` column, the regular price is
     kept, and only 0 ends the reduction.
+:column scheduled_sale: A sale price that starts and ends by itself, such as
+    ``9.90 from 2030-06-01 until 2030-06-30``. Either date may be left out. A date may
+    have a time, as in ``2030-06-01T08:00``, which is in UTC if it ends in ``Z``.
 :column stock: A number, which is rounded down. ``10+`` counts as 10. ``yes``,
     ``in stock`` and ``Unlimited`` mean untracked stock, and ``no`` and ``out of stock``
     mean 0.
@@ -140,8 +144,8 @@ For the manual:
 
 A small catalogue's export omits the columns from ``tax_class`` to ``more_pictures`` if
 no item uses any of them, and likewise those from ``title`` to ``description_markdown``.
-Any export ends before ``extra_categories``, ``preorder_date``, ``shipping_class`` or
-``filter_values``, if no item uses that column or a later one.
+Any export ends before ``extra_categories``, ``preorder_date``, ``shipping_class``,
+``filter_values`` or ``scheduled_sale``, if no item uses that column or a later one.
 
 If you import an export again, an empty cell clears its field, except for the name, the
 price, the stock and the cells that say yes or no.

@@ -64,6 +64,7 @@ _FIELDS_OF_ONE_ITEM: Final = (
     "stock",
     "gtin",
     "sale_price",
+    "scheduled_sale",
     "compare_at_price",
     "group",
 )
@@ -150,6 +151,11 @@ class Header:
         A price list or a feed, by contrast, says what the values are to be.
         """
         return self.is_platform_export and self.platform is not PRODUCT_FEED
+
+    @cached_property
+    def has_sales(self) -> bool:
+        """Whether the file has columns for sales, so that an empty cell ends a sale."""
+        return any(FIELD_OF[role] == "sale_price" for role in self.positions)
 
     @cached_property
     def digest_column(self) -> int | None:

@@ -21,6 +21,10 @@ rules apply:
   warning. It is not imported if the remark changes the number's meaning, as in ``5k``,
   ``5%`` or the date ``Dez 99``. A row whose price is ``on request`` is left out.
 
+A sale with an end or a future start begins and ends by itself, until you change the
+item's price. Its last day is included, and times without an offset are in the shop's
+time zone. A sale without such dates becomes the price, beside a compare-at price.
+
 The import never converts currencies. It finds the file's currency in the price column's
 title, in its cells or in a ``Currency`` column, and prefers prices in the shop's
 currency. Rows in another currency are errors. To use their amounts unconverted, choose
@@ -36,9 +40,11 @@ from cartnet.base.currencies import format_amount
 from cartnet.importer.fields.notices import Notice
 from cartnet.importer.products.prices.amounts import AmountReader
 from cartnet.importer.products.prices.currency_check import CurrencyCheck
-from cartnet.importer.products.prices.sales import Sales
+from cartnet.importer.products.prices.sale_dates import parse_sale
+from cartnet.importer.products.prices.sales import Prices, Sales
 from cartnet.importer.products.prices.size_check import SizeCheck
 from cartnet.importer.products.prices.title_check import check_title
+from cartnet.shop.catalogue.details import ScheduledSale
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -90,21 +96,26 @@ class PriceReader:
             if value is not None and self._header.source is None:
                 self._sizes.survey(row, value)
 
-    def convert(self, item: ItemRow) -> tuple[int | None, int | None]:
-        """Return an item's price and its compare-at price; None leaves one unchanged.
+    def convert(self, item: ItemRow) -> Prices:
+        """Return an item's prices.
 
         :raises InvalidCell: if one of them is invalid.
         """
         row = item.row
         price = self.amounts.read(row, "price")
         former = self.amounts.read(row, "compare_at_price")
+        sale = None
         if price is not None and self._header.is_platform_export:
             self.currencies.check_row(row)
-            price, former = self._sales.apply_to_export(row, price, former)
+            price, former, sale = self._sales.apply_to_export(row, price, former)
         elif self._header.is_own_export and "compare_at_price" in row.texts:
             former = former or 0
         if not self._header.is_platform_export and "sale_price" in row.texts:
-            price, former = self._sales.apply_to_list(row, price, former)
+            price, former, sale = self._sales.apply_to_list(row, price, former)
+        if cell := row.text("scheduled_sale").strip():
+            sale = parse_sale(cell, self._context)
+        elif self._header.is_own_export and "scheduled_sale" in row.texts:
+            sale = ScheduledSale()
         is_named = self._header.source is None and not row.own_id
         label = item.name if is_named else item.id
         if self.amounts.needs_unit and (amount := price or former):
@@ -113,7 +124,7 @@ class PriceReader:
             self._first = self._first or (label, price)
             if price > self._dearest[1]:
                 self._dearest = label, price
-        return price, former
+        return Prices(price, former, sale)
 
     def _ask_unit(self, label: str, amount: int) -> UnitQuestion:
         decimals = self._context.currency.decimals

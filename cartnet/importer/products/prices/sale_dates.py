@@ -1,29 +1,58 @@
-"""Decides from the dates of a sale whether it is running."""
+"""Reads the dates of a sale, and the cell for a sale in cartnet's own export.
+
+A time without an offset is in the shop's time zone. A sale includes its last day.
+"""
 
 from __future__ import annotations
 
 import re
 from contextlib import suppress
-from datetime import date
-from typing import TYPE_CHECKING, Final
+from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
+from typing import TYPE_CHECKING, Final, NamedTuple
+from zoneinfo import ZoneInfo
 
+from cartnet.base.currencies import format_amount
 from cartnet.importer.fields.cells.flags import yes_or_no
+from cartnet.importer.fields.cells.money import parse_number, to_minor_units
+from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.rows.text import quoted
+from cartnet.shop.catalogue.details import LAST_SALE_TIME, ScheduledSale
 
 if TYPE_CHECKING:
+    from cartnet.importer.fields.context import Context
     from cartnet.importer.fields.product_rows import ProductRow
 
 _DATE: Final = re.compile(r"(\d{1,4})[-./](\d{1,2})[-./](\d{1,4})(?!\d)")
+_TIME: Final = re.compile(
+    r"[ T,]+(?P<hour>[01]?\d|2[0-3]):(?P<minute>[0-5]\d)(?::(?P<second>[0-5]\d)[.\d]*)?"
+    r"\s?(?P<half>[AP]M)?"
+    r"\s?(?P<offset>Z|(?P<hours>[-+](?:0\d|1[0-4])):?(?P<minutes>[0-5]\d)?)?",
+    re.IGNORECASE,
+)
+_SALE_CELL: Final = re.compile(r"([\d.,]+)(?: from (\S+))?(?: until (\S+))?")
 _NO_DATE: Final = "0000-00-00"
 _UNKNOWN: Final = "?"
 _CENTURY: Final = 2000
+_DAY_SECONDS: Final = 24 * 3600
 
 
-def is_sale_running(row: ProductRow, today: date) -> bool:
-    """Return whether a row's sale applies today. Its first and last day are included.
+class Period(NamedTuple):
+    """The start of a sale and the first second after it, in Unix seconds, if known."""
 
-    A date such as 03/04/2030 can be read in two ways. The sale applies only if it is
-    running under both readings.
+    starts_at: int | None = None
+    ends_at: int | None = None
+
+
+def start_of_day(today: date, zone: str) -> int:
+    """Return the Unix time at which a day begins in a time zone."""
+    return int(datetime.combine(today, time(), ZoneInfo(zone)).timestamp())
+
+
+def read_period(row: ProductRow, context: Context) -> Period | None:
+    """Return the time in which a row's sale applies, or None if there is none.
+
+    A date such as 03/04/2030 can be read in two ways. The period then has only the days
+    on which the sale is running under both readings.
     """
     flag = row.texts.get("on sale", "yes")
     if not yes_or_no(flag):
@@ -33,30 +62,109 @@ def is_sale_running(row: ProductRow, today: date) -> bool:
                 f" 'on sale' column says {quoted(flag)}, which is neither yes nor no"
             )
             row.note(text, is_warning=True)
-        return False
-    period = row.text("sale period")
-    start, _, end = period.partition("/")
-    if period and not end:
+        return None
+    both = row.text("sale period")
+    start, _, end = both.partition("/")
+    if both and not end:
         end = _UNKNOWN
-    starts = possible_dates(row.text("sale start") or start.strip(), date.min)
-    ends = possible_dates(row.text("sale end") or end.strip(), date.max)
-    if ends and max(ends) < today:
+    zone = context.options.timezone
+    starts = _possible_times(row.text("sale start") or start.strip(), zone, False)
+    ends = _possible_times(row.text("sale end") or end.strip(), zone, True)
+    today = start_of_day(context.today, zone)
+    if ends and max(ends) <= today:
         row.note("These products get their regular price, because their sale has ended")
-    elif starts and min(starts) > today:
-        text = (
-            "These products get their regular price, because their sale has not begun."
-            " It will not begin by itself, so import the file again on its first day"
-        )
-        row.note(text, is_warning=True)
-    elif starts and ends and max(starts) <= today <= min(ends):
-        return True
-    else:
+    elif not (starts and ends) or min(ends) <= max(today, *starts):
         row.note(
             "These products get their regular price, because the dates of their sale"
             " are unclear (write dates as 2030-12-31)",
             is_warning=True,
         )
-    return False
+        return None
+    elif len(ends) > 1 or (len(starts) > 1 and max(starts) > today):
+        row.note(
+            "The dates of these sales can be read in two ways, so the shorter period"
+            " applies (write dates as 2030-12-31)",
+            is_warning=True,
+        )
+    first, last = max(starts, default=0), min(ends)
+    if last <= first:
+        return None
+    if last == LAST_SALE_TIME:
+        return Period(first) if first > today else Period()
+    return Period(first or None, last)
+
+
+def _possible_times(text: str, zone: str, is_end: bool) -> set[int]:
+    """Return each Unix time that a start or an end may mean, within a sale's limits."""
+    if not text or text.startswith(_NO_DATE):
+        return {LAST_SALE_TIME if is_end else 0}
+    day = _DATE.match(text)
+    clock, seconds = time(tzinfo=ZoneInfo(zone)), _DAY_SECONDS * is_end
+    if found := day and _TIME.match(text, day.end()):
+        clock = _read_clock(found, ZoneInfo(zone))
+        # Platforms write the last day with a time of 0:00, or with one of 23:59.
+        if found["offset"] or clock.replace(tzinfo=None) != time():
+            seconds = 60 - clock.second if is_end and clock.minute == 59 else 0
+    moments = (
+        datetime.combine(min(each, date(9999, 12, 30)), clock)
+        + timedelta(seconds=seconds)
+        for each in possible_dates(text, date.min)
+    )
+    return {min(max(0, int(each.timestamp())), LAST_SALE_TIME) for each in moments}
+
+
+def _read_clock(found: re.Match[str], zone: tzinfo) -> time:
+    hour = int(found["hour"])
+    if half := found["half"]:
+        hour = hour % 12 + 12 * (half.upper() == "PM")
+    if found["offset"]:
+        hours = found["hours"] or "+00"
+        minutes = int(hours[0] + (found["minutes"] or "0"))
+        zone = timezone(timedelta(hours=int(hours), minutes=minutes))
+    return time(hour, int(found["minute"]), int(found["second"] or 0), tzinfo=zone)
+
+
+def format_sale(sale: ScheduledSale, decimals: int, decimal: str) -> str:
+    """Return a sale as a cell, such as ``9.90 until 2030-07-01T00:00:00Z``."""
+    words = [format_amount(sale.price, decimals, decimal)]
+    for word, at in (("from", sale.starts_at), ("until", sale.ends_at)):
+        if at is not None:
+            words += word, f"{datetime.fromtimestamp(at, UTC):%Y-%m-%dT%H:%M:%SZ}"
+    return " ".join(words)
+
+
+def parse_sale(text: str, context: Context) -> ScheduledSale:
+    """Read a cell from :func:`format_sale`, which a user may have edited.
+
+    :raises InvalidCell: if the cell is invalid.
+    """
+    decimals = context.currency.decimals
+    if found := _SALE_CELL.fullmatch(text):
+        with suppress(ValueError):
+            value = parse_number(found[1], decimals).value
+            price, _ = to_minor_units(found[1], value, decimals, is_cents=False)
+            zone = context.options.timezone
+            starts_at = _parse_time(found[2], zone, is_end=False)
+            return ScheduledSale(
+                price, starts_at, _parse_time(found[3], zone, is_end=True)
+            )
+    raise InvalidCell(
+        "scheduled_sale",
+        "expected a price with a start and a later end, such as 9.90 from 2030-06-01"
+        f" until 2030-06-30, not {quoted(text)}",
+    )
+
+
+def _parse_time(text: str | None, zone: str, *, is_end: bool) -> int | None:
+    """Read one time of a sale's cell. A time with an offset is taken as it is.
+
+    :raises ValueError: if the time is invalid or ambiguous.
+    """
+    if text is None:
+        return None
+    is_exact = text.endswith("Z")
+    (at,) = _possible_times(text, zone, is_end and not is_exact)
+    return at
 
 
 def possible_dates(text: str, default: date) -> list[date]:

@@ -1,21 +1,22 @@
 """Applies a row's sale price, discount and surcharges to its price.
 
-A sale's dates are read as UTC. If they do not show clearly whether the sale is running,
-the regular price applies.
+A sale with an end or a future start becomes the item's own scheduled sale. Any other
+sale becomes its price, with the regular price as the compare-at price.
 """
 
 from __future__ import annotations
 
 from decimal import ROUND_HALF_UP, Decimal
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.base.currencies import format_amount
 from cartnet.base.limits import PRICE_MAX
 from cartnet.importer.fields.cells.currencies import currency_in
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.prices.currency_check import currency_of
-from cartnet.importer.products.prices.sale_dates import is_sale_running
+from cartnet.importer.products.prices.sale_dates import Period, read_period
 from cartnet.importer.rows.text import quoted
+from cartnet.shop.catalogue.details import ScheduledSale
 
 if TYPE_CHECKING:
     from cartnet.importer.fields.context import Context
@@ -25,8 +26,16 @@ if TYPE_CHECKING:
 _SALE_ROLES: Final = ("compare_at_price", "sale_price", "discount", "discount percent")
 
 
+class Prices(NamedTuple):
+    """An item's price, compare-at price and sale. None leaves a field unchanged."""
+
+    price: int | None
+    former: int | None
+    sale: ScheduledSale | None = None
+
+
 class Sales:
-    """Computes the price and the compare-at price from a row's other amounts."""
+    """Computes an item's :class:`Prices` from a row's other amounts."""
 
     def __init__(self, context: Context, amounts: AmountReader) -> None:
         self._context = context
@@ -39,7 +48,7 @@ class Sales:
 
     def apply_to_export(
         self, row: ProductRow, price: int, former: int | None
-    ) -> tuple[int, int | None]:
+    ) -> Prices:
         """Apply an export's surcharges and its sale."""
         surcharges = [row.text("surcharge"), *row.lists.get("surcharges", ())]
         extra = sum(
@@ -49,51 +58,59 @@ class Sales:
         )
         sale = self._sale_price(row, price, extra) if self._has_sales else None
         price += extra
-        price, former = self._during_sale(row, price, former, sale)
+        price, former, scheduled = self._during_sale(row, price, former, sale)
         if not 0 <= price <= PRICE_MAX:
             amount = format_amount(abs(price), self._context.currency.decimals)
             sign = "-" if price < 0 else ""
             reason = f"with its surcharge and discount, the price is {sign}{amount}"
             raise InvalidCell("price", reason)
         # In an export, an empty cell means that the item is no longer on sale.
-        return price, (former or 0) if self._has_sales else None
+        return Prices(price, (former or 0) if self._has_sales else None, scheduled)
 
     def apply_to_list(
         self, row: ProductRow, price: int | None, former: int | None
-    ) -> tuple[int | None, int | None]:
+    ) -> Prices:
         """Apply a price list's sale price. An empty cell ends the sale."""
         sale = self._amounts.read(row, "sale_price") or None
         if price is not None:
-            return self._during_sale(row, price, former or 0, sale)
+            return Prices(*self._during_sale(row, price, former or 0, sale))
         if sale is not None:
             reason = "a sale price needs the regular price in the same row"
             raise InvalidCell("sale_price", reason)
-        return price, former
+        return Prices(price, former)
 
     def _during_sale(
         self, row: ProductRow, price: int, former: int | None, sale: int | None
-    ) -> tuple[int, int | None]:
-        """Return the price and the compare-at price, given the price during a sale."""
+    ) -> tuple[int, int | None, ScheduledSale | None]:
+        """Return the fields of :class:`Prices`, given the price during a sale."""
+        scheduled = None
         if (
             sale is not None
             and sale != price
-            and is_sale_running(row, self._context.today)
+            and (period := read_period(row, self._context)) is not None
         ):
-            if sale < price:
-                price, former = sale, price
-            else:
+            if sale > price:
                 text = (
                     "The sale price of these products was ignored, because it is above"
                     " their regular price"
                 )
                 row.note(text, is_warning=True)
+            elif period == Period():
+                price, former = sale, price
+            elif sale > 0:
+                scheduled = ScheduledSale(sale, *period)
+            else:
+                text = (
+                    "The sale of these products was ignored, because they would be free"
+                )
+                row.note(text, is_warning=True)
         if former is not None and former > price:
             text = (
-                "These products stay on sale until you change their price, because an"
-                " imported sale does not end by itself"
+                "These products stay on sale until you change their price, because the"
+                " file gives their sale no end"
             )
             row.note(text, is_warning=True)
-        return price, former
+        return price, former, scheduled
 
     def _sale_price(self, row: ProductRow, price: int, extra: int) -> int | None:
         """Return the price during a row's sale. Most platforms write 0 for no sale."""

@@ -44,6 +44,7 @@ const FIELD_LABELS = {
   filter_values: "Filter values",
   seo_title: "SEO title",
   seo_description: "SEO description",
+  scheduled_sale: "Sale with dates",
   track_stock: "Track stock",
 };
 
