@@ -266,7 +266,7 @@ def test_removed_rows_are_not_taken_for_an_empty_list(
 
 
 def test_repeated_import(browsers: Browsers, shop: ShopHelper) -> None:
-    """A repeated import previews its stock changes and can keep the current stock.
+    """A repeated import keeps the current stock, unless all cells are asked for.
 
     The preview also names the host of the images and the columns that form a variant.
     """
@@ -286,6 +286,8 @@ def test_repeated_import(browsers: Browsers, shop: ShopHelper) -> None:
     page = open_page(browsers, shop, "import")
     choose_files(page, {"export.csv": sheet})
     table = page.get_by_role("table", name="Products in the file")
+    expect(page.get_by_text("This file has no new edits")).to_be_visible()
+    page.get_by_label("Import unedited cells too").check()
     expect(table).to_contain_text("5 → 7")
     for title in ("Option1 Value", "Option2 Value"):
         expect(page.get_by_role("combobox", name=title)).to_have_value("option")

@@ -107,14 +107,16 @@ def test_choices_are_not_replayed_onto_other_prices(browsers, shop):
 
     choose_file(page, "first.csv", titles + rows)
     field(page, "D").select_option(label="Price")
-    expect(products).to_contain_text("Free jug")
-    page.get_by_role("button", name="Leave out the rows with a price of 0").click()
+    expect(products).to_contain_text("Year mug")
     expect(products).not_to_contain_text("Free jug")
+    page.get_by_role("button", name="Give these items away for free").click()
+    expect(products).to_contain_text("Free jug")
     field(page, "E").select_option("")
     expect(page.get_by_label("Stock for new products")).to_be_visible()
 
     choose_file(page, "same.csv", titles + rows)
     expect(memory).to_contain_text("The stock in the file is ignored.")
+    expect(products).not_to_contain_text("Free jug")
     for other in (b"Rate 2030,Rate 2029", b"Rate 2029,Rate 2030 ($)"):
         choose_file(page, "other.csv", b"SKU,Name,%b,Stock%b" % (other, rows))
         expect(page.get_by_text("no price column was found")).to_be_visible()
