@@ -32,6 +32,8 @@ INTENDED: Final[Sequence[Difference]] = [
     ),
     # By default, the feed no longer announces a sale before it starts.
     Difference(request="*sales*", at="*.notice_days", released="2", today="0"),
+    # The preview's list of fields ends with scheduled_sale.
+    Difference(request="*preview=true*", at="*preview.fields", released="*", today="*"),
 ]
 """The deliberate differences from the latest release. Each release starts with none."""
 
