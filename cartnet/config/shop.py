@@ -205,7 +205,9 @@ class ShopConfig:
     :ivar url: the shop's public address, such as ``https://shop.example``, for links in
         emails, for search engines and for Stripe. Without it, Stripe is given the web
         server's local address.
-    :ivar currency: the ISO 4217 code of all prices, such as ``CHF``.
+    :ivar currency: the ISO 4217 code of all prices, such as ``CHF``. A change that
+        would move the decimal point of your prices is refused. cartnet then saves the
+        settings with the earlier currency, and says so.
     :ivar decimals: the number of decimals in amounts. If ``currency`` is set, a new
         shop's default is that currency's usual number.
     :ivar address: the seller's postal address, which may span lines.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
@@ -24,6 +25,7 @@ from cartnet.shop.assembly.feature import InInventory
 from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.notifications.subscriber_list import SubscriberList
 from cartnet.shop.pricing.currency_recorder import CurrencyRecorder
+from cartnet.shop.settings.decimal_point import refuse_change_in_file
 from cartnet.shop.settings.opening import close_new_shop
 from cartnet.shop.settings.shop_currency import ShopCurrency
 
@@ -132,7 +134,12 @@ class InventoryHandlers:
                 feature.in_inventory(shared)
         dispatcher.serve_rest(CALLS.values())
         recorder = CurrencyRecorder(
-            currency, store, self._clock, request_timeout, logger
+            currency,
+            store,
+            self._clock,
+            request_timeout,
+            logger,
+            refuse=partial(refuse_change_in_file, dispatcher, shop),
         )
         self._leader_tasks = LeaderTasks(
             store,

@@ -13,6 +13,8 @@ from cartnet.shop.pricing.commands import RecordCurrency
 from cartnet.shop.settings import rules as settings
 
 if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
@@ -30,6 +32,8 @@ class CurrencyRecorder:
     :param logger: Receives a warning when the currency changes; None for no warning.
     :param cache: A shard's copy of the settings. Once they have been saved, they
         override the configured currency.
+    :param refuse: The inventory's check of a change. It gets the recorded and the
+        configured currency, and returns whether it has refused the change.
     """
 
     def __init__(
@@ -40,6 +44,7 @@ class CurrencyRecorder:
         timeout: float,
         logger: Logger | None = None,
         cache: SettingsCache | None = None,
+        refuse: Callable[[Currency, Currency], Awaitable[bool]] | None = None,
     ) -> None:
         self._configured = configured
         self._store = store
@@ -47,6 +52,7 @@ class CurrencyRecorder:
         self._timeout = timeout
         self._logger = logger
         self._cache = cache
+        self._refuse = refuse
 
     async def record(self) -> None:
         """Record the currency unless the log has it already.
@@ -64,6 +70,8 @@ class CurrencyRecorder:
                 # The saved settings now decide the currency, so ignore the
                 # configuration file.
                 return
+        if old and self._refuse is not None and await self._refuse(old, new):
+            return
         # Naming the currency for the first time does not change what a price means.
         if old and old != Currency(None, new.decimals) and self._logger is not None:
             warn(

@@ -7,19 +7,29 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base import versions
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
+from cartnet.base.logs.terminal import warn
+from cartnet.shop.api.errors import timed_out
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
 from cartnet.shop.discounts import rules as discounts
-from cartnet.shop.settings import stripe_amounts
+from cartnet.shop.settings import rules, stripe_amounts
+from cartnet.shop.settings.commands import SaveSettings
+from cartnet.shop.settings.model import Settings, settings_from_file
 from cartnet.shop.settings.sample import SAMPLE_SETTINGS
+from cartnet.shop.settings.upgrade import to_json_values
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
+    from cartnet.config.shop import ShopConfig
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.settings.model import Settings
+    from cartnet.shop.api.dispatcher import Dispatcher
 
 _ITEMS_READ_MAX: Final = 500
 """A catalogue of this size holds more than the demo items and the samples."""
@@ -56,6 +66,47 @@ def check_change(
         " After the change, enter or import them with their new amounts.",
         {"field": "decimals" if after.currency == before.currency else "currency"},
     )
+
+
+async def refuse_change_in_file(
+    dispatcher: Dispatcher, shop: ShopConfig, recorded: Currency, configured: Currency
+) -> bool:
+    """Save the recorded currency, if the configuration file would move the point.
+
+    Every process reads the file's currency until settings are saved, so saving them is
+    the only way to refuse it.
+
+    :return: Whether the change was refused.
+    """
+    store = dispatcher.store
+    applies = versions.FIXED_DECIMAL_POINT.is_available(store.version)
+    if not applies or recorded.decimals == configured.decimals:
+        return False
+    from_file = replace(settings_from_file(shop), decimals=configured.decimals)
+    deadline = dispatcher.environment.clock.seconds() + dispatcher.request_timeout
+    reading_closed = store.read(rules.awaits_opening)
+    kept = replace(
+        from_file,
+        version=1,
+        currency=recorded.code,
+        decimals=recorded.decimals,
+        closed=await dispatcher.wait_until(deadline, reading_closed, timed_out),
+    )
+    # The file's own amounts may have been converted along with its currency.
+    in_file = to_json_values(from_file)
+    reading = store.read(lambda tables: check_change(tables, kept, from_file, in_file))
+    refusal = await dispatcher.wait_until(deadline, reading, timed_out)
+    if refusal is None:
+        return False
+    encoded = msgspec.json.encode(to_json_values(kept)).decode()
+    await dispatcher.propose(SaveSettings(None, None, 0, encoded, "", ""), deadline)
+    warn(
+        dispatcher.logger,
+        f"[shop] currency and decimals are refused. {refusal.message} The settings are"
+        " now saved with the earlier currency, so check and change them on the"
+        " operator's page",
+    )
+    return True
 
 
 def _has_priced_items(tables: Tables) -> bool:

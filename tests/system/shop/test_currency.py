@@ -61,6 +61,19 @@ def test_orders_keep_their_currency(cluster):
     assert currency_of(cluster, buy(cluster, "cyd")) == ("JPY", 0)
 
 
+def test_the_file_cannot_move_the_decimal_point_of_own_prices(cluster):
+    cluster.warnings.append(r"warning  .*\[shop\] currency.*\n")
+    start(cluster, "CHF")
+    with cluster.operator() as operator:
+        operator.call("change_item", {"item": "B", "price": 1250})
+
+    start(cluster, "JPY")
+
+    cluster.wait_for_output("all", "CHF 12.50 would become JPY 1250")
+    eventually(lambda: decimals_of_shop(cluster) == 2, "the shop keeps its decimals")
+    assert currency_of(cluster, buy(cluster, "cyd")) == ("CHF", 2)
+
+
 def test_orders_get_the_first_currency_that_is_named(cluster):
     cluster.start_all()
     order = buy(cluster, "ada")

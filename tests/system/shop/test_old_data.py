@@ -58,11 +58,11 @@ def test_orders_keep_their_currency(earliest: tuple[Shop, Record]) -> None:
     shop.start()
     eventually(lambda: get().get("currency"), "the order has a currency")
     cluster.stop()
-    edit_configuration(shop, "currency = CHF", "currency = JPY")
+    edit_configuration(shop, "currency = CHF", "currency = EUR")
 
     shop.start()
 
-    assert record.call(shop, "", "get_shop")["currency"] == "JPY"
+    assert record.call(shop, "", "get_shop")["currency"] == "EUR"
     assert (get()["currency"], get()["decimals"]) == ("CHF", 2)
 
 
