@@ -11,7 +11,7 @@ from cartnet.shop.books import routes
 from tests.shop import market
 from tests.shop.books.bookshop import ADDRESS, Bookshop
 from tests.shop.memory import EPOCH
-from tests.shop.pricing.test_home_rates import BELFAST, HOME, LONDON, PARIS, TENERIFE
+from tests.shop.pricing.places import BELFAST, HOME, LONDON, PARIS, TENERIFE
 
 FRANCE = {"country": "FR", "rate": "20"}
 AUSTRIA = {"country": "AT", "rate": "20"}

@@ -14,13 +14,8 @@ from cartnet.shop.pricing import vat_area
 from cartnet.verification.price_model import TableRate, price_order
 from tests.shop.books.bookshop import ADDRESS, GERMANY, Bookshop
 from tests.shop.documents.validators import values
+from tests.shop.pricing.places import BELFAST, HOME, LONDON, MONACO, PARIS, TENERIFE
 
-HOME = GERMANY["tax_rates"][:2]
-PARIS = {**ADDRESS, "country": "FR", "postcode": "75001"}
-MONACO = {**ADDRESS, "country": "MC", "postcode": "98000"}
-TENERIFE = {**ADDRESS, "country": "ES", "postcode": "38001", "region": "TF"}
-BELFAST = {**ADDRESS, "country": "GB", "postcode": "BT1 1AA"}
-LONDON = {**BELFAST, "postcode": "SW1A 1AA"}
 ON_HELIGOLAND = {"street": "Weg 1", "postcode": "27498", "city": "Helgoland"}
 ON_HELIGOLAND["address"] = "Weg 1\n27498 Helgoland"
 UNITS = {"mug": 1, "book": 1}
