@@ -108,3 +108,6 @@ UNANNOUNCED_SALES: Final = Capability(V15)
 
 ITEM_SALES: Final = Capability(V15)
 """An item can have a sale price of its own, with a start and an end."""
+
+COMMON_PASSWORD_FLAG: Final = Capability(V15)
+"""An account records that its password is common, which withholds its staff rights."""
