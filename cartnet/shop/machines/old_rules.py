@@ -202,3 +202,11 @@ DELIVERY_TIMES: Final = Capability(versions.V14)
 
 SHIPPING_CLASS_ORIGINS: Final = Capability(versions.V15)
 """An item records the app that has set its shipping class."""
+
+TOKEN_LIMITS: Final = Capability(versions.V15)
+"""A token's ``mark_order`` obeys the holds that ``ship_order`` does, and by default a
+token releases only its own hold.
+"""
+
+WITHDRAWAL_HOLDS: Final = Capability(versions.V15)
+"""The setting ``withdrawal_holds`` is on until staff turn it off."""
