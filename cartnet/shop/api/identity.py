@@ -50,7 +50,13 @@ class Whoami(msgspec.Struct, omit_defaults=True):
 
 
 class OwnAccount(AccountDetails, omit_defaults=True, frozen=True):
-    """An account's details, without its orders."""
+    """An account's details, without its orders.
+
+    :ivar common_password: Whether the caller's own password is easy to guess. Only
+        ``get_account`` and ``change_password`` report it.
+    """
+
+    common_password: bool = False
 
 
 class StaffRights(msgspec.Struct, omit_defaults=True):
