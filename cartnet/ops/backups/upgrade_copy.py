@@ -102,6 +102,25 @@ def copy_before_upgrade(plan: ProcessPlan, announce: Callable[[str], None]) -> N
         ) from None
 
 
+def check_room(plan: ProcessPlan) -> None:
+    """Check that the next start has room for its copy. The older release may still run.
+
+    :raises ToolError: if it has not, or if a database cannot be read.
+    """
+    data = plan.configuration.data.absolute()
+    if plan.configuration.engine is not None or not _is_on_one_server(plan):
+        return
+    try:
+        if not os.path.exists(data / SKIP_NAME) and (names := _older_databases(data)):
+            _require_space(data, sum(_database_bytes(data / name) for name in names))
+    except (OSError, ToolError) as error:
+        raise ToolError(
+            f"cartnet {__version__} cannot keep a copy of the shop's data from before "
+            f"the upgrade: {error}. To upgrade with no way back, run: "
+            f"touch {data / SKIP_NAME}"
+        ) from None
+
+
 def _is_on_one_server(plan: ProcessPlan) -> bool:
     groups = plan.configuration.topology.groups
     return all(plan.is_local(each.address) for g in groups for each in g.members)

@@ -9,7 +9,9 @@ from __future__ import annotations
 import sys
 
 from cartnet.config.configuration import Configuration, load
+from cartnet.config.placement import ProcessPlan
 from cartnet.config.sections import ConfigurationError
+from cartnet.ops.backups.upgrade_copy import check_room
 from cartnet.ops.errors import ToolError
 from cartnet.replication.storage.owner import StartError
 from cartnet.tools.init.service import FOLDER, wait_until_open, wait_until_running
@@ -17,9 +19,11 @@ from cartnet.web.pages.theme import load_theme
 
 
 def check(configuration: Configuration) -> None:
-    """Load the theme, because the shop cannot start with an invalid one."""
+    """Check the theme, and the room for the upgrade's copy. A start needs both."""
     if configuration.theme is not None:
         load_theme(configuration.theme)
+    # Data is copied only if all replicas share a host, so any of them identifies it.
+    check_room(ProcessPlan(configuration, tuple(configuration.topology.names)[:1]))
 
 
 def wait(configuration: Configuration) -> None:

@@ -18,8 +18,10 @@ from cartnet.config.configuration import parse
 from cartnet.config.placement import ProcessPlan
 from cartnet.ops.backups import upgrade_copy
 from cartnet.ops.backups.upgrade_copy import COPY_NAME, SKIP_NAME, copy_before_upgrade
+from cartnet.ops.errors import ToolError
 from cartnet.replication.storage import journal, owner
 from cartnet.replication.storage.owner import Owner, StartError
+from cartnet.tools.init import upgrade
 
 NAMES = ("lb0", "s1r0", "it0")
 PICTURE = "ef/ef1955ae757c8b966c83248350331bd3.gif"
@@ -104,6 +106,25 @@ def test_copy_is_made_and_announced_once(server):
     assert server.copy.stat().st_mode & 0o077 == 0
     assert before.items() <= contents(server.data).items()
     assert (server.start(), server.copies()) == ([], [COPY_NAME])
+
+
+def test_the_installer_checks_for_room(server, tmp_path, monkeypatch):
+    before = contents(server.data)
+    upgrade.check(server.configuration)
+    usage = shutil.disk_usage(tmp_path)._replace(free=upgrade_copy.SPARE_BYTES_MIN)
+    monkeypatch.setattr(shutil, "disk_usage", lambda _: usage)
+
+    with pytest.raises(ToolError, match=f"1 MB more free space.* touch .*{SKIP_NAME}"):
+        upgrade.check(server.configuration)
+
+    assert contents(server.data) == before
+    # No room is needed on several hosts, with the skip file, or for the same format.
+    upgrade.check(Server(server.data, "10.0.0.2").configuration)
+    (server.data / SKIP_NAME).touch()
+    upgrade.check(server.configuration)
+    (server.data / SKIP_NAME).unlink()
+    server.save("it0", format=versions.NEWEST)
+    upgrade.check(server.configuration)
 
 
 def test_no_copy_for_a_new_shop(tmp_path):
