@@ -160,7 +160,8 @@ class ChangePasswordArgs(Arguments, frozen=True):
 
     :ivar password: The current password.
     :ivar refuse_common: Refuses a common password for staff, as ``bad_request`` with
-        the reason ``common_password``. By default, the API accepts common passwords.
+        the reason ``common_password``. By default, the password is accepted, and the
+        account loses its staff rights until the next change.
     """
 
     password: Password
@@ -291,7 +292,7 @@ LOGIN: Final = Call(
     "anyone",
     "Log in, and get a session token. Over HTTP, the token is also set as a cookie,"
     " and any session that the request carries ends. A common password is reported as"
-    " `common_password`, but the session has its usual rights",
+    " `common_password`, and the account has no staff rights until it is changed",
     Session,
     http="POST /session",
     errors=("unauthenticated", "rate_limited"),

@@ -84,6 +84,8 @@ class SetPassword(Command, frozen=True, tag="set_password"):
     account.
 
     :ivar session: A session to keep open.
+    :ivar is_common: Whether the new password is common. A reset leaves this to the next
+        login, because it keeps no session open.
     """
 
     locks = (Lock.NAMED_ACCOUNT,)
@@ -93,6 +95,7 @@ class SetPassword(Command, frozen=True, tag="set_password"):
     was: str | None = None
     reset: str | None = None
     session: str | None = None
+    is_common: Annotated[bool, Since(versions.V15)] = False
 
 
 class CreateResetToken(Command, frozen=True, tag="allow_reset"):
@@ -155,6 +158,7 @@ class OpenSession(Command, frozen=True, tag="open_session"):
         since format version 5.
     :ivar seconds: The idle timeout of the session; since format version 6.
     :ivar code: The code that the user entered, for an account with a second factor.
+    :ivar is_common: Whether the password is common.
     """
 
     locks = (Lock.NAMED_ACCOUNT,)
@@ -165,6 +169,7 @@ class OpenSession(Command, frozen=True, tag="open_session"):
     renewed: str | None = None
     seconds: int | None = None
     code: Annotated[CodeAttempt | None, Since(versions.V9)] = None
+    is_common: Annotated[bool, Since(versions.V15)] = False
 
 
 class CloseSession(Command, frozen=True, tag="close_session"):

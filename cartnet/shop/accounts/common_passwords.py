@@ -1,9 +1,9 @@
 """Recognises common passwords, with the word lists of the package zxcvbn.
 
 Short numbers and repeats such as "testtest" are common too. A common password still
-logs in: ``login`` only reports it, and the browser remembers that and makes staff
-change it. The configured ``[operator] password`` is exempt, because commands log in
-with it.
+logs in, but the account is flagged, and has no staff rights until the password is
+changed. The configured ``[operator] password`` is exempt, because commands log in with
+it.
 """
 
 from __future__ import annotations

@@ -121,7 +121,10 @@ class CommonAccountHandlers:
             context,
             lambda tables: accounts.to_response(tables, account, time_at(tables, now)),
         )
-        return OwnAccount(**asdict(details))
+        # Staff must not learn whose password is easy to guess.
+        is_own = getattr(context.args, "by", None) is None
+        is_common = is_own and bool(account.common_password)
+        return OwnAccount(**asdict(details), common_password=is_common)
 
     async def _change_password(
         self, context: RequestContext[calls.ChangePasswordArgs]
@@ -138,14 +141,16 @@ class CommonAccountHandlers:
         )
         if matched != args.password:
             return await self._get(context)
+        is_common = await self._logins.is_common(args.new_password)
         command = SetPassword(
             username=account.username,
             password_hash=await self._logins.hash_password(context, args.new_password),
             was=account.password_hash,
             session=self._dispatcher.session_hash(context),
+            is_common=is_common and await self._logins.can_flag_password(context),
         )
         details = await self._dispatcher.propose(command, context.deadline)
-        return OwnAccount(**asdict(details))
+        return OwnAccount(**asdict(details), common_password=command.is_common)
 
     async def _end_sessions(self, context: RequestContext[AccountArgs]) -> object:
         account = await self._find_account(context)

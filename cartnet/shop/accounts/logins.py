@@ -7,9 +7,10 @@ from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.rate_limit import LogRateLimit
-from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, time_at
+from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, time_at, writers_version
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.accounts.commands import CloseSession, OpenSession
@@ -105,8 +106,10 @@ class Logins:
         code = None
         if context.args.code:
             code = self.make_code_attempt(context, context.args.code)
+        common = await self.is_common(password)
+        flag = common and await self.can_flag_password(context)
         command = OpenSession(
-            username, stored_hash, hash_token(token), new_hash, seconds, code
+            username, stored_hash, hash_token(token), new_hash, seconds, code, flag
         )
         try:
             result = await self._dispatcher.propose(command, context.deadline)
@@ -123,8 +126,17 @@ class Logins:
                     reason=result.reason,
                 )
             result.to_rejection("unauthenticated").raise_()
+        return Session(token, username, common)
+
+    async def is_common(self, password: str) -> bool:
+        """Return whether a password is common. The configured one never is."""
         common = await self._dispatcher.environment.in_thread(is_common, password)
-        return Session(token, username, common and password != self._configured)
+        return common and password != self._configured
+
+    async def can_flag_password(self, context: RequestContext) -> bool:
+        """Return whether the group's format can record that a password is common."""
+        version = await self._dispatcher.read_linearizable(context, writers_version)
+        return versions.COMMON_PASSWORD_FLAG.is_available(version)
 
     def make_code_attempt(self, context: RequestContext, code: str) -> CodeAttempt:
         """Prepare the code of a second factor for the state machine to check."""

@@ -149,11 +149,14 @@ class GuestSession(msgspec.Struct):
 class MyRights(msgspec.Struct, omit_defaults=True):
     """The caller's staff rights.
 
-    :ivar withheld: The rights that the caller gets by setting up a second factor.
+    :ivar withheld: The rights that the caller gets by setting up a second factor, or by
+        changing a common password.
+    :ivar common_password: Whether the caller must change the password to get them.
     """
 
     rights: tuple[str, ...]
     withheld: tuple[str, ...] = ()
+    common_password: bool = False
 
 
 class ResetLink(msgspec.Struct):

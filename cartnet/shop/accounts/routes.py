@@ -183,7 +183,7 @@ class AccountRoutes:
 
     async def _get_rights(self, context: RequestContext) -> MyRights:
         staff = await self._rights.find(context.request.session, context.deadline)
-        return MyRights(staff.rights, staff.withheld)
+        return MyRights(staff.rights, staff.withheld, staff.common_password)
 
     async def _reset(
         self, context: RequestContext[calls.RequestResetArgs | calls.ResetPasswordArgs]

@@ -122,7 +122,11 @@ def set_password(
     if account.password_hash != command.password_hash:
         if not is_reset and account.password_hash != command.was:
             return PASSWORD_CHANGED
-        account = replace(account, password_hash=command.password_hash)
+        account = replace(
+            account,
+            password_hash=command.password_hash,
+            common_password=int(command.is_common),
+        )
         tables.put(account)
         end_sessions(tables, command.username, command.session)
         if not is_reset:  # Or a thief with the mailbox could guess codes for ever.
@@ -150,7 +154,7 @@ def set_operator_password(
     elif not replaced:
         return AccountExists(OPERATOR, account.password_hash, same_key=False)
     else:
-        tables.put(replace(account, password_hash=password_hash))
+        tables.put(replace(account, password_hash=password_hash, common_password=0))
         end_sessions(tables, OPERATOR)
     return AccountCreated(OPERATOR)
 
@@ -168,8 +172,13 @@ def open_session(
         return WRONG_CREDENTIALS
     if refusal := totp.check_login(tables, now, username, command.code):
         return refusal
-    if command.renewed is not None:
-        tables.put(replace(account, password_hash=command.renewed))
+    checked = replace(
+        account,
+        password_hash=command.renewed or account.password_hash,
+        common_password=int(command.is_common),
+    )
+    if checked != account:
+        tables.put(checked)
     existing = tables.get(SessionRow, command.session)
     if existing is not None:
         # This login was proposed twice. Random tokens do not collide between users.

@@ -17,6 +17,7 @@ from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.new_secret import new_secret
 from cartnet.shop.api.sender import send
 from cartnet.shop.sessions.tokens import hash_token
+from cartnet.shop.sessions.users import FORBIDDEN
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Environment
@@ -39,6 +40,7 @@ class StaffRoutes:
         environment: Environment,
     ) -> None:
         self._forwarder = routes.forwarder
+        self._routes = routes
         self._accounts = accounts
         self._token_bytes = environment.token_bytes
         routes.add(calls.CREATE_TOKEN, self._create_token)
@@ -58,6 +60,9 @@ class StaffRoutes:
             with suppress(ValueError):
                 staff_args["user"] = canonical_username(args.user)
             return await self._forwarder.forward(context, group, staff_args, write=True)
+        # Check this before the lookup, which reveals whether the account exists.
+        if not await self._routes.is_staff(context):
+            FORBIDDEN.raise_()
         shard, found = await self._accounts.look_up(args.user, context.deadline)
         staff_args |= {"user": found.user, "created_at": found.created_at}
         response = await self._forwarder.forward(context, group, staff_args, write=True)

@@ -1,6 +1,6 @@
 """State machine rules for staff rights and API tokens.
 
-The operator (the shop's administrator) always has all rights.
+The operator (the shop's administrator) has all rights, unless her password is common.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from cartnet.shop.accounts.commands import (
     RemoveToken,
 )
 from cartnet.shop.accounts.results import Staff, StaffMember, Token, Tokens
-from cartnet.shop.accounts.tables import ApiTokenRow, StaffMemberRow
+from cartnet.shop.accounts.tables import AccountRow, ApiTokenRow, StaffMemberRow
 from cartnet.shop.accounts.totp import rules as totp
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 from cartnet.shop.sessions.users import FORBIDDEN, OPERATOR, RIGHTS
@@ -55,7 +55,9 @@ class Principal(NamedTuple):
 def find(tables: Tables, session: str | None, now: int) -> Principal | None:
     """Return the operator or API token that ``session`` identifies, or ``None``."""
     if session_user(tables, session, now) == OPERATOR:
-        return Principal(OPERATOR, RIGHTS)
+        account = tables.get(AccountRow, OPERATOR)
+        is_withheld = account is not None and account.common_password
+        return Principal(OPERATOR, () if is_withheld else RIGHTS)
     token = None if session is None else tables.get(ApiTokenRow, session)
     if token is None or token.ends_at <= now:
         return None
@@ -65,11 +67,12 @@ def find(tables: Tables, session: str | None, now: int) -> Principal | None:
 def reject_unless_operator(
     tables: Tables, session: str | None, now: int
 ) -> CommandRejected | None:
-    """Return ``None`` for the operator's session, and the rejection for any other."""
-    if session_user(tables, session, now) == OPERATOR:
-        return None
-    known = find(tables, session, now) is not None
-    return FORBIDDEN if known else UNAUTHENTICATED
+    """Return ``None`` if a session has the operator's rights, or else the rejection."""
+    caller = find(tables, session, now)
+    if caller is None:
+        return UNAUTHENTICATED
+    is_operator = session_user(tables, session, now) == OPERATOR
+    return None if is_operator and caller.rights else FORBIDDEN
 
 
 def apply_staff_command(

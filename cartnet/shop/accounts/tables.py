@@ -24,6 +24,8 @@ class AccountRow(msgspec.Struct, frozen=True, gc=False):
 
     :ivar creation_key: The idempotency key of the call that created it, or null.
     :ivar email: The user's email address, or null.
+    :ivar common_password: 1 if the password was found to be common when it was last
+        used or changed. The account's staff rights are then withheld.
     """
 
     username: str
@@ -31,6 +33,7 @@ class AccountRow(msgspec.Struct, frozen=True, gc=False):
     creation_key: str | None
     created_at: int
     email: Annotated[str | None, Since(5)] = None
+    common_password: Annotated[int, Since(versions.V15)] = 0
 
 
 @stored(

@@ -9,7 +9,13 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.identity import FIND_STAFF, GET_ACCOUNT, WHOAMI, StaffRights
 from cartnet.shop.api.sender import send
-from cartnet.shop.sessions.users import FORBIDDEN, AccountIdentity, Right
+from cartnet.shop.sessions.users import (
+    FORBIDDEN,
+    OPERATOR,
+    RIGHTS,
+    AccountIdentity,
+    Right,
+)
 
 if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
@@ -19,16 +25,20 @@ if TYPE_CHECKING:
 class CallerRights(msgspec.Struct):
     """A caller's username and staff rights.
 
-    :ivar withheld: the rights that the caller cannot use without a second factor.
+    :ivar withheld: the rights that the caller cannot use without a second factor, or
+        without a better password.
+    :ivar common_password: whether a common password is why rights are withheld.
     """
 
     user: str
     rights: tuple[str, ...]
     withheld: tuple[str, ...] = ()
+    common_password: bool = False
 
 
 class _Account(AccountIdentity):
     totp: bool = False
+    common_password: bool = False
 
 
 class RightsChecker:
@@ -59,19 +69,24 @@ class RightsChecker:
         if session is None:
             raise ApiError("unauthenticated", "log in first: this call needs a session")
         if self.is_inventory_session(session):
-            return await send(
+            caller = await send(
                 self._inventory.call,
                 WHOAMI.bind(None).decoded_as(CallerRights),
                 session=session,
                 resend=True,
                 deadline=deadline,
             )
+            if caller.user == OPERATOR and not caller.rights:
+                return CallerRights(OPERATOR, (), RIGHTS, common_password=True)
+            return caller
         shard = await self._shards.find_issuer(session, deadline)
         call = GET_ACCOUNT().decoded_as(_Account)
         account = await send(
             shard.call, call, session=session, resend=True, deadline=deadline
         )
         grant = await self._find_grant(account, deadline)
+        if grant.rights and account.common_password:
+            return CallerRights(account.user, (), grant.rights, common_password=True)
         if grant.totp_required and not account.totp:
             return CallerRights(account.user, (), withheld=grant.rights)
         return CallerRights(account.user, grant.rights)
@@ -101,6 +116,13 @@ class RightsChecker:
             right.
         """
         staff = await self.find(session, deadline)
+        if staff.common_password:
+            raise ApiError(
+                "forbidden",
+                "Your password is too common for staff. Open /operator again to change"
+                " it.",
+                {"reason": "common_password"},
+            )
         if staff.withheld:
             raise ApiError(
                 "forbidden",

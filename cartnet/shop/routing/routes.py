@@ -105,7 +105,10 @@ class Routes:
             return True
         caller = await self.rights.find(session, context.deadline)
         if call.access == "operator":
-            return self.rights.is_inventory_session(session) and caller.user == OPERATOR
+            is_inventory_session = self.rights.is_inventory_session(session)
+            return (
+                is_inventory_session and caller.user == OPERATOR and not caller.withheld
+            )
         return call.right in caller.rights
 
     def forward_by_session(

@@ -54,6 +54,7 @@ def test_staff_must_change_it(
     if enrolled:
         enter(page, "Code", enrolled.recovery_codes[1])
     expect(page.get_by_text(DEMAND)).to_be_visible()
+    page.evaluate("localStorage.clear()")  # The server must make the demand.
     page.reload()
     expect(page.get_by_text(DEMAND)).to_be_visible()
     assert not violations(page)

@@ -1,17 +1,35 @@
-"""Common passwords are reported at login, and refused for staff on request."""
+"""A common password withholds staff rights, and is refused for staff on request."""
 
 from __future__ import annotations
 
 import sys
+from unittest import mock
 
 import pytest
 
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.common_passwords import is_common
+from cartnet.shop.sessions.users import RIGHTS
 from tests.shop import market
 from tests.shop.orders.cases import MarketCase
 
 RARE = "a few plain words"
 CHANGE = {"password": "password", "new_password": "iloveyou"}
+STAFF_CALLS: dict[str, dict[str, object]] = {
+    "change_item": {"item": "A", "price": 1},
+    "list_items": {},
+    "get_account": {"user": "ann"},
+    "create_reset": {"user": "ann"},
+    "list_order_events": {},
+    "watch_orders": {},
+}
+OPERATOR_CALLS: dict[str, dict[str, object]] = {
+    "create_token": {"name": "spare", "rights": ["orders"]},
+    "put_staff": {"user": "nobody", "rights": ["orders"]},
+    "list_staff": {},
+    "require_totp": {"required": False},
+}
 
 
 def test_the_lists() -> None:
@@ -32,6 +50,7 @@ def test_only_the_configured_password_is_exempt(
     try:
         login = shop.ask("login", username="operator", password="password")
         assert "common_password" not in login
+        assert shop.ask("get_rights", login["session"]) == {"rights": list(RIGHTS)}
         shop.ask("change_password", login["session"], **CHANGE)
         login = shop.ask("login", username="operator", password="iloveyou")
         assert login["common_password"]
@@ -51,8 +70,63 @@ class CommonPasswordTests(MarketCase):
         token = self.ask("create_reset", self.operator, user="jess")["token"]
         return {"username": "Jess", "reset_token": token, "password": "football"}
 
-    def test_programs_may_use_one(self) -> None:
+    def assert_withheld(self, session: str, rights: list[str]) -> None:
+        expected = {"rights": [], "withheld": rights, "common_password": True}
+        self.assertEqual(self.ask("get_rights", session), expected)
+        with self.assertRaises(ApiError) as caught:
+            self.ask("find_orders", session)
+        self.assertEqual(caught.exception.code, "forbidden")
+        self.assertEqual(caught.exception.details, {"reason": "common_password"})
+
+    def test_staff_have_no_rights(self) -> None:
+        self.ask("put_staff", self.operator, user="jess", rights=list(RIGHTS))
+        self.assert_withheld(self.jess, list(RIGHTS))
+        order = self.market.order(self.ann)["id"]
+        for call in ("get_order", "cancel_order"):
+            self.assertEqual(self.refused(call, self.jess, order=order), "not_found")
+        for call, args in STAFF_CALLS.items():
+            self.assertEqual(self.refused(call, self.jess, **args), "forbidden", call)
+        self.assertEqual(self.market.order(self.jess)["user"], "jess")
+
+    def test_only_a_rare_password_gives_the_rights(self) -> None:
+        self.ask("change_password", self.jess, **CHANGE)
+        self.assert_withheld(self.jess, ["orders"])
+        self.ask("change_password", self.jess, password="iloveyou", new_password=RARE)
         self.assertEqual(self.ask("get_rights", self.jess), {"rights": ["orders"]})
+        self.ask("find_orders", self.jess)
+        self.ask("change_password", self.jess, password=RARE, new_password="football")
+        self.assert_withheld(self.jess, ["orders"])
+
+    def test_a_reset_to_a_common_password_gives_no_rights(self) -> None:
+        self.ask("reset_password", **self.reset_args())
+        login = self.ask("login", username="jess", password="football")
+        self.assert_withheld(login["session"], ["orders"])
+
+    def test_the_operator_has_no_rights(self) -> None:
+        operator, rare = self.operator, market.PASSWORD
+        self.ask("change_password", operator, password=rare, new_password="football")
+        self.assert_withheld(operator, list(RIGHTS))
+        for call, args in (STAFF_CALLS | OPERATOR_CALLS).items():
+            self.assertEqual(self.refused(call, operator, **args), "forbidden", call)
+        self.ask("change_password", operator, password="football", new_password=RARE)
+        self.ask("list_staff", operator)
+        self.ask("find_orders", operator)
+
+    def test_colleagues_are_not_told(self) -> None:
+        account = self.ask("get_account", self.operator, user="jess")
+        self.assertNotIn("common_password", account)
+
+    def test_older_sessions_lose_their_rights_at_the_next_login(self) -> None:
+        self.ask("create_account", username="kim", password="password")
+        self.ask("put_staff", self.operator, user="kim", rights=["orders"])
+        waiting = versions.Capability(versions.NEWEST + 1)
+        with mock.patch.object(versions, "COMMON_PASSWORD_FLAG", waiting):
+            older = self.ask("login", username="kim", password="password")["session"]
+        self.ask("find_orders", older)
+        self.ask("login", username="kim", password="password")
+        self.assert_withheld(older, ["orders"])
+
+    def test_programs_may_set_one(self) -> None:
         self.ask("change_password", self.jess, **CHANGE)
         self.ask("reset_password", **self.reset_args())
 

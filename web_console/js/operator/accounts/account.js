@@ -10,10 +10,11 @@ const RETRY_MS = 2_000;
 
 /** A logged-in user of the operator's page. */
 export class StaffAccount {
-  constructor(user, { rights = [], withheld = [] } = {}) {
-    Object.assign(this, { user, rights, needsSecondFactor: withheld.length > 0 });
+  constructor(user, { rights = [], withheld = [], common_password: isCommon = false } = {}) {
+    Object.assign(this, { user, rights, needsSecondFactor: withheld.length > 0 && !isCommon });
     const isStaff = this.isOperator || rights.length > 0 || withheld.length > 0;
-    this.needsNewPassword = isStaff && readStored("commonPassword", false);
+    // The server does not know about a login from before its upgrade, but the browser does.
+    this.needsNewPassword = isCommon || (isStaff && readStored("commonPassword", false));
   }
 
   get isOperator() {
@@ -30,9 +31,9 @@ export class StaffAccount {
  * Resolve to the account of this browser's session, or to null for a guest or a logged-out visitor.
  */
 export async function loadAccount() {
-  let user;
+  let user, rights;
   try {
-    ({ user } = await api("GET", "/session"));
+    ({ user, rights } = await api("GET", "/session"));
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     // The session cannot be checked now. Assume the operator, and let the console accept or reject
@@ -40,7 +41,7 @@ export async function loadAccount() {
     return error.code === "unauthenticated" ? null : new StaffAccount(OPERATOR);
   }
   if (user === null || isGuest(user)) return null;
-  return user === OPERATOR
+  return user === OPERATOR && rights?.length
     ? new StaffAccount(user)
     : new StaffAccount(user, await loadPermissions());
 }
