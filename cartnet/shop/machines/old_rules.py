@@ -210,3 +210,6 @@ token releases only its own hold.
 
 WITHDRAWAL_HOLDS: Final = Capability(versions.V15)
 """The setting ``withdrawal_holds`` is on until staff turn it off."""
+
+SINGLE_REFUNDS: Final = Capability(versions.V15)
+"""Staff cannot refund an order while Stripe's dashboard is refunding all of it."""

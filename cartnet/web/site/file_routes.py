@@ -42,7 +42,8 @@ _SKIP_WARNINGS: Final = {
     **_FLAG,
     "description": "also skip orders with a hold of the level `warning`, unless it is"
     " an unverified withdrawal or `ships_with`. A download also skips the orders that"
-    " share a parcel with one that is on hold",
+    " share a parcel with one that is on hold. It is true by default for a download,"
+    " and false for an upload",
 }
 _COLUMN: Final = {"type": "string", "description": "a column's title or letter"}
 _CSV_FORMAT: Final[dict[str, dict[str, Any]]] = {
@@ -303,7 +304,11 @@ FILE_ROUTES: Final = (
                 "description": "the numbers or ids to export instead, as in 12,15",
             },
             "shipping_method": {"type": "string", "description": "a method's id"},
-            "collect": {**_FLAG, "description": "add the amount due on delivery"},
+            "collect": {
+                **_FLAG,
+                "description": "true moves the amount due on delivery from the last"
+                " column to the one before it, and false leaves it out",
+            },
             "skip_warnings": _SKIP_WARNINGS,
             **_CSV_FORMAT,
         },
