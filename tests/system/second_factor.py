@@ -90,7 +90,7 @@ def run_tool(cluster: ProcessCluster, *arguments: str) -> str:
 def check_backup_and_removal(
     cluster: ProcessCluster, users: list[EnrolledUser]
 ) -> None:
-    for name, flags in (("whole", ["--with-credentials"]), ("bare", [])):
+    for name, flags in (("whole", []), ("bare", ["--without-credentials"])):
         run_tool(cluster, "backup", name, *flags)
         with zipfile.ZipFile(cluster.folder / name) as archive:
             content = b"".join(map(archive.read, archive.namelist()))

@@ -17,8 +17,8 @@ from cartnet.tools.commands.options import CONFIG, DATA, Subparsers, is_bucket
 
 DESCRIPTION: Final = """\
 Write the shop's users, carts, orders, items and other data to one file, while the shop
-keeps running. Sessions are never included. Passwords are included only with
---with-credentials; without them, every user needs a new password after a restore.
+keeps running. The file has password hashes and API tokens, so only its owner can read
+it. Sessions are never included.
 
 With --data, read the files of a stopped shop instead. That folder must hold a majority
 of each group's files.
@@ -40,11 +40,18 @@ def add_parser(commands: Subparsers) -> None:
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("file", nargs="?", metavar="FILE")
-    parser.add_argument(
+    credentials = parser.add_mutually_exclusive_group()
+    credentials.add_argument(
         "--with-credentials",
         action="store_true",
         help="include password hashes, second factors, API tokens, app keys and "
-        "stored webhooks; the backup must then be kept secret",
+        "stored webhooks, which is the default",
+    )
+    credentials.add_argument(
+        "--without-credentials",
+        action="store_true",
+        help="leave the credentials out; every user then needs a new password after "
+        "a restore",
     )
     parser.add_argument(
         "--running",
@@ -105,7 +112,7 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.tools.backup import backup
 
     path = Path(parsed.file)
-    credentials: bool = parsed.with_credentials
+    credentials = not parsed.without_credentials
     with (
         progress.cleared(),
         audited(configuration.logs, "backup", file=str(path), credentials=credentials),
@@ -123,7 +130,7 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     if not credentials:
         sys.stdout.write(
             "The backup has no passwords, so every user needs a new one after "
-            "a restore. Use --with-credentials to include them.\n"
+            "a restore.\n"
         )
     return 0
 

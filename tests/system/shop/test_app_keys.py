@@ -94,7 +94,7 @@ def test_copy_and_restore(cluster, server):
     with running(cluster) as shop:
         key = shop.staff("create_app_key", **APP)
         run_tool(cluster, "backup", "--with-credentials", "whole.backup")
-        run_tool(cluster, "backup", "bare.backup")
+        run_tool(cluster, "backup", "--without-credentials", "bare.backup")
     run_tool(cluster, "check")
     copied, whole, bare = (server.database(f"apps_{n}") for n in range(3))
     run_tool(cluster, "copy", "--to", copied)

@@ -144,7 +144,7 @@ def test_copy_and_restore(cluster, endpoint, server):
         shop.staff("put_webhook", url=endpoint.url + "/", paused=True)
         shop.buy()
         run_tool(cluster, "backup", "--with-credentials", "whole.backup")
-        run_tool(cluster, "backup", "bare.backup")
+        run_tool(cluster, "backup", "--without-credentials", "bare.backup")
     run_tool(cluster, "check")
     copied, whole, bare = (server.database(f"webhooks_{n}") for n in range(3))
     run_tool(cluster, "copy", "--to", copied)
