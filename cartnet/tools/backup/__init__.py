@@ -29,7 +29,8 @@ The commands and their own checks::
     data_folder.py     lets a restore read a stopped shop's data folder
     offsite.py         restores, lists and verifies the backups in a bucket
     own_shop.py        asks the running shop which of those backups are its own
-    dropped.py         finds what a restore to an earlier time leaves out
+    later_data.py      collects the facts from the data that a restore leaves behind
+    dropped.py         finds the changes of money and goods that a restore leaves out
     dropped_report.py  lists those losses, by time and by order number
     upload.py          the child process that uploads backups to a bucket
     live_shop.py       detects a running shop, which a restore must not replace

@@ -118,6 +118,18 @@ def run(
     )
 
 
+def save_tables(configuration: Configuration, path: Path, progress: Progress) -> None:
+    """Write a backup of the files in the data folder, without their pictures.
+
+    :raises ToolError: if no backup was written.
+    """
+    room = DiskRoom("the backup", configuration.data, path.parent)
+    with create_archive(path, room) as archive:
+        writer = BackupWriter(archive, credentials=True, room=room)
+        made_at = _copy_files(configuration, writer, progress, with_pictures=False)
+        writer.finish(configuration.topology.cluster, made_at)
+
+
 def _warn_of_missing_pictures(path: Path, topology: Topology, warn: Progress) -> None:
     """Read the finished backup, to find out which missing pictures are still in use."""
     with (
@@ -271,7 +283,11 @@ def copy_database_groups(
 
 
 def _copy_files(
-    configuration: Configuration, writer: BackupWriter, progress: Progress
+    configuration: Configuration,
+    writer: BackupWriter,
+    progress: Progress,
+    *,
+    with_pictures: bool = True,
 ) -> int:
     """Back up each group from the database files of a majority of its replicas.
 
@@ -295,8 +311,9 @@ def _copy_files(
             _write(copy, group, writer)
             writer.epoch = max(writer.epoch, owner.epoch(owner.read(copy.cursor)))
             times |= copy.column("SELECT log_time - ahead FROM machine")
-    writer.reuse_shared_pictures(max(times))
-    _copy_pictures(configuration, replica_folders(configuration), writer)
+    if with_pictures:
+        writer.reuse_shared_pictures(max(times))
+        _copy_pictures(configuration, replica_folders(configuration), writer)
     return max(times)
 
 

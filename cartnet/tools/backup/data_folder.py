@@ -1,17 +1,16 @@
-"""Makes a temporary backup of a stopped shop's data folder, for ``cartnet restore``."""
+"""Reads a stopped shop's data folder for ``cartnet restore``."""
 
 from __future__ import annotations
 
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from dataclasses import replace
-from tempfile import gettempdir
 from typing import TYPE_CHECKING
 
-from cartnet.ops.errors import ToolError
+from cartnet.ops.backups.archive import open_backup
 from cartnet.tools.backup import backup
-from cartnet.tools.backup.file_writer import writing_to
-from cartnet.tools.backup.offsite import compare_with_bucket
-from cartnet.tools.backup.workspace import workspace
+from cartnet.tools.backup.dropped import find_losses
+from cartnet.tools.backup.file_writer import temporary_folder
+from cartnet.tools.backup.order_numbers import is_same_shop
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -19,29 +18,38 @@ if TYPE_CHECKING:
 
     from cartnet.config.configuration import Configuration
     from cartnet.ops.output import Progress
+    from cartnet.tools.backup.later_data import LaterData
 
 
 @contextmanager
 def back_up_folder(
     configuration: Configuration, folder: Path, progress: Progress, warn: Progress
-) -> Iterator[tuple[Path, list[str], int]]:
-    """Back up the files in ``folder``, and compare them with the bucket, if any.
-
-    Yield the backup's path, lines about the changes that only the bucket has, and the
-    bucket's highest order number.
-    """
+) -> Iterator[Path]:
+    """Back up the files in ``folder``, and yield the backup's path."""
     source = replace(configuration, data=folder, engine=None)
-    with ExitStack() as stack:
-        # The system's temporary folder may be in memory, and too small for pictures.
-        parent = configuration.data if configuration.data.is_dir() else None
-        with writing_to(parent or gettempdir()):
-            file = stack.enter_context(workspace("cartnet-folder-", parent)) / "backup"
+    with temporary_folder(configuration) as temporary:
+        file = temporary / "backup"
         backup.run(source, file, progress, warn, credentials=True, files=True)
-        notes: list[str] = []
-        highest_number = 0
-        try:
-            if configuration.offsite is not None:
-                notes, highest_number = compare_with_bucket(source, file, progress)
-        except ToolError as error:
-            notes = [f"Warning: The lost orders cannot be listed. {error}"]
-        yield file, notes, highest_number
+        yield file
+
+
+def compare_with_files(
+    configuration: Configuration, kept: Path, progress: Progress, later: LaterData
+) -> None:
+    """Add the shop in the data folder, which a backup will replace, to ``later``.
+
+    :raises ToolError: if its files cannot be read.
+    """
+    with temporary_folder(configuration) as temporary:
+        file = temporary / "backup"
+        backup.save_tables(configuration, file, progress)
+        with open_backup(kept) as old, open_backup(file) as present:
+            is_later = present.contents.made_at > old.contents.made_at
+        losses = find_losses(kept, file)
+        is_same = is_same_shop(kept, file)
+        # The losses without a time are differences, which mean nothing in other data.
+        later.losses |= {
+            each for each in losses if each.at is not None or (is_later and is_same)
+        }
+        if is_same:
+            later.read(file)

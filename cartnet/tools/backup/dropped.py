@@ -1,4 +1,4 @@
-"""Finds the changes of money and goods that a restore from a bucket leaves out.
+"""Finds the changes of money and goods that a restore leaves out.
 
 Every change to an order is an event in its history. So this module compares the
 histories, and also lists the kinds of event for which it has no name.
@@ -7,7 +7,7 @@ histories, and also lists the kinds of event for which it has no name.
 from __future__ import annotations
 
 from operator import attrgetter
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
 
 import msgspec
 
@@ -75,6 +75,28 @@ def find_losses(kept: Path, latest: Path, *, is_copy: bool = False) -> set[Loss]
         return set(_Comparison(old, new, is_copy).find_losses())
 
 
+class _Identity(NamedTuple):
+    """The fields that tell two orders with the same id apart.
+
+    A clone or a snapshot of a shop gives its own orders the ids of the original's.
+    """
+
+    access_key: str | None
+    placed_at: int | None
+    username: str
+
+    @classmethod
+    def of(cls, order: OrderRow) -> _Identity:
+        return cls(order.access_key, order.placed_at, order.username)
+
+    def matches(self, order: OrderRow) -> bool:
+        """Allow for a correction's new key, a guest's sign-up, and an erasure."""
+        if self.access_key is None or order.access_key is None:
+            return self.placed_at == order.placed_at
+        is_same_checkout = self[1:] == (order.placed_at, order.username)
+        return is_same_checkout or self.access_key == order.access_key
+
+
 class _Comparison:
     """Compares an old backup with a new one."""
 
@@ -113,7 +135,11 @@ class _Comparison:
 
     def _find_order_losses(self, shard: str) -> Iterator[Loss]:
         # A pending checkout counts as dropped: the restore may refuse or renumber it.
-        placed = {r.log_index for r in _rows(self._old, OrderRow, shard) if r.placed_at}
+        placed = {
+            row.order_id: _Identity.of(row)
+            for row in _rows(self._old, OrderRow, shard)
+            if row.placed_at
+        }
         # A recovered shard may use an event's number again.
         key = "number", "order_index", "at", "what"
         added = self._added(OrderEventRow, *key, group=shard)
@@ -123,7 +149,8 @@ class _Comparison:
         begun = {row.swap for row in _rows(self._old, OrderSwapRow, shard)}
         for order in _rows(self._new, OrderRow, shard):
             index = order.log_index
-            if order.placed_at and index not in placed:
+            kept = placed.get(order.order_id)
+            if order.placed_at and not (kept and kept.matches(order)):
                 for kind, text in self._describe_new_order(order):
                     yield Loss(kind, text, order.placed_at, order.number)
             dropped = sorted(events.get(index, ()), key=attrgetter("number"))

@@ -1,4 +1,4 @@
-"""Describes the changes of money and goods that a restore from a bucket leaves out."""
+"""Describes the changes of money and goods that a restore leaves out."""
 
 from __future__ import annotations
 

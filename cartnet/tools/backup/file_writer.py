@@ -10,6 +10,7 @@ import os
 import shutil
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
+from tempfile import gettempdir
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
@@ -65,6 +66,19 @@ def writing_to(folder: Path | str) -> Iterator[None]:
         raise ToolError(
             f"cannot write to {folder}: {reason}; nothing was changed"
         ) from None
+
+
+@contextmanager
+def temporary_folder(configuration: Configuration) -> Iterator[Path]:
+    """Yield a workspace for a backup, in the data folder if that exists.
+
+    The system's temporary folder may be in memory, and too small.
+    """
+    parent = configuration.data if configuration.data.is_dir() else None
+    with ExitStack() as stack:
+        with writing_to(parent or gettempdir()):
+            folder = stack.enter_context(workspace("cartnet-folder-", parent))
+        yield folder
 
 
 @contextmanager

@@ -28,10 +28,8 @@ from cartnet.ops.backups.offsite.replay import Replay
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
 from cartnet.server.command_reactor import run_reactor
-from cartnet.tools.backup.dropped import find_losses
-from cartnet.tools.backup.dropped_report import Loss, describe_losses
-from cartnet.tools.backup.file_writer import writing_to
-from cartnet.tools.backup.order_numbers import find_highest_in_backup
+from cartnet.tools.backup.file_writer import temporary_folder, writing_to
+from cartnet.tools.backup.later_data import LaterData
 from cartnet.tools.backup.own_shop import find_own_shop
 from cartnet.tools.backup.workspace import workspace
 from cartnet.tools.rehearsal import is_rehearsal
@@ -53,12 +51,6 @@ _ADDRESS: Final = re.compile(
     rf"(?P<bucket>\w+://.+?)(/(?P<path>{layout.SHOP.pattern}(/{layout.CHAIN.pattern})?))?"
 )
 
-_REUSED_IDS: Final = (
-    "Warning: The shop has run on an old copy of its data since this backup, and has"
-    " used its ids again. Some of the orders from that time cannot be listed as"
-    " dropped. To see them all, restore the replaced files with --rehearsal."
-)
-
 S = TypeVar("S")
 T = TypeVar("T")
 
@@ -70,23 +62,23 @@ class Download:
     A chain is a full backup and the changes that were uploaded after it.
 
     :ivar address: the chain's address.
-    :ivar loss_notes: lines about the effect of ``until``, and about newer copies.
-    :ivar highest_number: the highest order number in the shop's later states, or 0.
+    :ivar warnings: lines about an ``until`` in the future, and about newer copies.
+    :ivar later: the facts from the shop's later states.
     """
 
     file: Path
     address: str
     until: int | None
     outcome: Outcome
-    loss_notes: list[str]
-    highest_number: int
+    warnings: list[str]
+    later: LaterData
 
     def notes(self) -> list[str]:
         """Return lines for the report of a restore."""
         return [
             f"The shop is as it was at {format_time(self.outcome.time)}.",
             self._describe_later_writes(),
-            *self.loss_notes,
+            *self.warnings,
             *(f"Warning: {each}" for each in self.outcome.warnings()),
         ]
 
@@ -150,26 +142,20 @@ def download(
             notes += _warn_of_newer_copies(reader, chain.shop, until)
         file = folder / "shop.backup"
         outcome = chains.save(chain, until, file)
-        highest = 0
+        later = LaterData()
         if not latest_shop:
-            dropped, highest = chains.find_dropped(file, chain, until, outcome.time)
-            notes += dropped
-            if chain.path in list_lost(reader.bucket, chain.shop):
-                notes.append(_REUSED_IDS)
+            chains.compare_with_later(file, chain, until, outcome.time, later)
         address = f"{reader.bucket.url}/{chain.path}"
         if until is not None and outcome.gap_end is None:
             outcome.gap_end = reader.find_gap_end(chain, until)
-        yield Download(file, address, until, outcome, notes, highest)
+        yield Download(file, address, until, outcome, notes, later)
 
 
 def compare_with_bucket(
-    configuration: Configuration, kept: Path, progress: Progress
-) -> tuple[list[str], int]:
-    """Compare a backup of an old copy of the shop with the configured bucket.
+    configuration: Configuration, kept: Path, progress: Progress, later: LaterData
+) -> None:
+    """Add the configured bucket's states that are later than a backup to ``later``.
 
-    :param kept: that backup, in a folder that may hold temporary files.
-    :return: lines about the changes that only the bucket has, and its highest order
-        number.
     :raises ToolError: if the bucket cannot be read.
     """
     assert configuration.offsite is not None
@@ -182,23 +168,13 @@ def compare_with_bucket(
     lost = list_lost(reader.bucket, shop)
     copies = [shop, *list_other_copies(reader, shop)]
     ends = filter(None, (find_newest_end(reader, each) for each in copies))
-    later = [end.path for end in ends if end.time >= made_at]
-    file = kept.with_name("latest.backup")
-    chains = _ChainDownloader(reader, kept.parent, progress)
-    losses: set[Loss] = set()
-    highest = 0
-    for path in sorted({*lost, *later}):
-        chains.save(reader.choose(path), None, file, pictures=False)
-        losses |= find_losses(kept, file, is_copy=True)
-        highest = max(highest, find_highest_in_backup(file))
-    lines = describe_losses(losses) if losses else []
-    lines += [
-        "Warning: Some lost changes cannot be listed, because the shop has used their"
-        f" ids again. To see them all, restore {reader.bucket.url}/{path} with"
-        " --rehearsal."
-        for path in lost
-    ]
-    return lines, highest
+    newer = [end.path for end in ends if end.time >= made_at]
+    with temporary_folder(configuration) as folder:
+        file = folder / "latest.backup"
+        chains = _ChainDownloader(reader, folder, progress)
+        for path in sorted({*lost, *newer}):
+            chains.save(reader.choose(path), None, file, pictures=False)
+            later.compare(kept, file, is_copy=True)
 
 
 def _warn_of_newer_copies(
@@ -280,18 +256,19 @@ class _ChainDownloader:
                 replay.write_to(BackupWriter(archive, credentials=True))
         return replay.outcome
 
-    def find_dropped(
-        self, kept: Path, chain: StoredChain, until: int | None, saved_at: int
-    ) -> tuple[list[str], int]:
+    def compare_with_later(
+        self,
+        kept: Path,
+        chain: StoredChain,
+        until: int | None,
+        saved_at: int,
+        later: LaterData,
+    ) -> None:
         """Compare a file that was saved from ``chain`` with the shop's later states.
 
         :param saved_at: the time of the state in that file.
-        :return: lines about what the file lacks, and those states' highest order
-            number.
         """
         file = self.folder / "latest.backup"
-        losses: set[Loss] = set()
-        warnings, highest = [], 0
         try:
             for shop in self._list_copies(chain):
                 latest = self.reader.choose(shop)
@@ -301,24 +278,20 @@ class _ChainDownloader:
                 if is_readable and latest.last_time < (until or saved_at):
                     continue
                 outcome = self.save(latest, None, file, pictures=False)
-                losses |= find_losses(kept, file, is_copy=shop != chain.shop)
-                highest = max(highest, find_highest_in_backup(file))
-                warnings += [
+                later.compare(kept, file, is_copy=shop != chain.shop)
+                later.warnings += [
                     f"Warning: The orders of shard {name} after {format_time(since)}"
                     " cannot be listed, because it did not answer."
                     for name, since in outcome.silent_since.items()
                 ]
         except ToolError as error:
             reason = re.split(r"(?<=\.)\s", str(error))[0]  # Its advice does not apply.
-            which = "Further" if losses else "The"
-            warnings.append(
+            which = "Further" if later.losses else "The"
+            later.warnings.append(
                 f"Warning: {which} orders after that time cannot be listed. {reason}"
             )
         finally:
             file.unlink(missing_ok=True)
-        if not losses and (warnings or until is None):
-            return warnings, highest
-        return describe_losses(losses) + warnings, highest
 
     def _list_copies(self, chain: StoredChain) -> list[str]:
         """Return a chain's shop, and then the other copies of that shop.

@@ -59,16 +59,22 @@ def find_highest_in_backup(path: Path) -> int:
     return highest
 
 
-def find_highest_in_later_backups(path: Path) -> int:
-    """Search the same shop's later backups in a backup's folder. Skip damaged ones."""
+def list_later_backups(path: Path) -> list[Path]:
+    """Return the same shop's later backups in a backup's folder. Skip damaged ones."""
     with open_backup(path) as backup:
         made_at = backup.contents.made_at
-    highest = 0
-    for other in path.parent.glob("*.backup"):
+    later = []
+    for other in sorted(path.parent.glob("*.backup")):
         with suppress(ToolError, OSError, *UNREADABLE), open_backup(other) as backup:
-            if backup.contents.made_at > made_at and _ids(other) & _ids(path):
-                highest = max(highest, find_highest_in_backup(other))
-    return highest
+            is_later = backup.contents.made_at >= made_at and not other.samefile(path)
+            if is_later and is_same_shop(other, path):
+                later.append(other)
+    return later
+
+
+def is_same_shop(one: Path, other: Path) -> bool:
+    """Return whether two backups are of one shop, or of its restored copies."""
+    return bool(_ids(one) & _ids(other))
 
 
 def _ids(backup: Path) -> set[str]:

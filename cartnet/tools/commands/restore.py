@@ -6,14 +6,18 @@ import argparse
 import os
 import time  # noqa: TID251 (commands use the real system)
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from cartnet.config.configuration import Configuration
+from cartnet.ops.errors import ToolError
 from cartnet.ops.option_types import unix_time
 from cartnet.tools import progress
 from cartnet.tools.commands.options import CONFIG, DATA, Subparsers, is_bucket
+
+if TYPE_CHECKING:
+    from cartnet.tools.backup.later_data import LaterData
 
 DESCRIPTION: Final = """\
 Create the files of all replicas from a backup, in a data folder that has no replica
@@ -60,6 +64,12 @@ def add_parser(commands: Subparsers) -> None:
         help="make a copy for practice, which uses no mail, Stripe, webhooks, pings,"
         " uploads or scheduled backups, and can never become the real shop",
     )
+    parser.add_argument(
+        "--drop-changes",
+        action="store_true",
+        help="with --replace: go on even if orders, payments or changes of orders are"
+        " dropped. Without it, they are listed, and nothing is changed",
+    )
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
@@ -75,6 +85,8 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
             "--until needs a bucket, because a backup file holds the shop"
             " at only one point in time"
         )
+    if parsed.drop_changes and not parsed.replace:
+        parsed.misused("--drop-changes needs --replace")
     if parsed.replace and configuration.engine is not None:
         parsed.misused(
             "--replace works only on replica files. On PostgreSQL, restore into an"
@@ -91,11 +103,14 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
         target, aside = configuration, None
         if parsed.replace:
             target, aside = stack.enter_context(replacing_files(configuration))
-        path, notes, highest_number = stack.enter_context(_backup_file(parsed, target))
+        path, notes, later = stack.enter_context(_backup_file(parsed, target))
         # If the folder has replica files, the restore fails with a clearer error.
         is_empty = all(map(is_index, configuration.data.glob("*.db")))
         if parsed.replace or (is_empty and not (parsed.rehearsal or parsed.data)):
             live_shop.refuse_if_running(configuration, path)
+        if parsed.replace:
+            _check_replaced_files(parsed, configuration, path, later)
+        notes += later.describe(even_if_empty=parsed.until is not None)
         restored = restore.restore(
             target,
             path,
@@ -103,7 +118,7 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
             os.urandom,  # noqa: TID251 (commands use the real system)
             int(time.time()),
             as_rehearsal=parsed.rehearsal,
-            highest_number=highest_number,
+            highest_number=later.highest_number,
         )
         is_real = NOTICE not in restored.splitlines()
         if is_real and live_shop.is_running(configuration, path):
@@ -116,25 +131,57 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     return 0
 
 
+def _check_replaced_files(
+    parsed: argparse.Namespace,
+    configuration: Configuration,
+    kept: Path,
+    later: LaterData,
+) -> None:
+    """Add the present files to ``later``. Drop no order without ``--drop-changes``."""
+    from cartnet.shop.search.sqlite_index import is_index
+    from cartnet.tools.backup.data_folder import compare_with_files
+
+    data, is_unreadable = configuration.data, False
+    is_kept = os.path.isdir(parsed.file) and data.samefile(parsed.file)
+    if not (is_kept or all(map(is_index, data.glob("*.db")))):
+        try:
+            compare_with_files(configuration, kept, progress.show, later)
+        except ToolError as error:
+            is_unreadable = True
+            later.warnings.append(
+                "Warning: The present files cannot be read, so their orders cannot be"
+                f" listed. {error}"
+            )
+    if (is_unreadable or later.drops_orders()) and not parsed.drop_changes:
+        advice = (
+            "Nothing was changed. To restore anyway, and lose those changes, repeat"
+            " the command with --drop-changes."
+        )
+        raise ToolError("\n".join([*later.describe(), advice]))
+
+
 @contextmanager
 def _backup_file(
     parsed: argparse.Namespace, configuration: Configuration
-) -> Iterator[tuple[Path, list[str], int]]:
-    """Yield the file to restore, notes on it, and the highest later order number."""
-    from cartnet.tools.backup.order_numbers import find_highest_in_later_backups
+) -> Iterator[tuple[Path, list[str], LaterData]]:
+    """Yield the file to restore, notes on it, and the facts from later data."""
+    from cartnet.tools.backup.later_data import LaterData
+    from cartnet.tools.backup.order_numbers import list_later_backups
 
+    later, path = LaterData(), Path(parsed.file)
     if os.path.isdir(parsed.file):
         from cartnet.tools.backup.data_folder import back_up_folder
 
-        folder = Path(parsed.file)
-        with back_up_folder(
-            configuration, folder, progress.show, progress.warn
-        ) as made:
-            yield made
+        with back_up_folder(configuration, path, progress.show, progress.warn) as file:
+            _read_bucket(configuration, file, later)
+            yield file, [], later
         return
     if not is_bucket(parsed.file):
-        path = Path(parsed.file)
-        yield path, [], find_highest_in_later_backups(path)
+        for other in list_later_backups(path):
+            with suppress(ToolError):
+                later.read(other)
+        _read_bucket(configuration, path, later)
+        yield path, [], later
         return
     from cartnet.tools.backup.file_writer import require_no_replica_files
     from cartnet.tools.backup.offsite import download
@@ -146,4 +193,19 @@ def _backup_file(
     with download(
         configuration, parsed.file, parsed.until, progress.show, workspace
     ) as found:
-        yield found.file, found.notes(), found.highest_number
+        yield found.file, found.notes(), found.later
+
+
+def _read_bucket(configuration: Configuration, kept: Path, later: LaterData) -> None:
+    """Add the later entries of the configured bucket, if any, to ``later``."""
+    from cartnet.ops.backups.format import UNREADABLE
+
+    if configuration.offsite is None:
+        return
+    from cartnet.tools.backup.offsite import compare_with_bucket
+
+    try:
+        with suppress(*UNREADABLE):  # The restore itself reports a damaged backup.
+            compare_with_bucket(configuration, kept, progress.show, later)
+    except ToolError as error:
+        later.warnings.append(f"Warning: The lost orders cannot be listed. {error}")

@@ -216,7 +216,7 @@ def test_keeping_the_snapshot_skips_a_number_that_staff_raised_since(shop):
         wait_until_uploaded(cluster)
         cluster.stop()
 
-        run_tool(cluster, "restore", "--replace", "snapshot")
+        run_tool(cluster, "restore", "--replace", "--drop-changes", "snapshot")
         cluster.start_all()
 
         assert sell(cluster, 1)[0][1] > 5_000_000
@@ -423,8 +423,8 @@ def test_bucket_that_answers_late_raises_a_problem(shop, groups, owner):
         assert ("backup_ahead", "") in listed(cluster)
         cluster.stop()
 
-        report = run_tool(cluster, *commands(mail.body())[0])
-        assert "Some of the orders from that time cannot be listed" in report
+        report = run_tool(cluster, *commands(mail.body())[0], "--drop-changes")
+        assert "This restore drops 30 orders" in report
         cluster.start_all()
         assert stored_orders(cluster, lost) == lost
         assert_nothing_is_reused(cluster, lost)

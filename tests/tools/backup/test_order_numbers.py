@@ -17,7 +17,10 @@ from cartnet.ops.backups import raise_order_number
 from cartnet.shop.orders.next_number import SetNextOrderNumber
 from cartnet.shop.unsubscribes.commands import FinishUnsubscribe, RecordUnsubscribe
 from cartnet.tools.backup import backup
-from cartnet.tools.backup.order_numbers import find_highest_in_later_backups
+from cartnet.tools.backup.order_numbers import (
+    find_highest_in_backup,
+    list_later_backups,
+)
 from cartnet.tools.backup.recovery import recover
 from cartnet.tools.backup.restore import restore
 from tests.replication.storage.doubles import sqlite
@@ -103,9 +106,10 @@ def test_restore_looks_into_later_backups(shop):
     later = shop.back_up("later.backup")
     (shop.folder / "damaged.backup").write_bytes(later.read_bytes()[:-100])
 
-    highest = find_highest_in_later_backups(earlier)
+    highest = find_highest_in_backup(later)
 
-    assert (highest, find_highest_in_later_backups(later)) == (RAISED - 1, 0)
+    assert (list_later_backups(earlier), list_later_backups(later)) == ([later], [])
+    assert highest == RAISED - 1
     assert RAISED < shop.restore(earlier, highest_number=highest) < RAISED + 2_000
 
 
