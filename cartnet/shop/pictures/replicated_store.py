@@ -90,9 +90,8 @@ class ReplicatedStore:
             )
         if len(stored) >= needed:
             return
-        raise ApiError(
-            "unavailable", f"the picture cannot be stored: {errors[0].message}"
-        )
+        reason = next(iter(errors.values())).message
+        raise ApiError("unavailable", f"the picture cannot be stored: {reason}")
 
     async def has(self, name: str) -> bool:
         return await self._find_holder(name, self.members) is not None
@@ -121,15 +120,15 @@ class ReplicatedStore:
         return lacking_in(found)
 
     async def names_in(self, bucket: str) -> set[str]:
-        """Return the names of a bucket's pictures, from all members that respond.
+        """Return the names of a bucket's pictures, from all voters that respond.
 
         A bucket is the group of pictures whose names start with the same two hex
-        digits. The call fails if too few members respond for the list to be complete.
+        digits. The call fails if too few voters respond for the list to be complete.
         """
         # A backup lists every bucket, and must not wait for a hung member each time.
-        present, absences = await self._find(self.members, [])
+        present, absences = await self._find(self._voters, [])
         found, errors = await _ask(present, lambda member: self.list_at(member, bucket))
-        self._require_majority(absences + errors)
+        self._require_majority(absences | errors)
         return {name for held in found.values() for name in held}
 
     async def holds_last_copy(self, member: str) -> bool:
@@ -160,7 +159,7 @@ class ReplicatedStore:
         members: Sequence[str],
         names: Sequence[str],
         is_enough: Callable[[dict[str, list[str]]], bool] = lambda _: False,
-    ) -> tuple[dict[str, list[str]], list[ApiError]]:
+    ) -> tuple[dict[str, list[str]], dict[str, ApiError]]:
         """Ask members which of ``names`` they have. See :func:`_ask` for the result.
 
         Slow members are waited for only if too few others answer.
@@ -172,17 +171,20 @@ class ReplicatedStore:
                 break
         return found, errors
 
-    def _require_majority(self, errors: list[ApiError]) -> None:
+    def _require_majority(self, errors: dict[str, ApiError]) -> None:
         if (failure := self._majority_failure(errors)) is not None:
             raise _unreadable(failure)
 
-    def _majority_failure(self, errors: list[ApiError]) -> ApiError | None:
+    def _majority_failure(self, errors: dict[str, ApiError]) -> ApiError | None:
         """Return an error if a majority of the voting replicas have failed to answer.
 
         Every picture is stored on a majority, so with fewer failures at least one
-        replica that has it has answered.
+        replica that has it has answered. Learners do not count: after a recovery, the
+        lost replicas are learners until they are removed.
         """
-        return errors[0] if len(errors) >= majority(len(self._voters)) else None
+        voters = self._voters
+        failures = [error for member, error in errors.items() if member in voters]
+        return failures[0] if len(failures) >= majority(len(voters)) else None
 
     # --- One member ------------------------------------------------------------------
 
@@ -252,20 +254,20 @@ async def _ask(
     members: Iterable[str],
     request: Callable[[str], Coroutine[Any, Any, T]],
     is_enough: Callable[[dict[str, T]], bool] = lambda _: False,
-) -> tuple[dict[str, T], list[ApiError]]:
+) -> tuple[dict[str, T], dict[str, ApiError]]:
     """Ask members in parallel, until all have finished or the results are enough.
 
-    Return the results by member, and the errors of the members that failed.
+    Return the results and the errors, each by member.
     """
     pending = set(members)
     results: dict[str, T] = {}
-    failures: list[Failure] = []
+    failures: dict[str, Failure] = {}
     done: Deferred[None] = Deferred()
 
     def record(outcome: T | Failure, member: str) -> None:
         pending.remove(member)
         if isinstance(outcome, Failure):
-            failures.append(outcome)
+            failures[member] = outcome
         else:
             results[member] = outcome
         if not done.called and (not pending or is_enough(results)):
@@ -275,9 +277,9 @@ async def _ask(
         Deferred.fromCoroutine(request(member)).addBoth(record, member)
     if pending:
         await done
-    errors = []
-    for failure in failures:
+    errors = {}
+    for member, failure in failures.items():
         if not isinstance(failure.value, ApiError):
             failure.raiseException()
-        errors.append(failure.value)
+        errors[member] = failure.value
     return results, errors

@@ -41,7 +41,7 @@ class PictureGroup:
         logger = Logger(observer=cast("Any", lambda e: self.log.append(formatEvent(e))))
         addresses = tuple(f"127.0.0.1:{port}" for port in (1, 2, 3))
         group = group_of_addresses("it", "inventory", addresses)
-        membership = MembershipView(Topology("test", (group,)))
+        membership = self.membership = MembershipView(Topology("test", (group,)))
         self.store = ReplicatedStore(cast("Any", self), membership, environment)
         self.folders = {name: PictureFolder(path / name) for name in group.names}
         self.replicas = {

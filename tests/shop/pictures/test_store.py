@@ -11,6 +11,7 @@ from random import Random
 import pytest
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.cluster.membership_view import MembershipReport
 from cartnet.shop.pictures.cache import DiskCache
 from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX
 from cartnet.shop.pictures.store import CHUNK_BYTES
@@ -130,6 +131,21 @@ def test_long_bucket_is_listed_in_pages(group: PictureGroup) -> None:
         (bucket / name).touch()
 
     assert result_of(group.store.names_in("00")) == names
+
+
+def test_survivor_of_a_recovery_needs_no_lost_replica(group: PictureGroup) -> None:
+    members = dict.fromkeys(ALL, "")
+    group.membership.update("it", MembershipReport(members, ("it1", "it2"), 3, 9, 1))
+    group.folders["it0"].write(NAME, DATA)
+
+    group.faults = {"it1": "unavailable", "it2": "unavailable"}
+    assert result_of(group.store.get(name_of(small(1)))) is None
+    group.faults = {"it1": "hung", "it2": "hung"}
+    assert result_of(group.store.names_in(NAME[:2])) == {NAME}
+
+    group.faults = {"it0": "unavailable"}
+    with pytest.raises(ApiError, match="are failing"):
+        result_of(group.store.names_in(NAME[:2]))
 
 
 def test_last_copy(group: PictureGroup) -> None:
