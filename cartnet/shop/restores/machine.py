@@ -14,6 +14,7 @@ from cartnet.shop.restores.commands import (
     FollowRestoreReview,
     ReportRecovery,
 )
+from cartnet.shop.restores.skipped_numbers import skip_numbers
 
 
 def _finish(tables: Tables, index: int, now: int, command: FinishRestoreReview) -> None:
@@ -32,4 +33,4 @@ def _follow(tables: Tables, index: int, now: int, command: FollowRestoreReview) 
 
 SHARD: Final = Part((RestoreReviewRow,), (_follow,))
 
-INVENTORY: Final = Part((RestoreReviewRow,), (_finish, _report))
+INVENTORY: Final = Part((RestoreReviewRow,), (_finish, _report, skip_numbers))

@@ -151,6 +151,16 @@ def _describe_restore(shop: SettingsCache, details: _Details) -> Iterator[str]:
     )
 
 
+def _describe_skipped_numbers(shop: SettingsCache, details: _Details) -> Iterator[str]:
+    yield (
+        "The shop has started again after an interruption that began at about"
+        f" {format_time(shop, int(details['last_run']))}. It cannot tell a power cut"
+        " or a crash from an old copy of the server that was put back. So that no"
+        f" number is used twice, order numbers continue at {details['next_order']}, and"
+        " the next invoice begins a new series."
+    )
+
+
 def _describe_sale_price(shop: SettingsCache, details: _Details) -> Iterator[str]:
     currency = Currency(shop.current.currency, shop.current.decimals)
     yield (
@@ -240,6 +250,14 @@ _KINDS: Final = {
         "If you did not intend this, a connected program may have written back the"
         " prices that it read during the sale. Check all products of the sale: this"
         " mail names only the first, and is sent at most once an hour.",
+    ),
+    "numbers_skipped": _Kind(
+        "Order and invoice numbers have changed after an interruption",
+        _describe_skipped_numbers,
+        "Tell your accountant about the new series. If the shop was simply off, nothing"
+        " is lost. If it took orders after that time, they are missing: ask whoever"
+        " runs the server to restore the latest backup.",
+        "/operator#/orders",
     ),
     "restore_review": _Kind(
         "Recent changes may be missing: please review the orders",
