@@ -25,7 +25,7 @@ The tax rate is made up: 10 % in Germany, and none elsewhere.
 The name, logo, colour, home page, menu and footer are samples too.
 Before you sell, end the sale with `cartnet sample --remove`.
 Then replace the other samples under Settings, and check the currency.
-A trial order that you ship gets a real invoice number."""
+Any order without a trial link gets a real invoice number."""
 
 
 def console_url(configuration: Configuration) -> str:

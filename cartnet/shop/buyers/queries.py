@@ -27,7 +27,12 @@ from cartnet.shop.orders.rules import INDEX_MAX
 from cartnet.shop.orders.search import slices
 from cartnet.shop.orders.search.conditions import containing, may_mention
 from cartnet.shop.orders.search.criteria import OrderPosition
-from cartnet.shop.orders.tables import IS_TEST_PAYMENT, PAYMENT_METHOD, OrderRow
+from cartnet.shop.orders.tables import (
+    IS_TEST_ORDER,
+    IS_TEST_PAYMENT,
+    PAYMENT_METHOD,
+    OrderRow,
+)
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
@@ -52,9 +57,9 @@ ORDER BY placed_at DESC, log_index DESC LIMIT ?"""
 """Selects the orders before a position. A buyer's last one has her address."""
 
 _IS_PAID: Final = f"""status IS NULL AND COALESCE(
-  (SELECT CASE WHEN {IS_TEST_PAYMENT} THEN FALSE ELSE TRUE END
+  (SELECT CASE WHEN {IS_TEST_ORDER} OR {IS_TEST_PAYMENT} THEN FALSE ELSE TRUE END
     FROM payments AS p WHERE p.log_index = orders.log_index),
-  {PAYMENT_METHOD} IS NULL)"""
+  is_trial = 0 AND {PAYMENT_METHOD} IS NULL)"""
 
 _SOURCE: Final = f"""placed_at, log_index, contact, found_by, CASE
   WHEN delivery IN ('shipped', 'returned') OR {_IS_PAID} THEN 2

@@ -213,3 +213,11 @@ WITHDRAWAL_HOLDS: Final = Capability(versions.V15)
 
 SINGLE_REFUNDS: Final = Capability(versions.V15)
 """Staff cannot refund an order while Stripe's dashboard is refunding all of it."""
+TRIAL_ORDERS: Final = Capability(versions.V15)
+"""An order that is placed through a trial link is a test order."""
+
+PREPAID_CREDIT_NOTES: Final = Capability(versions.V15)
+"""The credit note for a replaced invoice records that its order has been paid."""
+
+STAFF_PAYMENT_TIME: Final = Capability(versions.V15)
+"""The buyer has at least a day to pay for any order that staff enter."""

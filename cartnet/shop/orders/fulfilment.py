@@ -27,6 +27,7 @@ from cartnet.shop.orders.references import normalise_tracking
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
 from cartnet.shop.payments.late import match_with_successor
 from cartnet.shop.payments.sessions import CLEARING, grace_seconds, is_clearing
+from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds import moves, shipping_hold
 from cartnet.shop.refunds import rules as refunds
 from cartnet.shop.refunds.history import CANCELLATION, MOVED
@@ -407,6 +408,8 @@ def confirm_payment(
         provider=command.provider,
         livemode=None if command.livemode is None else int(command.livemode),
     )
+    if order.is_trial and _is_from_outside_provider(order, command):
+        payment = replace(payment, livemode=1)
     if is_due and not command.another_payment:
         # Search before the event is written, which locks a counter on PostgreSQL.
         payment = match_with_successor(tables, order, payment, user)
@@ -414,6 +417,14 @@ def confirm_payment(
     tables.put(replace(payment, event=event.number))
     refunds.update_due_flag(tables, order)
     return orders.order_at_event(tables, event)
+
+
+def _is_from_outside_provider(order: OrderRow, command: ConfirmPayment) -> bool:
+    """Return whether a program reports the outside payment that an order waited for."""
+    breakdown = decode_breakdown(order.breakdown)
+    method = breakdown.payment_method if breakdown else None
+    is_outside = method.id == "outside" if method else order.status is not None
+    return is_outside and command.by_kind == "token"
 
 
 def _has_moved(tables: Tables, order: OrderRow, payment: PaymentRow) -> bool:

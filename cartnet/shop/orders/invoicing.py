@@ -80,6 +80,8 @@ def write_due(
     existing, new = _documents_of(tables, order), []
     if not existing and _is_invoice_due(tables, order, view):
         new.append(_new_invoice(tables, order, view, documents.make_id(index, 0), at))
+    elif existing and _has_become_real(order, view, existing):
+        new = _replace_invoice(tables, index, at, order, invoiced=order)
     if existing or new:
         credit = _uncredited(tables, order, view, [*existing, *new])
         if credit.amount:
@@ -105,6 +107,15 @@ def _is_invoice_due(tables: Tables, order: OrderRow, view: Order) -> bool:
         # Refunding free goods moves no money, so no credit note needs an invoice.
         return (is_paid or is_shipped) and bool(view.unrefunded_units())
     return is_paid or is_shipped or bool(view.refunds)
+
+
+def _has_become_real(
+    order: OrderRow, view: Order, existing: Sequence[Document]
+) -> bool:
+    """Return whether real money has arrived for a trial order with a test invoice."""
+    if not order.is_trial or order.status == "cancelled" or view.refunds:
+        return False
+    return existing[-1].test and not view.counts_as_test()
 
 
 def _gets_exchange_invoice(tables: Tables, view: Order) -> bool:
@@ -174,6 +185,9 @@ def _replace_invoice(
     whole = history.refundable(invoiced, []).everything()
     note = _credit_note(old, view, whole, documents.make_id(index, 0), at)
     invoice = _new_invoice(tables, order, view, documents.make_id(index, 1), at)
+    if old_rules.PREPAID_CREDIT_NOTES.is_available(group.version(tables)):
+        # The payment passes to the new invoice, so the shop owes nothing.
+        note = replace(note, paid_at=invoice.paid_at)
     return [
         replace(note, cancellation="replaced"),
         # A legacy order does not store the country and region of taxation itself.
@@ -318,7 +332,7 @@ def _invoice(
         paid_at=view.paid_at(),
         pay_by=view.pay_by,
         supplied_at=_supplied_at(view, None),
-        test=view.payment is not None and view.payment.test,
+        test=view.counts_as_test(),
         seller=None if view.seller is None else Issuer(**asdict(view.seller)),
         buyer=_buyer(view),
     )

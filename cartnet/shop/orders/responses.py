@@ -116,6 +116,7 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
         staff_entry=decode_entry(order.staff_entry) if order.staff_entry else None,
         marketing_consent=contact.marketing_consent,
         source=None if order.source is None else decode_source(order.source),
+        test=bool(order.is_trial),
     )
     if (breakdown := decode_breakdown(order.breakdown)) is not None:
         response = _with_breakdown(response, breakdown)
@@ -198,6 +199,8 @@ def _with_money(tables: Tables, row: OrderRow, order: Order) -> Order:
     if order.paid_at() is not None:
         paid = tables.get(PaymentRow, row.log_index)
         assert paid is not None, "every payment event has a payment row"
+        if order.test and paid.livemode:
+            order = replace(order, test=False)
         whole_refund = None
         if row.status == "cancelled":
             refunds = refunds or [history.of_cancellation(row, changes)]

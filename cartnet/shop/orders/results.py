@@ -405,6 +405,10 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar source: Where the customer came from, if the checkout had an ``arrival`` while
         the setting ``statistics`` was ``all``. The customer gets it only from
         ``list_orders``.
+    :ivar test: Whether it is a test order, which stays out of the books and the sales
+        figures. It came through a trial link, or it replaces, exchanges or adds to a
+        test order. It becomes a real order if Stripe or an outside provider takes real
+        money for it. See also ``payment.test``.
     """
 
     id: str
@@ -461,6 +465,11 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     at_checkout: AtCheckout | None = None
     source: Source | None = None
     addition_to: int | None = None
+    test: bool = False
+
+    def counts_as_test(self) -> bool:
+        """Return whether it is a test order, or was paid in Stripe's test mode."""
+        return self.test or (self.payment is not None and self.payment.test)
 
     def paid_at(self) -> int | None:
         """Return the time at which its payment was recorded, if it has been."""

@@ -51,8 +51,8 @@ if TYPE_CHECKING:
 RESTOCKS_AT_ONCE_MAX: Final = 256
 """The most orders awaiting restocking that a shard's leader reads in one scan."""
 
-_ADDITION_PAYMENT_SECONDS: Final = 24 * 3600
-"""The shortest time to pay for an addition, whose buyer must first read a mail."""
+_STAFF_PAYMENT_SECONDS: Final = 24 * 3600
+"""The shortest time to pay for a staff order, whose buyer must first read a mail."""
 
 INDEX_MAX: Final = 2**63 - 1
 
@@ -338,6 +338,8 @@ def place(
         order = replace(
             order, currency=breakdown.currency, decimals=breakdown.decimals, seller=None
         )
+    if breakdown is not None and breakdown.trial:
+        order = replace(order, is_trial=1)
     reference = None
     if order.staff_entry is not None:
         entry = decode_entry(order.staff_entry)
@@ -345,8 +347,11 @@ def place(
             entry, payment_seconds = replace(entry, paid_by=None), 0
         elif entry.paid_by:
             reference, payment_seconds = entry.reference or entry.paid_by, 0
-        elif entry.ships_with and payment_seconds:
-            payment_seconds = max(payment_seconds, _ADDITION_PAYMENT_SECONDS)
+        elif payment_seconds and (
+            entry.ships_with
+            or old_rules.STAFF_PAYMENT_TIME.is_available(group.version(tables))
+        ):
+            payment_seconds = max(payment_seconds, _STAFF_PAYMENT_SECONDS)
         order = replace(
             order,
             staff_entry=_encode_optional(replace(entry, reference=None)),

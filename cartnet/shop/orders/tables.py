@@ -39,6 +39,9 @@ OR livemode IS NULL AND provider = 'stripe' AND EXISTS (
   WHERE s.log_index = p.log_index AND session_id LIKE 'cs_test_%')"""
 """The SQL condition that Stripe took the payment ``p`` in test mode."""
 
+IS_TEST_ORDER: Final = "is_trial = 1 AND COALESCE(livemode, 0) = 0"
+"""The SQL condition for a test order, if it is joined with its payment."""
+
 IS_UNSHIPPED: Final = (
     "COALESCE(status, '') <> 'cancelled' AND COALESCE(delivery, 'packed') = 'packed'"
 )
@@ -208,6 +211,8 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar additions: The log indexes of its additions as JSON, or null. They include
         those that are pending, or were rejected and no longer exist.
     :ivar source: The ``Source`` from which its customer came, as JSON, or null.
+    :ivar is_trial: 1 if it came through a trial link, or follows from a test order. It
+        is then a test order, unless its payment has a ``livemode`` of 1.
     """
 
     log_index: int
@@ -250,6 +255,7 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     pending_swap: Annotated[int | None, Since(versions.V14)] = None
     additions: Annotated[str | None, Since(versions.V14)] = None
     source: Annotated[str | None, Since(versions.V14)] = None
+    is_trial: Annotated[int, Since(versions.V15)] = 0
     lines: tuple[OrderLineRow, ...] = ()
 
     @property
@@ -367,7 +373,8 @@ class PaymentRow(msgspec.Struct, frozen=True, gc=False):
         payment.
     :ivar provider: ``stripe`` if refunds go through Stripe, or else null.
     :ivar livemode: 0 if Stripe took the payment in test mode, and 1 in live mode. It is
-        null for other providers, and before format version 8.
+        also 1 if an outside provider took the payment for a trial order. Otherwise it
+        is null for other providers, and before format version 8.
     :ivar is_refunding: 1 while the order is unshipped, and a refund from Stripe's
         dashboard of all that is left of the payment is pending.
     :ivar moves_to: The log index of the successor that the payment is promised to. The

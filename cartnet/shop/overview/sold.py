@@ -5,7 +5,18 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from cartnet.shop.orders.results import StaffEntry
+    from cartnet.shop.orders.results import Order, StaffEntry
+
+
+def is_sale(order: Order) -> bool:
+    """Apply :func:`counts_as_sold` to an order as the API returns it."""
+    return counts_as_sold(
+        order.status,
+        order.staff_entry,
+        has_payment=order.payment is not None,
+        is_test=order.counts_as_test(),
+        has_payment_method=order.payment_method is not None,
+    )
 
 
 def counts_as_sold(

@@ -172,6 +172,7 @@ class Breakdown(msgspec.Struct, frozen=True, omit_defaults=True):
         or of a territory with its own VAT rules, such as ``Canary Islands``.
     :ivar tax_classes: The tax class of each line, with null for ``standard``. It is
         empty if all lines have that class, and before format version 10.
+    :ivar trial: Whether the order was placed through a valid trial link.
     """
 
     lines: tuple[Charge, ...]
@@ -190,6 +191,7 @@ class Breakdown(msgspec.Struct, frozen=True, omit_defaults=True):
     region: str | None = None
     tax_place: Annotated[str | None, Since(versions.V9)] = None
     tax_classes: Annotated[tuple[str | None, ...], Since(versions.V10)] = ()
+    trial: Annotated[bool, Since(versions.V15)] = False
 
     @property
     def discount(self) -> int:
@@ -207,6 +209,8 @@ class Breakdown(msgspec.Struct, frozen=True, omit_defaults=True):
             known = replace(known, shipping_method=method)
         if self.tax_classes and not old_rules.LINE_TAX_CLASSES.is_available(version):
             known = replace(known, tax_classes=())
+        if self.trial and not old_rules.TRIAL_ORDERS.is_available(version):
+            known = replace(known, trial=False)
         if not old_rules.BOOKS.is_available(version):
             known = replace(known, invoice_at=None, country=None, region=None)
         return known

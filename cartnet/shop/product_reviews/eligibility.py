@@ -30,7 +30,7 @@ def find_refusal(order: Order) -> str | None:
     A refund, a return or a dispute is no reason, because an unhappy buyer has as much
     right to be heard as a happy one.
     """
-    if order.payment and order.payment.test:
+    if order.counts_as_test():
         return "test_payment"
     if order.total == 0:
         return "free_order"

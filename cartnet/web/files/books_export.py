@@ -1,7 +1,7 @@
 """Sends a period's journal of invoices and credit notes, and its tax report, as CSV.
 
 Summing the column Net or Tax must give the same result in both files. Documents for
-test payments are therefore left out. The amounts of documents that were lost when a
+tests are therefore left out. The amounts of documents that were lost when a
 backup was restored go into separate columns.
 """
 
@@ -41,7 +41,7 @@ For the manual:
 
 The journal (``documents.csv``) has one row for each tax rate of each invoice or credit
 note. The tax report (``tax-report.csv``) has their sums. Both leave out the documents
-of test payments.
+of test orders and test payments.
 
 :column Date, Number: The document's date and number. A number that a spreadsheet would
     turn into a date, such as ``2024-2``, starts with an apostrophe.

@@ -71,9 +71,9 @@ def _is_listed(order: Order, unsubscribes: Mapping[str, Unsubscribe]) -> bool:
     unsubscribe = unsubscribes.get(fold_email(order.contact.email or ""))
     if unsubscribe is not None and unsubscribe.voids(order):
         return False
-    if order.payment is not None:
-        return not order.payment.test
-    return order.first_shipped_at() is not None
+    if order.counts_as_test():
+        return False
+    return order.payment is not None or order.first_shipped_at() is not None
 
 
 def _to_cells(order: Order, zone: ZoneInfo) -> list[str]:

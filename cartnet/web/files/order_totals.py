@@ -3,7 +3,8 @@
 For the manual:
 
 Both files add up a period's paid orders and their refunds, with the highest sales
-first. Cancelled orders, free exchanges and test payments do not count.
+first. Cancelled orders, free exchanges, test orders and test payments do not
+count.
 
 :column SKU, Name: The product's SKU, and the product's or buyer's name.
 :column Email, Username, Phone, Address, Country: The buyer's latest details. Orders are
@@ -28,7 +29,7 @@ from cartnet.base.contact import Contact
 from cartnet.base.currencies import Currency, format_amount
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.orders.calls import FIND_ORDERS
-from cartnet.shop.overview.sold import counts_as_sold
+from cartnet.shop.overview.sold import is_sale
 from cartnet.shop.sessions.users import is_guest
 from cartnet.web.files.csv_format import escape_cell
 from cartnet.web.files.order_export import ORDERS_PER_EXPORT_PAGE, search_arguments
@@ -105,7 +106,7 @@ class TotalsFile(NamedTuple):
         yield csv.encode([], (*self.titles, *_FIGURES))
         totals: dict[tuple[Currency, str], _Total] = {}
         while True:
-            for order in filter(_is_sale, page.orders):
+            for order in filter(is_sale, page.orders):
                 for key, share in self.split(order):
                     share.first_at = share.last_at = order.placed_at or 0
                     total = totals.setdefault((order.currency_or(default), key), share)
@@ -120,16 +121,6 @@ class TotalsFile(NamedTuple):
                 total.to_cells(currency, csv.decimal, zone)
                 for (currency, _), total in rows[start : start + ORDERS_PER_EXPORT_PAGE]
             )
-
-
-def _is_sale(order: Order) -> bool:
-    return counts_as_sold(
-        order.status,
-        order.staff_entry,
-        has_payment=order.payment is not None,
-        is_test=order.payment is not None and order.payment.test,
-        has_payment_method=order.payment_method is not None,
-    )
 
 
 def _by_product(order: Order) -> Iterator[tuple[str, _Total]]:

@@ -385,7 +385,7 @@ FILE_ROUTES: Final = (
         query=PERIOD_CSV_QUERY,
         tag="documents",
         right="payments",
-        description="Documents of test payments are left out.",
+        description="Documents of tests are left out.",
     ),
     FileRoute(
         "get",

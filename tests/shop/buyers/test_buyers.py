@@ -13,6 +13,7 @@ from cartnet.shop.order_index import indexer
 from cartnet.shop.orders.calls import FoundOrders
 from cartnet.shop.orders.commands import ConfirmPayment
 from cartnet.shop.orders.search import slices
+from cartnet.shop.overview.sold import is_sale
 from cartnet.web.files import order_totals
 from tests.shop.books.bookshop import ADDRESS
 from tests.shop.order_lists.histories import random_changes
@@ -97,7 +98,7 @@ def test_spent_follows_the_file_of_buyers(shop):
             shop.wait(log.propose(command))
     found = shop.wait(shop.clients["s1"].call("find_orders", {}, resend=True))
     expected = {
-        email: [share.sales - share.refunded] if order_totals._is_sale(order) else []
+        email: [share.sales - share.refunded] if is_sale(order) else []
         for order in msgspec.json.decode(found, type=FoundOrders).orders
         for email, share in order_totals._by_buyer(order)
     }

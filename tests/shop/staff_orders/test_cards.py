@@ -7,6 +7,7 @@ from unittest.mock import Mock
 import pytest
 
 from tests.fake_stripe.server import FakeStripe
+from tests.shop.books.bookshop import Bookshop
 from tests.shop.payments.card_shop import CardShop
 from tests.shop.refusals import refusal
 from tests.shop.staff_orders.entries import enter, link
@@ -35,10 +36,20 @@ def test_buyer_pays_without_a_session(shop):
     assert (paid["status"], paid["payment"]["provider"]) == ("placed", "stripe")
 
 
+def test_buyer_has_a_day_to_pay_an_outside_provider():
+    shop = Bookshop()
+    shop.change_settings(payment_methods=[{"id": "outside"}])
+    sale = {"lines": [{"item": "mug", "quantity": 1}], "shipping_method": "pickup"}
+    phoned = shop.staff("create_order", key="k", expected_total=1990, **sale)
+    times = [each["pay_by"] - each["placed_at"] for each in (phoned, shop.buy())]
+    shop.stop()
+    assert times == [24 * 3600, 30 * 60]
+
+
 @pytest.mark.standard
-def test_buyer_of_an_addition_has_a_day_to_pay(shop):
+def test_buyer_has_a_day_to_pay(shop):
     first = enter(shop, ORDER)
-    assert first["pay_by"] - first["placed_at"] < 12 * 3600
+    assert first["pay_by"] - first["placed_at"] == 24 * 3600
     addition = enter(shop, ORDER, copied_from=first["id"], ships_with=first["id"])
 
     shop.account.pay(shop.ask("start_payment", **link(shop, addition))["url"])

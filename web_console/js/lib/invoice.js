@@ -22,7 +22,10 @@ export function renderDocument(doc, shop) {
       "article",
       { class: "invoice", lang: locale },
       h("div", { class: "invoice-head" }, h("h2", {}, documentTitle(doc)), logo(doc, shop)),
-      testPaymentNote({ payment: doc }, "invoice-stamp"),
+      testPaymentNote(
+        { test: doc.test, payment: doc.payment_method?.id === "stripe" ? doc : undefined },
+        "invoice-stamp",
+      ),
       parties(doc, isInvoice ? invoiceFacts(doc) : creditFacts(doc)),
       isInvoice ? invoiceLines(doc) : creditLines(doc),
       taxTable(doc),
@@ -43,9 +46,10 @@ export function documentTitle({ kind, number = "" }) {
   return interpolate(title, { number }).trim();
 }
 
-/** Create the note that an order was paid in Stripe's test mode, or return null if it was not. */
-export function testPaymentNote({ payment }, className) {
-  if (!payment?.test) return null;
+/** Create the note on a test order or a payment in Stripe's test mode, or else return null. */
+export function testPaymentNote({ test, payment }, className) {
+  if (!payment?.test)
+    return test ? h("p", { class: className }, gettext("This is a test order.")) : null;
   return h("p", { class: className }, gettext("Test payment: no money was charged."));
 }
 

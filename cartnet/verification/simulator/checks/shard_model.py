@@ -7,6 +7,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any
 
+from cartnet.base import versions
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.verification.simulator.checks.inventory_model import DAY_SECONDS
 from cartnet.verification.simulator.checks.log_model import LogModel
@@ -42,6 +43,7 @@ class ShardModel(LogModel):
         used.
     :ivar orders: the shard's orders and their events.
     :ivar changes: the swaps of those orders, and the verdicts on changes to them.
+    :ivar format_version: the shard's format version at the entry that is applied.
     """
 
     def __init__(self) -> None:
@@ -55,6 +57,7 @@ class ShardModel(LogModel):
         self._sessions: dict[str, str] = {}
         self._created_at: dict[str, int] = {}
         self._epoch = 0
+        self.format_version = versions.NEWEST
 
     def apply(self, index: int, payload: bytes) -> None:
         command = self.read(payload)
@@ -272,7 +275,8 @@ class ShardModel(LogModel):
                 model.has_saved_settings = True
                 model.currency = breakdown.get("currency")
                 payment_seconds = breakdown.get("payment_seconds", 0)
-            if model.ships_with and payment_seconds:
+            has_a_day = model.entry and self.format_version >= versions.V15
+            if payment_seconds and (model.ships_with or has_a_day):
                 payment_seconds = max(payment_seconds, DAY_SECONDS)
         self.orders.finish(
             order,

@@ -167,6 +167,7 @@ export function statusBadges(order) {
   return [
     badge(...statusLabel(order)),
     holders.length > 0 && order.status === "unpaid" ? badge(...holdLabel(holders)) : null,
+    order.test ? badge("Test order") : null,
     order.payment?.test ? badge("Test payment", isOpen ? "warn" : "") : null,
     awaitsPaymentOnDelivery(order) ? badge("Pays on delivery", isShipped ? "warn" : "") : null,
     disputeBadge(order),
