@@ -1,7 +1,7 @@
 """Queues a notice for the owner when a command changes who can manage the shop.
 
 Each context manager compares the tables before and after the command, so a command that
-is rejected or repeated queues nothing.
+is rejected or repeated queues nothing. A revocation is also recorded for restores.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from cartnet.shop.accounts.tables import AccountRow, ApiTokenRow, StaffMemberRow
-from cartnet.shop.machines import owner_notices
+from cartnet.shop.machines import owner_notices, revocations
 from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:
@@ -26,6 +26,7 @@ def watch_password(tables: Tables, index: int, now: int, change: str) -> Iterato
     yield
     if old is not None and old != tables.get(AccountRow, OPERATOR):
         owner_notices.queue(tables, now, "password", str(index), {"change": change})
+        revocations.record(tables, "login", OPERATOR, old.created_at, now)
 
 
 @contextmanager
@@ -35,6 +36,8 @@ def watch_staff(tables: Tables, index: int, now: int, user: str) -> Iterator[Non
     yield
     if old != (new := tables.get(StaffMemberRow, user)):
         owner_notices.queue(tables, now, "staff", str(index), _details(user, old, new))
+        if old and set(old.rights.split()) - set(new.rights.split() if new else ()):
+            revocations.record(tables, "staff", user, old.created_at, now)
 
 
 @contextmanager
@@ -49,6 +52,8 @@ def watch_token(tables: Tables, index: int, now: int, name: str) -> Iterator[Non
     yield
     if old != (new := find()):
         owner_notices.queue(tables, now, "token", str(index), _details(name, old, new))
+        if old and not new:
+            revocations.record(tables, "token", old.session, old.created_at, now)
 
 
 def _details(

@@ -17,7 +17,7 @@ from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.commands import RemoveLoginChanges
 from cartnet.shop.accounts.tables import AccountRow
-from cartnet.shop.machines import old_rules
+from cartnet.shop.machines import old_rules, revocations
 from cartnet.shop.sessions.users import is_guest
 
 Change = Literal[
@@ -60,10 +60,11 @@ def _has_queue(tables: Tables, username: str) -> bool:
 
 
 def queue(tables: Tables, index: int, now: int, username: str, change: Change) -> None:
-    """Queue a change that the command at a log index has made."""
+    """Queue a change that the command at a log index has made, and record it."""
     if _has_queue(tables, username) and (account := tables.get(AccountRow, username)):
         at = group.to_wall_time(tables, now)
         tables.put(LoginChangeRow(username, index, account.created_at, change, at))
+        revocations.record(tables, "login", username, account.created_at, now)
 
 
 def oldest(tables: Tables, limit: int) -> list[LoginChangeRow]:

@@ -41,6 +41,7 @@ from cartnet.shop.accounts.tables import (
 )
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.results import NoResult
+from cartnet.shop.machines.revocations import RevocationRow
 
 
 def _assign(
@@ -109,12 +110,18 @@ DIRECTORY: Final = Part((ShardAssignmentRow,), (_assign,))
 
 # The package ``customers`` applies CreateAccount and DeleteAccount.
 SHARD: Final = Part(
-    (AccountRow, LookAlikeRow, ResetTokenRow, login_changes.LoginChangeRow),
+    (
+        AccountRow,
+        LookAlikeRow,
+        ResetTokenRow,
+        login_changes.LoginChangeRow,
+        RevocationRow,
+    ),
     (_apply_in_shard, login_changes.remove),
 )
 
 INVENTORY: Final = Part(
-    (AccountRow, ApiTokenRow, StaffMemberRow),
+    (AccountRow, ApiTokenRow, StaffMemberRow, RevocationRow),
     rules=(_apply_for_operator, _manage_staff, _remove_staff),
     opening_rules=(_set_operator_password,),
 )

@@ -14,15 +14,16 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.erasure import erase_user
 from cartnet.shop.accounts.results import AccountDeleted
+from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.checkout import clients
-from cartnet.shop.machines import idempotency, old_rules
+from cartnet.shop.machines import idempotency, old_rules, revocations
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.results import RELEASED
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.refunds.disputes import EVENT_KINDS
 from cartnet.shop.refunds.history import MOVED
-from cartnet.shop.sessions.users import GUEST_PREFIX
+from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -106,9 +107,11 @@ def delete(tables: Tables, now: int, username: str) -> AccountDeleted | CommandR
     if still_open := open_orders(tables, now, "username", username):
         return has_open_orders("account", [order.order_id for order in still_open])
     orders = tables.select(OrderRow, _OLDEST, username, ORDERS_ANONYMISED_AT_ONCE_MAX)
-    anonymise(tables, orders)
+    anonymise(tables, now, orders)
     if len(orders) == ORDERS_ANONYMISED_AT_ONCE_MAX:
         return AccountDeleted(done=False)
+    if not is_guest(username) and (account := tables.get(AccountRow, username)):
+        revocations.record(tables, "account", username, account.created_at, now)
     erase_user(tables, username)
     return AccountDeleted(done=True)
 
@@ -145,7 +148,7 @@ def has_open_orders(
     )
 
 
-def anonymise(tables: Tables, orders: Sequence[OrderRow]) -> None:
+def anonymise(tables: Tables, now: int, orders: Sequence[OrderRow]) -> None:
     """Remove the customer's personal data from orders, their events and their keys.
 
     Invoices and credit notes still name the buyer.
@@ -156,6 +159,7 @@ def anonymise(tables: Tables, orders: Sequence[OrderRow]) -> None:
         _anonymise_keys(tables, orders)
     keeps_place = old_rules.ANONYMISED_COUNTRY.is_available(version)
     for order in orders:
+        revocations.record(tables, "order", order.order_id, order.placed_at or 0, now)
         clients.forget(tables, order.log_index)
         country, region = contacts.decode_place(order.contact if keeps_place else None)
         anonymised = replace(

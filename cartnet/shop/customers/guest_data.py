@@ -68,7 +68,7 @@ def erase(
         return ErasedOrders(0)
     if _is_open(tables, now, order):
         return deletion.has_open_orders("guest", [order.order_id])
-    deletion.anonymise(tables, [order])
+    deletion.anonymise(tables, now, [order])
     if old_rules.ERASED_CART_TEXTS.is_available(group.version(tables)):
         carts.erase_texts(tables, order.username)
     if not tables.select(OrderRow, "username = ? LIMIT 1", order.username):

@@ -18,5 +18,6 @@ Read in this order::
     owner_notices.py      the queue of notices to be mailed to the owner
     daily_notices.py      the queue for the mails that the owner gets once a day
     restore_reviews.py    the table that records the latest restore
+    revocations.py        the record of revocations and erasures, for restores
     common.py             the part that every kind of group has
 """

@@ -221,3 +221,6 @@ PREPAID_CREDIT_NOTES: Final = Capability(versions.V15)
 
 STAFF_PAYMENT_TIME: Final = Capability(versions.V15)
 """The buyer has at least a day to pay for any order that staff enter."""
+
+RECORDED_REVOCATIONS: Final = Capability(versions.V15)
+"""Revocations, changed logins and erasures are recorded for a later restore."""

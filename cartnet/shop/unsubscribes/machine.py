@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.machines import daily_notices
+from cartnet.shop.machines import daily_notices, revocations
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.orders import contacts, events
 from cartnet.shop.orders.rules import by_id
@@ -67,6 +67,7 @@ def _erase(
     if row.last_number != command.last_number:
         return _UNSUBSCRIBED_AGAIN
     tables.remove(row)
+    revocations.record(tables, "unsubscribe", row.subject, row.last_number, now)
     daily_notices.remove(tables, daily_notices.UNSUBSCRIBED, row.email)
     return None
 

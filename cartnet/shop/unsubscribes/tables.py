@@ -33,6 +33,11 @@ class UnsubscribeRow(msgspec.Struct, frozen=True, gc=False):
     by: str | None = None
     is_pending: int = 1
 
+    @property
+    def subject(self) -> str:
+        """Its name once erased. Without the time, a hash would confirm an address."""
+        return f"{self.email} {self.at}"
+
 
 @stored("unsubscribe_key", "id")
 class UnsubscribeKeyRow(msgspec.Struct, frozen=True, gc=False):

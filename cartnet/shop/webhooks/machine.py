@@ -12,7 +12,7 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.tables import ApiTokenRow, StaffMemberRow
-from cartnet.shop.machines import owner_notices
+from cartnet.shop.machines import owner_notices, revocations
 from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.machines.idempotency import apply_staff_command
 from cartnet.shop.machines.machine import Part
@@ -193,6 +193,7 @@ def _remove(
             succession.keep_bookmark(tables, now, row, progress.place)
         if row:
             tables.remove(row)
+            revocations.record(tables, "webhook", str(row.id), row.created_at, now)
         if progress:
             tables.remove(progress)
         return None

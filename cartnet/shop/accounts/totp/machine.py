@@ -10,7 +10,7 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import login_changes, staff_rules
-from cartnet.shop.accounts.rules import end_sessions
+from cartnet.shop.accounts.rules import end_sessions, find
 from cartnet.shop.accounts.totp import rules
 from cartnet.shop.accounts.totp.codes import find_step
 from cartnet.shop.accounts.totp.commands import (
@@ -22,7 +22,7 @@ from cartnet.shop.accounts.totp.commands import (
     RequireTotp,
 )
 from cartnet.shop.accounts.totp.tables import FactorRow, OneTimeCodeRow, RequirementRow
-from cartnet.shop.machines import old_rules, owner_notices
+from cartnet.shop.machines import old_rules, owner_notices, revocations
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
@@ -81,7 +81,7 @@ def _confirm(
         tables.put(OneTimeCodeRow(code_hash, username))
     end_sessions(tables, username, command.session)
     if username == OPERATOR:
-        _tell_owner(tables, index, now, "enabled")
+        _report_operators_factor(tables, index, now, "enabled")
     else:
         login_changes.queue(tables, index, now, username, "factor_enabled")
     return None
@@ -101,7 +101,7 @@ def _remove(
         end_sessions(tables, username, command.session)
     rules.erase(tables, username)
     if username == OPERATOR:
-        _tell_owner(tables, index, now, "removed")
+        _report_operators_factor(tables, index, now, "removed")
     elif isinstance(command, RemoveTotp):
         login_changes.queue(tables, index, now, username, "factor_removed")
     else:
@@ -137,6 +137,12 @@ def _require(
         tables.remove(row)
         _tell_owner(tables, index, now, "optional")
     return staff_rules.list_staff(tables)
+
+
+def _report_operators_factor(tables: Tables, index: int, now: int, change: str) -> None:
+    _tell_owner(tables, index, now, change)
+    if account := find(tables, OPERATOR):
+        revocations.record(tables, "login", OPERATOR, account.created_at, now)
 
 
 def _tell_owner(tables: Tables, index: int, now: int, change: str) -> None:
