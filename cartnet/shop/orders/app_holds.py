@@ -14,7 +14,12 @@ from msgspec.structs import replace
 from cartnet.shop.machines.callers import names_of
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.events import record
-from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX, CANCELLED, CHANGED_TOO_OFTEN
+from cartnet.shop.orders.fulfilment import (
+    APP_CHANGES_MAX,
+    CANCELLED,
+    CHANGED_TOO_OFTEN,
+    is_limited_token,
+)
 from cartnet.shop.orders.results import HELD, RELEASED
 from cartnet.shop.orders.tables import PREORDER_HOLDER
 
@@ -51,11 +56,15 @@ def release(tables: Tables, now: int, order: OrderRow, command: ReleaseOrder) ->
     """Remove holders. The event's note names them, unless a holder removes itself.
 
     The limit on changes does not apply, or an order could stay on hold for ever. A
-    pre-order's hold ends only if it is named.
+    pre-order's hold ends only if it is named, and a token must name any hold but its
+    own.
     """
     holder, own = command.holder, command.caller
     ended = [each for each in order.holders if holder in (None, each.name, str(each))]
-    if holder is None:
+    if holder is None and is_limited_token(tables, command):
+        # A hold from before release 0.9.0 has no kind.
+        ended = [each for each in ended if each in (own, own._replace(kind=None))]
+    elif holder is None:
         ended = [each for each in ended if not each.name.startswith(PREORDER_HOLDER)]
     elif holder == own.name and own in ended:
         ended = [own]  # Another holder may have the same name.

@@ -7,11 +7,12 @@ from typing import Annotated, Final, Literal, get_args
 import msgspec
 from msgspec import Meta
 
+from cartnet.base import versions
 from cartnet.base.limits import CART_LINES_MAX
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField, check_email
-from cartnet.shop.api.annotations import Logged, Trusted
+from cartnet.shop.api.annotations import Logged, Omittable, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -211,6 +212,8 @@ class CancelOrderArgs(Arguments, frozen=True):
         ``payment_open`` (Stripe's page might still take money).
     :ivar unless: Refuses the call if the order is in a listed state: ``shipped`` or
         ``paid``.
+    :ivar returned: Confirms that a shipped order's goods have come back. Without it,
+        the call refuses a shipped order with ``conflict`` and the reason ``shipped``.
     """
 
     order: Logged[OrderId]
@@ -219,6 +222,7 @@ class CancelOrderArgs(Arguments, frozen=True):
     by: Trusted[SingleLine] | None = None
     to_cart: Flag | None = None
     unless: _States | None = None
+    returned: Annotated[Flag, Omittable(versions.V15)] = False
 
 
 class ShipOrderArgs(Arguments, frozen=True):
@@ -445,7 +449,7 @@ CANCEL_ORDER: Final = Call(
     "cancel_order",
     CancelOrderArgs,
     "user",
-    "Cancel an order and restock its items. A shipped order is marked as returned."
+    "Cancel an order and restock its items. A shipped order needs `returned`."
     " Customers can only cancel unpaid orders. The call responds once the items are"
     " back in stock, and is safe to repeat. If a payment, a cancellation and the"
     " payment deadline coincide, the one that the shop records first wins",
@@ -477,8 +481,8 @@ MARK_ORDER: Final = Call(
     "mark_order",
     MarkOrderArgs,
     "staff",
-    "Set an order's delivery status. While the order is `refunding`, packing or"
-    " shipping it fails with `conflict`",
+    "Set an order's delivery status. Any status but `open` fails with `conflict` while"
+    " the order has a hold of the level `blocked` or, for an API token, `manual`",
     PlacedOrder,
     http="POST /orders/{id=order}/mark",
     errors=("not_found", "conflict"),
@@ -519,8 +523,8 @@ RELEASE_ORDER: Final = Call(
     "release_order",
     ReleaseOrderArgs,
     "staff",
-    "Release an order from a hold. Without `holder`, all holds end except those of"
-    " pre-orders",
+    "Release an order from a hold. Without `holder`, an API token ends only its own"
+    " hold, and a staff member ends all except those of pre-orders",
     PlacedOrder,
     http="POST /orders/{id=order}/release",
     errors=("not_found",),

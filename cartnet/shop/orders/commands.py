@@ -81,7 +81,7 @@ class HoldOrder(KeyedCommand, frozen=True, tag="hold_order"):
 
 
 class ReleaseOrder(KeyedCommand, frozen=True, tag="release_order"):
-    """End the hold of ``holder``, or all of an order's holds if that is null."""
+    """End the hold of ``holder``. Without one, end a token's own hold, or else all."""
 
     call = "release_order"
     key_fields = ("order", "holder")
@@ -168,7 +168,8 @@ class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
     :ivar restock: Whether its lines go back into stock.
     :ivar to_cart: Whether they also go back into the customer's cart; since format
         version 8.
-    :ivar unless: The states in which to refuse: ``shipped``, ``paid`` or both.
+    :ivar unless: The states in which to refuse: ``shipped``, ``paid`` and, since format
+        version 15, ``unreturned``.
     """
 
     call = "cancel_order"

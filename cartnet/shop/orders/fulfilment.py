@@ -36,6 +36,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.machines.commands import KeyedCommand
     from cartnet.shop.orders.commands import (
         CancelOrder,
         ConfirmPayment,
@@ -102,9 +103,18 @@ TRACKING_REMOVED: Final = stored_rejection(
 ALREADY_SHIPPED: Final = CommandRejected(
     "conflict", "This order has been shipped. Record its return on the operator's page."
 )
+NOT_RETURNED: Final = CommandRejected(
+    "conflict",
+    "This order has been shipped. Once its goods have come back, cancel it with"
+    ' "returned": true.',
+    {"reason": "shipped"},
+)
 ALREADY_PAID: Final = CommandRejected(
     "conflict", "This order is paid. Cancel and refund it on the operator's page."
 )
+
+UNRETURNED: Final = "unreturned"
+"""The state, in ``CancelOrder.unless``, of a shipped order that has not come back."""
 
 APP_CHANGES_MAX: Final = ORDER_CHANGES_MAX - 20
 """An order with this many changes accepts no more notes or extra parcels from apps."""
@@ -126,6 +136,9 @@ def mark(
     is_step = delivery not in (None, order.delivery)
     if is_step and (rejection := _check_not_blocked(tables, order)):
         return rejection
+    is_limited = is_step and is_limited_token(tables, command)
+    if is_limited and (rejection := _check_not_held(tables, order)):
+        return rejection
     tracking = _next_tracking(tables, order, command)
     marked = replace(order, delivery=delivery, tracking=tracking)
     notes = command.note, command.internal_note
@@ -137,6 +150,12 @@ def mark(
     kind = command.delivery
     record(tables, now, marked, kind, command.by, *notes, another_parcel=is_added)
     return None
+
+
+def is_limited_token(tables: Tables, command: KeyedCommand) -> bool:
+    """Return whether the caller is a program, which cannot override others' holds."""
+    has_limits = old_rules.TOKEN_LIMITS.is_available(group.version(tables))
+    return has_limits and command.by_kind == "token"
 
 
 def _check_not_blocked(tables: Tables, order: OrderRow) -> CommandRejected | None:
@@ -289,6 +308,8 @@ def cancel(
     unless = command.unless or ()
     if "shipped" in unless and order.delivery in ("shipped", "returned"):
         return ALREADY_SHIPPED
+    if UNRETURNED in unless and order.delivery == "shipped":
+        return NOT_RETURNED
     if "paid" in unless and tables.get(PaymentRow, order.log_index):
         return ALREADY_PAID
     # Only staff can cancel an order without restocking it.

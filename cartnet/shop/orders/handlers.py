@@ -8,7 +8,9 @@ from hashlib import sha256
 from typing import TYPE_CHECKING, Protocol
 
 import msgspec
+from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.api.errors import LeadershipLostError
@@ -20,7 +22,7 @@ from cartnet.shop.orders.commands import CorrectedLine, CorrectOrder
 from cartnet.shop.orders.copies import with_copies
 from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
 from cartnet.shop.orders.exchanges import with_problem
-from cartnet.shop.orders.fulfilment import UNKNOWN
+from cartnet.shop.orders.fulfilment import UNKNOWN, UNRETURNED
 from cartnet.shop.orders.holds import calls as hold_calls
 from cartnet.shop.orders.holds import sync
 from cartnet.shop.orders.holds.reads import HoldReader
@@ -65,7 +67,7 @@ class OrderHandlers:
         self._searches = InterruptedSearches[PageSearch]()
         dispatcher.serve(calls.LIST_ORDERS, self._list_orders)
         dispatcher.serve(calls.GET_ORDER, self._get_order)
-        dispatcher.serve(calls.CANCEL_ORDER, self._change_order)
+        dispatcher.serve(calls.CANCEL_ORDER, self._cancel_order)
         dispatcher.serve(calls.VIEW_ORDER, self._view_order)
         dispatcher.serve(calls.FIND_ORDERS, self._find_orders)
         dispatcher.serve(calls.LIST_EVENTS, self._list_events)
@@ -142,6 +144,17 @@ class OrderHandlers:
     ) -> PlacedOrder:
         order = await self._propose_and_restock(context)
         return as_placed(for_staff(order) if context.args.by else for_customer(order))
+
+    async def _cancel_order(
+        self, context: RequestContext[calls.CancelOrderArgs]
+    ) -> PlacedOrder:
+        """Cancel an order, but a shipped one only if its goods have come back."""
+        args, version = context.args, self._dispatcher.store.version
+        is_checked = versions.CHECKED_ORDER_CHANGES.is_available(version)
+        if is_checked and args.by and not args.returned:
+            guarded = replace(args, unless=(*(args.unless or ()), UNRETURNED))
+            context = replace(context, args=guarded)
+        return await self._change_order(context)
 
     async def _confirm_payment(
         self, context: RequestContext[calls.ConfirmPaymentArgs]

@@ -258,7 +258,8 @@ class ShippingHold(msgspec.Struct, frozen=True, omit_defaults=True):
         ``exchange``, ``withdrawal``, ``restored``, ``ships_with`` or
         ``original_disputed``.
     :ivar level: With ``blocked``, nobody may ship the order, except that its only
-        holder may call ``ship_order``. With ``manual``, only ``mark_order`` ships it.
+        holder may call ``ship_order``. With ``manual``, only a staff member's
+        ``mark_order`` ships it.
         A ``warning`` stops no call.
     :ivar by: The name of a ``holder``, or the id of the item of a ``preorder``.
     :ivar order: The id of the order that a ``withdrawal`` names. It may be an order

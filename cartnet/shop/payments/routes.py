@@ -10,13 +10,14 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 import msgspec
 from twisted.internet.defer import Deferred, gatherResults
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.base.timeouts import with_timeout
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.api.sender import send_raw
 from cartnet.shop.orders import calls as order_calls
-from cartnet.shop.payments import calls
+from cartnet.shop.payments import calls, move_target
 from cartnet.shop.payments.records import Payment
 from cartnet.shop.payments.results import (
     DisputedOrder,
@@ -28,6 +29,7 @@ from cartnet.shop.payments.results import (
 )
 from cartnet.shop.payments.stripe.service import not_payable
 from cartnet.shop.payments.transfer_qr import transfer_code
+from cartnet.shop.refunds.calls import MOVE_PAYMENT, MovePaymentArgs
 from cartnet.shop.refunds.failures import is_dispute
 from cartnet.shop.settings.file_warning import STRIPE_KEYS_MISSING
 
@@ -84,6 +86,7 @@ class PaymentRoutes:
         cancel = routes.replace(order_calls.CANCEL_ORDER, self._cancel)
         confirm = routes.replace(order_calls.CONFIRM_PAYMENT, self._confirm)
         self._cancel_order, self._confirm_payment = cancel, confirm
+        self._move_payment = routes.replace(MOVE_PAYMENT, self._move)
         routes.add(calls.GET_STRIPE_STATUS, self._get_stripe_status)
         routes.add(calls.LIST_UNMATCHED_PAYMENTS, self._list_unmatched)
 
@@ -171,6 +174,22 @@ class PaymentRoutes:
                 )
                 await self._records.record_if_unmatched(payment)
             raise
+
+    async def _move(
+        self, context: RequestContext[MovePaymentArgs]
+    ) -> Response[PlacedOrder]:
+        """Close a refund, but only if the order that takes its payment is paid."""
+        args, deadline = context.args, context.deadline
+        await self._rights.require(context.request.session, "payments", deadline)
+        await self._settings.get()
+        if versions.CHECKED_ORDER_CHANGES.is_available(
+            self._settings.inventory_version
+        ):
+            order = await self._records.find_order(args.order)
+            if order and move_target.needs_check(order, args.to):
+                shards = await self._forwarder.shards.all(deadline)
+                await move_target.check_target(shards, args.to, deadline)
+        return await self._move_payment(context)
 
     async def _get_stripe_status(self, context: RequestContext) -> StripeStatus:
         await self._rights.require(context.request.session, "orders", context.deadline)

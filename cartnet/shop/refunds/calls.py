@@ -106,9 +106,9 @@ MOVE_PAYMENT: Final = Call(
     MovePaymentArgs,
     "staff",
     "Close a cancelled order's refund without paying it, because staff have recorded"
-    " the same payment on the order with the number `to`. It is safe to repeat. The"
-    " call does not check that other order. The refund becomes `done`, in the event"
-    " `refund_moved`, whose `note` is the number",
+    " the same payment on the order with the number `to`. It is safe to repeat. That"
+    " order must be placed and paid, unless it is `payment.matched_order`. The refund"
+    " becomes `done`, in the event `refund_moved`, whose `note` is the number",
     PlacedOrder,
     http="POST /orders/{id=order}/move-payment",
     errors=("not_found", "conflict"),

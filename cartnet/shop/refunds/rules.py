@@ -16,6 +16,7 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.results import RestockBegun
+from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.events import changes, record
@@ -53,6 +54,11 @@ CANCELLED: Final = stored_rejection(
 NOTHING_LEFT: Final = stored_rejection(
     "conflict", "That part of the order has been refunded already, or cost nothing."
 )
+BEING_REFUNDED: Final = stored_rejection(
+    "conflict",
+    "Stripe is already refunding this order in full. Wait until that refund has ended.",
+    {"reason": "refunding"},
+)
 TOO_MANY: Final = stored_rejection(
     "too_large", f"An order can have at most {REFUNDS_MAX} refunds."
 )
@@ -78,6 +84,8 @@ def refund(
         return CANCELLED
     if not _is_charged(tables, order):
         return NOT_CHARGED
+    if _is_being_refunded(tables, order):
+        return BEING_REFUNDED
     if order.refunds >= REFUNDS_MAX:
         return TOO_MANY
     left = history.refundable(order, history.rows_of(tables, order))
@@ -92,6 +100,13 @@ def refund(
     notes = command.note, command.internal_note
     record(tables, now, order, f"refund_{status}", command.by, *notes)
     return None
+
+
+def _is_being_refunded(tables: Tables, order: OrderRow) -> bool:
+    if not old_rules.SINGLE_REFUNDS.is_available(group.version(tables)):
+        return False
+    payment = tables.get(PaymentRow, order.log_index)
+    return bool(payment and payment.is_refunding)
 
 
 def _is_charged(tables: Tables, order: OrderRow) -> bool:

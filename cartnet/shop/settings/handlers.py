@@ -94,8 +94,17 @@ class SettingsHandlers(Listener):
         )
         if saved is not None:
             return saved
-        from_file = replace(self._from_file, closed=is_closed)
+        from_file = self._complete(self._from_file, is_closed=is_closed)
         return await self._currency.add_decimals(from_file, context.deadline)
+
+    def _complete(self, from_file: Settings, *, is_closed: bool) -> Settings:
+        """Add the settings that an unsaved shop does not take from the file."""
+        holds = self._holds_by_default()
+        return replace(from_file, closed=is_closed, withdrawal_holds=holds)
+
+    def _holds_by_default(self) -> bool:
+        version = self._dispatcher.store.version
+        return versions.DEFAULT_WITHDRAWAL_HOLDS.is_available(version)
 
     async def _change(
         self, context: RequestContext[calls.ChangeSettings]
@@ -107,7 +116,7 @@ class SettingsHandlers(Listener):
         changes.pop("from_file", None)
         settings = await self._current(context)
         if not settings.version and context.args.from_file:
-            settings = replace(context.args.from_file, closed=settings.closed)
+            settings = self._complete(context.args.from_file, is_closed=settings.closed)
         if expected > settings.version:
             rules.version_conflict(settings.version).raise_()
         before = settings
@@ -118,6 +127,8 @@ class SettingsHandlers(Listener):
             if not self._has_mail:
                 reject_mail_features(settings, changes)
             settings = apply_changes(settings, changes, has_stripe=self._has_stripe)
+            if changes.get("withdrawal_holds", False) is None:
+                settings = replace(settings, withdrawal_holds=self._holds_by_default())
             await self._check_ask(settings, context)
             await self._check_removed_methods(before, settings, context)
             await self._check_decimals(before, settings, changes, context)

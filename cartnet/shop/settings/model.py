@@ -201,8 +201,9 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar withdrawal: Whether the shop has a form for withdrawing from a contract. It
         needs a ``[mail]`` section in cartnet.ini.
     :ivar withdrawal_holds: Whether a verified withdrawal puts an unshipped order on
-        hold for apps and ``ship_order``, until staff resolve it. Anyone who knows an
-        order's number and email address can cause that.
+        hold for programs, until staff resolve it. Anyone who knows an order's number
+        and email address can cause that. It is on until you turn it off, also after
+        a change to null.
     :ivar withdrawal_notice: The text about the right of withdrawal that is included in
         every order confirmation.
     :ivar stripe_methods: With ``cards``, Stripe's payment page offers only cards. With

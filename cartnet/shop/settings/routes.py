@@ -52,7 +52,11 @@ class SettingsRoutes:
         settings = await self._forward_and_cache(context)
         if settings.version:
             return settings
-        return replace(await self._from_file(context.deadline), closed=settings.closed)
+        return replace(
+            await self._from_file(context.deadline),
+            closed=settings.closed,
+            withdrawal_holds=settings.withdrawal_holds,
+        )
 
     async def _change(self, context: RequestContext[calls.ChangeSettings]) -> Settings:
         if context.args.expected_version == 0:

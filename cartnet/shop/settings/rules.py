@@ -69,6 +69,8 @@ def _decode(row: SettingsRow, format_version: int) -> Settings:
         settings = replace(
             settings, timezone=timezones.standard_name(settings.timezone)
         )
+    if row.withdrawal_holds and old_rules.WITHDRAWAL_HOLDS.is_available(format_version):
+        settings = replace(settings, withdrawal_holds=True)
     return replace(settings, version=row.version)
 
 
@@ -78,11 +80,12 @@ def save(tables: Tables, now: int, command: SaveSettings) -> CommandRejected | N
     version = 0 if row is None else row.version
     if command.expected_version != version:
         return version_conflict(version)
-    still_waits = (
-        awaits_opening(tables)
-        and msgspec.json.decode(command.settings, type=Settings).closed
-    )
-    tables.put(SettingsRow(1, version + 1, command.settings, int(still_waits)))
+    settings = msgspec.json.decode(command.settings, type=Settings)
+    still_waits = awaits_opening(tables) and settings.closed
+    row = SettingsRow(1, version + 1, command.settings, int(still_waits))
+    if old_rules.WITHDRAWAL_HOLDS.is_available(group.version(tables)):
+        row = replace(row, withdrawal_holds=int(settings.withdrawal_holds))
+    tables.put(row)
     if command.payment_changes:
         details = {"by": command.by}
         for each in command.payment_changes:

@@ -19,9 +19,13 @@ class SettingsRow(msgspec.Struct, frozen=True, gc=False):
 
     :ivar settings: The settings as JSON, exactly as the leader encoded them.
     :ivar awaits_opening: 1 if the shop has started closed, and has never been open.
+    :ivar withdrawal_holds: 1 turns that setting on, whatever the JSON says. The JSON
+        leaves out a false value, so it cannot tell a choice from the old default. The
+        migration that adds this column thereby turns the setting on in every shop.
     """
 
     id: int
     version: int
     settings: str
     awaits_opening: Annotated[int, Since(versions.V15)] = 0
+    withdrawal_holds: Annotated[int, Since(versions.V15)] = 1

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Annotated, Final
 
+from cartnet.base import versions
 from cartnet.base.limits import SWAP_LINES_MAX
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
-from cartnet.shop.api.annotations import Logged, Trusted
+from cartnet.shop.api.annotations import Logged, Omittable, Trusted
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -67,6 +68,9 @@ class SwapItemsArgs(Arguments, frozen=True):
     :ivar any_price: Allows a new item whose price differs from the old item's today.
         The customer neither pays nor gets the difference. It needs the right
         ``payments``.
+    :ivar any_shipping: Allows new items that the order's shipping method cannot carry,
+        or for which it has a higher surcharge. The order keeps its method and its
+        shipping price.
     :ivar note: Text that the customer sees.
     """
 
@@ -75,6 +79,7 @@ class SwapItemsArgs(Arguments, frozen=True):
     any_price: Flag = False
     note: Note | None = None
     by: Trusted[SingleLine] | None = None
+    any_shipping: Annotated[Flag, Omittable(versions.V15)] = False
 
     def __post_init__(self) -> None:
         _check_swaps(self.swaps)

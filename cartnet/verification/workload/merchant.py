@@ -143,6 +143,8 @@ class Merchant(WorkloadClient):
                 await self._handle("mark_order", order, args)
             case 7:
                 args = {"restock": random.random() < 0.8, "reason": "changed my mind"}
+                if order.get("delivery") == "shipped" and random.random() < 0.8:
+                    args["returned"] = True
                 await self._handle("cancel_order", order, args)
             case _:
                 await self._handle("confirm_refund", order, {})

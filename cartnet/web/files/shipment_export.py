@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from functools import cache
-from itertools import compress
 from typing import TYPE_CHECKING, Any, Final
 
 from babel.core import get_global
@@ -37,11 +36,9 @@ COLUMNS: Final = (
     *("Order", "Name", "Company", "Address 1", "Address 2", "Street", "House number"),
     *("City", "Region", "Postcode", "Country", "Email", "Phone", "Weight (kg)"),
     *("Weight (oz)", "Shipping method", "Value", "Currency", "Contents"),
-    *("Collect on delivery", "Country (3 letters)"),
+    *("Country (3 letters)", "Collect on delivery"),
 )
 """The columns of the file. New ones go last, because label tools map them by position.
-
-``Collect on delivery`` is included only with ``collect=true``.
 
 For the manual:
 
@@ -68,9 +65,10 @@ out the others too, unless you tick **Include orders with warnings**.
 :column Shipping method: The name of the chosen method.
 :column Value, Currency: The price that the customer paid for the contents.
 :column Contents: The quantities and names of the products to send.
-:column Collect on delivery: The amount that the carrier must collect. Only a download
-    with ``collect=true`` has this column.
 :column Country (3 letters): A code such as ``DEU``.
+:column Collect on delivery: The amount that the carrier must collect. A download from
+    the operator's page, or with ``collect=true``, has it before the three-letter
+    country. With ``collect=false``, the file lacks it.
 """
 
 FILTERS: Final = ("orders", "shipping_method", "collect", "skip_warnings")
@@ -90,9 +88,8 @@ async def generate_shipments(
     await shop.require_right("orders")
     info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
     currency = Currency(info.currency, info.decimals)
-    collects = parse_flag(query, "collect")
-    is_shown = [collects or title != "Collect on delivery" for title in COLUMNS]
-    header: Sequence[str] | None = [*compress(COLUMNS, is_shown)]
+    places = _choose_columns(query)
+    header: Sequence[str] | None = [COLUMNS[at] for at in places]
     async for parcels in _find_parcels(shop, query):
         orders = [order for parcel in parcels for order in parcel]
         ids = tuple({line.item for order in orders for line in order.lines})
@@ -103,15 +100,25 @@ async def generate_shipments(
             found = await send(inventory.call, lookup, resend=True)
             items |= {item.id: item for item in found.items}
         rows = (format_row(p, items, currency, csv_format.decimal) for p in parcels)
-        yield csv_format.encode(([*compress(r, is_shown)] for r in rows if r), header)
+        yield csv_format.encode(([r[at] for at in places] for r in rows if r), header)
         header = None
+
+
+def _choose_columns(query: Mapping[str, str]) -> list[int]:
+    """Return the positions in ``COLUMNS`` of the file's columns, in their order."""
+    places = list(range(len(COLUMNS)))
+    if "collect" in query:
+        amount = places.pop(COLUMNS.index("Collect on delivery"))
+        if parse_flag(query, "collect"):
+            places.insert(COLUMNS.index("Country (3 letters)"), amount)
+    return places
 
 
 async def _find_parcels(
     shop: ShopClient, query: Mapping[str, str]
 ) -> AsyncIterator[list[list[Order]]]:
     """Yield pages of parcels, each of which is a list of the orders that it holds."""
-    skip_warnings = parse_flag(query, "skip_warnings")
+    skip_warnings = "skip_warnings" not in query or parse_flag(query, "skip_warnings")
     is_selection = "orders" in query  # A ticked order is listed even if it has a label.
     seen: set[str] = set()  # An order and its addition can be on different pages.
     async for page in _select(shop, query):
@@ -219,8 +226,8 @@ def format_row(
         method.name if method else None,
         *(format_amount(value, currency.decimals, point), currency.code),
         "; ".join(contents),
-        format_amount(due, currency.decimals, point) if due else None,
         _three_letter_codes().get(address.country),
+        format_amount(due, currency.decimals, point) if due else None,
     )
     return [_escape_formula(one_line(cell or "")) for cell in cells]
 

@@ -267,7 +267,7 @@ def test_a_late_payment_is_moved_to_the_copy(browsers, shop):
     modal = dialog(page, "Move the payment")
     for wrong, problem in (
         (99_999, "There is no order"),
-        (late["number"], "cancelled"),
+        (late["number"], "own number"),
     ):
         modal.get_by_role("textbox").fill(str(wrong))
         press(modal.get_by_role("textbox"), "Enter")

@@ -285,7 +285,7 @@ def test_a_program_does_not_restock_the_dialogs_exchange_again(visit, shop):
     page = visit(original)
     confirm(quote_even(page), "Create free order")
     shown_exchange(page, shop, original)
-    shop.operator.call("cancel_order", {"order": original["id"]})
+    shop.operator.call("cancel_order", {"order": original["id"], "returned": True})
 
     eventually(lambda: stocks(shop) == (20, 19), "each red cap is back once")
     page = visit(original)
@@ -781,7 +781,7 @@ def test_cancelling_an_exchange_says_that_the_returned_units_stay_in_stock(visit
 def test_a_program_that_cancels_an_exchanged_order_causes_a_warning(visit, shop):
     original = ship(shop)
     exchange_by_api(shop, original)
-    shop.operator.call("cancel_order", {"order": original["id"]})
+    shop.operator.call("cancel_order", {"order": original["id"], "returned": True})
 
     expect(visit(original).get_by_text("Check the stock of 2")).to_be_visible()
 
@@ -819,7 +819,7 @@ def test_the_customers_page_of_an_addition_names_the_first_order(browsers, shop,
 def test_staff_can_leave_an_exchange_as_it_is(visit, shop):
     original = ship(shop)
     free = exchange_by_api(shop, original)
-    shop.operator.call("cancel_order", {"order": original["id"]})
+    shop.operator.call("cancel_order", {"order": original["id"], "returned": True})
     page = visit(free, ["orders"])
     badge = page.locator("#beside").get_by_text("Unsettled exchange")
     expect(badge).to_be_visible()

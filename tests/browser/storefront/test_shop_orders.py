@@ -354,7 +354,7 @@ def test_returned_order_shows_its_refund(browsers: Browsers, shop: ShopHelper) -
     placed = order(shop, user)
     pay(browsers, shop, placed["id"], placed["total"])
     shop.operator.call("mark_order", {"order": placed["id"], "delivery": "shipped"})
-    shop.operator.call("cancel_order", {"order": placed["id"]})
+    shop.operator.call("cancel_order", {"order": placed["id"], "returned": True})
     page = browsers.page()
     log_in(page, user)
     page.goto(f"/#/orders/{placed['id']}")

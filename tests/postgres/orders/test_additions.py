@@ -98,5 +98,5 @@ class AdditionTests(DatabaseTestCase):
 
         await staff("create_order", **quote["arguments"], restock_returned=True)
         self.assertEqual(await stock(), sold)
-        await staff("cancel_order", order=order)
+        await staff("cancel_order", order=order, returned=True)
         self.assertEqual(await stock(), before - 1)

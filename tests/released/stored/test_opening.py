@@ -349,7 +349,7 @@ def continue_books(shop: Shop, record: Record) -> None:
 
     returned, shipped = record.orders["corrected"], record.orders["not invoiced"]
     invoice = last_document(returned)
-    call("cancel_order", order=returned)
+    call("cancel_order", order=returned, returned=True)
     assert last_document(returned)["invoice"]["number"] == invoice["number"]
     call("mark_order", order=shipped, delivery="shipped")
     assert last_document(shipped)["number"].startswith("R-")

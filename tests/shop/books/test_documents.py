@@ -63,7 +63,7 @@ def test_returned_parcel_keeps_its_invoice(shop):
     order = shop.buy()
     shop.staff("mark_order", order=order["id"], delivery="shipped")
     (before,) = shop.documents(order)
-    shop.staff("cancel_order", order=order["id"])
+    shop.staff("cancel_order", order=order["id"], returned=True)
     invoice, note = shop.documents(order)
     assert invoice == before
     assert (note["total"], note["taxes"]) == (invoice["total"], invoice["taxes"])

@@ -63,7 +63,7 @@ def test_shipped_beats_unpaid_which_beats_cancelled(shop):
 def test_returned_order_beats_a_strangers_unpaid_one(shop):
     own = shop.pay(buy(shop, shop.ada, ADDRESS))["id"]
     shop.staff("ship_order", order=own)
-    shop.staff("cancel_order", order=own)
+    shop.staff("cancel_order", order=own, returned=True)
     buy(shop, shop.bob, STRANGER)
     assert found(shop)[2] == ADDRESS
 

@@ -272,7 +272,7 @@ async def exchanged(shop):
 @case("exchange manual", *MANUAL, "This exchange")
 async def exchanged_and_refunded(shop):
     free = await shop.exchange(original := await shop.shipped())
-    await shop.staff("cancel_order", order=original)
+    await shop.staff("cancel_order", order=original, returned=True)
     return free
 
 
@@ -389,6 +389,12 @@ async def check_case(shop, name):
         await shop.staff("mark_order", order=order_id, delivery=order.delivery)
     shipping = shop.ask("ship_order", shop.app, order=order_id)
     await _check_outcome(shipping, expected.by_app)
+    if expected.by_app != "ok":
+        marking = shop.ask("mark_order", shop.app, order=order_id, delivery="shipped")
+        is_manual = expected.by_staff == "ok"
+        await _check_outcome(
+            marking, expected.by_app if is_manual else expected.by_staff
+        )
     if "ok" in (expected.by_staff, expected.by_app):
         await shop.staff("mark_order", order=order_id, delivery="shipped")
         assert (await shop.get(order_id))["shipping_holds"] == [], name

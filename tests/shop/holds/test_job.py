@@ -125,7 +125,7 @@ async def test_shard_that_refuses_is_logged_once(shop):
 async def test_each_hold_of_an_exchange_has_its_own_events(shop):
     free = await shop.exchange(original := await shop.shipped())
     statement = await shop.withdraw(original)
-    await shop.staff("cancel_order", order=original)
+    await shop.staff("cancel_order", order=original, returned=True)
     await shop.run_job()
     assert await announced(shop, free) == ["held exchange", "held withdrawal"]
 
@@ -144,7 +144,7 @@ async def test_each_hold_of_an_exchange_has_its_own_events(shop):
 @in_shop
 async def test_shipping_ends_an_announced_hold_without_an_event(shop):
     free = await shop.exchange(original := await shop.shipped())
-    await shop.staff("cancel_order", order=original)
+    await shop.staff("cancel_order", order=original, returned=True)
     await shop.run_job()
 
     await shop.staff("mark_order", order=free, delivery="shipped")

@@ -54,7 +54,7 @@ def test_most_severe_hold_comes_first_and_customers_see_none(shop):
             {"kind": "preorder", "level": "blocked", "by": "vase"},
             {
                 "kind": "withdrawal",
-                "level": "warning",
+                "level": "manual",
                 "order": order["id"],
                 "verified": True,
             },

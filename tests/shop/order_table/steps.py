@@ -104,7 +104,12 @@ def refund(shop, order):
 @step("returning", TableShop.make_shipped, WAYS)
 @step("cancelling", TableShop.make_payable, WAYS)
 def cancel(shop, order):
-    shop.staff("cancel_order", order=order, restock=not is_exchanged(shop, order))
+    shop.staff(
+        "cancel_order",
+        order=order,
+        restock=not is_exchanged(shop, order),
+        returned=True,
+    )
 
 
 @step("exchanging", TableShop.make_shipped)

@@ -141,7 +141,7 @@ class InternalNoteTests(MarketCase):
             note="Enjoy!",
             internal_note="Difficult customer",
         )
-        ask("cancel_order", self.operator, order=order)
+        ask("cancel_order", self.operator, order=order, returned=True)
         self.market.run(1)
 
         for seen in (

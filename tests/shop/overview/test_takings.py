@@ -47,7 +47,7 @@ def test_money_counts_on_the_day_it_changes_hands(shop, monkeypatch, limit, size
     for method in ("cash", "card", "transfer"):
         enter(shop, CASH_SALE, paid={"by": method})
     for order in (returned, still_due):
-        shop.staff("cancel_order", order=order["id"])
+        shop.staff("cancel_order", order=order["id"], returned=True)
     shop.staff("confirm_refund", order=returned["id"])
     shop.staff("confirm_refund", order=reduced["id"], refund=refund)
     shop.refund(reduced, amount=7)
@@ -63,7 +63,7 @@ def test_money_counts_on_the_day_it_changes_hands(shop, monkeypatch, limit, size
 
 def test_a_moved_payment_counts_once(shop):
     order = shop.buy(units={"mug": 1})
-    shop.staff("cancel_order", order=order["id"])
+    shop.staff("cancel_order", order=order["id"], returned=True)
     shop.pay(order)
     shop.skip(DAY)
     enter(shop, shop.staff("get_order_copy", order=order["id"])["arguments"])
@@ -76,7 +76,7 @@ def test_moving_yesterdays_cash_leaves_todays_alone(shop):
     mistake, right, replaced = [enter(shop, CASH_SALE) for _ in range(3)]
     shop.skip(DAY)
     for order in (mistake, replaced):
-        shop.staff("cancel_order", order=order["id"])
+        shop.staff("cancel_order", order=order["id"], returned=True)
     shop.staff("move_payment", order=mistake["id"], to=right["number"])
     draft = shop.staff("get_order_copy", order=replaced["id"])
     enter(shop, draft["arguments"], paid={"by": "other"})

@@ -64,5 +64,6 @@ def test_a_payment_through_stripe_cannot_be_moved_either(shop, paid):
     bank(shop, "fail_refund", *shop.account.refunds)
     assert shop.due() == [order]
 
+    own = shop.get(order)["number"]  # Any other number would have to be a paid order.
     with pytest.raises(ApiError, match="through Stripe cannot be moved"):
-        shop.staff("move_payment", order=order, to=77)
+        shop.staff("move_payment", order=order, to=own)

@@ -68,6 +68,19 @@ def test_a_shipped_order_is_not_held(shop, paid):
     assert "refunding" not in shop.get(order)
 
 
+@pytest.mark.standard
+def test_staff_cannot_refund_it_a_second_time_meanwhile(shop, paid):
+    order, payment = paid
+    start_refund(shop, payment)
+    shop.deliver(*shop.account.events)
+
+    with pytest.raises(ApiError) as caught:
+        shop.refund(order, 300)
+
+    assert caught.value.details == {"reason": "refunding"}
+    assert shop.refunds(order) == []
+
+
 def test_cancelling_meanwhile_refunds_nothing_twice(shop, paid):
     order, payment = paid
     refund = start_refund(shop, payment)

@@ -50,7 +50,7 @@ def test_refused_text_changes_nothing_else(shop):
     )
     shop.staff("ship_order", order=order)
     assert refused(texts(b=1)) == ("conflict", "shipped")
-    shop.staff("cancel_order", order=order)
+    shop.staff("cancel_order", order=order, returned=True)
     assert refused(texts(b=1))[0] == "conflict"
     assert "contact" not in shop.staff("get_order", order=order)
 

@@ -17,6 +17,8 @@ pytestmark = pytest.mark.standard
 @pytest.fixture
 def shop():
     shop = Bookshop()
+    shop.staff("set_next_order_number", number=77)
+    shop.targets = [shop.pay(shop.buy(shop.bob)) for _ in range(2)]
     yield shop
     shop.stop()
 
@@ -34,6 +36,8 @@ def move(shop, order, to=77):
 def test_the_refund_is_closed_once_and_without_a_mail(shop):
     order = paid_late(shop)
     assert order["payment"]["refund"] == "due"
+    shop.run(5)
+    journal = shop.journal()
 
     moved = move(shop, order)
 
@@ -42,7 +46,7 @@ def test_the_refund_is_closed_once_and_without_a_mail(shop):
     assert moved["payment"]["refund"] == moved["refunds"][0]["status"] == "done"
     assert "access_key" not in moved
     assert shop.staff("find_orders", any_refund=True)["orders"] == []
-    assert shop.journal() == []
+    assert shop.journal() == journal
     event = msgspec.convert(moved, Order)
     assert customer_mail(shop.settings, event) is None
     assert owner_mail(shop.settings, "o@example.org", event) is None
@@ -67,6 +71,30 @@ def test_only_a_whole_payment_that_is_due_moves(shop, case):
 
     with pytest.raises(ApiError, match="while all of it is due"):
         move(shop, order)
+
+
+def test_the_target_must_exist_and_be_paid(shop):
+    order, unpaid = paid_late(shop), shop.buy(shop.bob)
+    shop.staff("cancel_order", order=shop.targets[1]["id"])
+
+    for to, reason in (
+        (999, "target_unknown"),
+        (unpaid["number"], "target_unpaid"),
+        (78, "target_unpaid"),
+    ):
+        with pytest.raises(ApiError) as refusal:
+            move(shop, order, to)
+        assert refusal.value.details == {"field": "to", "reason": reason}
+
+    assert shop.staff("get_order", order=order["id"])["payment"]["refund"] == "due"
+
+
+def test_a_repeat_succeeds_after_the_target_is_cancelled(shop):
+    order = paid_late(shop)
+    moved = move(shop, order)
+    shop.staff("cancel_order", order=shop.targets[0]["id"])
+
+    assert move(shop, order) == moved
 
 
 def test_a_payment_does_not_move_to_its_own_order(shop):

@@ -68,4 +68,5 @@ def reread(shop: Any, order: Any) -> Any:
 
 
 def cancel(shop: Any, order: Any) -> Any:
-    return shop.staff("cancel_order", order=order["id"])
+    """Cancel an order, or record its return if it has been shipped."""
+    return shop.staff("cancel_order", order=order["id"], returned=True)

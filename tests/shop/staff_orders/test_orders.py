@@ -170,7 +170,7 @@ def test_refund_and_return(shop):
     refunded = shop.refund(order, lines=[MUG])
     assert [each["amount"] for each in refunded["refunds"]] == [1000]
     assert shop.stock("mug") == 9_998
-    cancelled = shop.staff("cancel_order", order=order["id"])
+    cancelled = shop.staff("cancel_order", order=order["id"], returned=True)
 
     assert (cancelled["delivery"], shop.stock("mug")) == ("returned", 10_000)
     assert cancelled["payment"]["refund"] == "due"
@@ -183,7 +183,7 @@ def test_refund_and_return(shop):
 def test_cancelled_cash_sale_is_due_for_a_refund(shop):
     order = enter(shop, CASH_SALE)
 
-    cancelled = shop.staff("cancel_order", order=order["id"])
+    cancelled = shop.staff("cancel_order", order=order["id"], returned=True)
     done = shop.staff("confirm_refund", order=order["id"])
 
     assert [each["payment"]["refund"] for each in (cancelled, done)] == ["due", "done"]

@@ -110,7 +110,7 @@ def test_job_finishes_an_interrupted_move_to_a_cancelled_successor(
     with monkeypatch.context() as interrupted:
         interrupted.setattr(moves, "find_unfinished", lambda tables: [])
         successor = cancel(shop, replace(shop, paid))
-    elsewhere = {"order": paid["id"], "to": 77}
+    elsewhere = {"order": paid["id"], "to": shop.pay(shop.buy())["number"]}
     assert moves_of(shop, paid) == []
     assert reason_of(confirm_refund, shop, paid) == "payment_moved"
     assert reason_of(shop.staff, "move_payment", **elsewhere) == "payment_moved"

@@ -29,7 +29,7 @@ def enter_and_cancel(
 ) -> dict[str, Any]:
     """Enter an order and cancel it. Return the arguments for its successor."""
     order = ask(run, "create_order", run.workload.operator.new_key(), **sale)["id"]
-    ask(run, "cancel_order", order=order, restock=restock)
+    ask(run, "cancel_order", order=order, restock=restock, returned=True)
     return ask(run, "get_order_copy", order=order)["arguments"]
 
 

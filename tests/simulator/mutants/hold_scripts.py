@@ -54,7 +54,7 @@ def refund_before_shipping(run: ScriptedRun) -> None:
     open_shop_with_form(run)
     original, unshipped = sell(run), sell(run, handed_over=False)
     free = exchange(run, original)
-    ask(run, "cancel_order", order=original)
+    ask(run, "cancel_order", order=original, returned=True)
     ask(run, "refund_order", "refund", order=unshipped, lines=UNITS)
     for order in (free, unshipped):
         attempt(run, "ship_order", order=order)

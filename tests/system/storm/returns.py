@@ -59,7 +59,12 @@ class ReturnsClient(ClientThread):
         restock = self._random.random() < 0.7
         reason = "back" if restock else "broken"
         acts: dict[str, dict[str, Any]] = {
-            "cancel_order": {**name, "restock": restock, "reason": reason},
+            "cancel_order": {
+                **name,
+                "restock": restock,
+                "reason": reason,
+                "returned": True,
+            },
             "mark_order": {**name, "delivery": "packed"},
             "confirm_payment": {**name, "amount": order["total"], "reference": "r"},
         }

@@ -71,7 +71,7 @@ def test_refunds_and_returns(shop, tmp_path):
     shop.staff("confirm_refund", order=order["id"], refund=earlier["id"])
     for key in "ab":  # These two differ in nothing but their position.
         shop.staff("refund_order", order=order["id"], amount=100, key=key)
-    shop.staff("cancel_order", order=order["id"], reason="Too\nsmall")
+    shop.staff("cancel_order", order=order["id"], reason="Too\nsmall", returned=True)
 
     assert dropped_since(shop, kept) == [
         "paid refund of order 1, EUR 19.90 done",

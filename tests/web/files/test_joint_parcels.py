@@ -113,7 +113,7 @@ def test_ticking_any_of_the_orders_lists_the_parcel_once(shop, ticked):
 def test_parcel_waits_for_an_unpaid_addition_unless_warnings_are_included(shop):
     add_to(shop, original := shop.buy())
     unpaid = add_to(shop, original, pays=False)
-    assert (listed(shop), listed(shop, "")) == ([], ["1+2"])
+    assert (listed(shop, ""), listed(shop, "skip_warnings=false")) == ([], ["1+2"])
 
     shop.ask("POST", f"{unpaid}/cancel", {})
 

@@ -57,7 +57,7 @@ def test_every_country_has_its_present_code():
         order = Order(
             "x-1", "placed", (ShownLine("A", "", 1, 5),), 5, 0, address=address
         )
-        return format_row([order], {}, Currency("EUR", 2), ".")[-1]
+        return format_row([order], {}, Currency("EUR", 2), ".")[-2]
 
     assert all(len(code(country)) == 3 for country in country_codes())
     renamed = ("CD", "CW", "DE", "FR", "MM", "RS", "RU", "SA", "TL", "YE")
@@ -118,7 +118,7 @@ def test_download_has_only_what_goes_into_parcels(shop):
 
     assert ";".join(row.values()) == (
         "1;'=Jörg;Ton, Steine;Am Markt 12e;;Am Markt;12e;Dresden;;01067;DE;"
-        "j@example.org;+49 351 1234;0.700;24.69;Parcel;18.00;EUR;2 x Mug;DEU"
+        "j@example.org;+49 351 1234;0.700;24.69;Parcel;18.00;EUR;2 x Mug;DEU;"
     )
     assert unweighed["Weight (kg)"] == unweighed["Weight (oz)"] == ""
     selected = shop.download(f"orders=1,1,{packed['id']},4,5,6")
@@ -138,6 +138,10 @@ def test_download_states_what_the_carrier_must_collect(shop):
     assert (owed, paid) == (f"{total / 100:.2f}", "")
     titles = [*shop.download("collect=true")[0]]
     assert titles[18:] == ["Contents", "Collect on delivery", "Country (3 letters)"]
+    by_default = shop.download()[0]
+    assert [*by_default][19:] == ["Country (3 letters)", "Collect on delivery"]
+    assert by_default["Collect on delivery"] == owed
+    assert [*shop.download("collect=false")[0]] == [*by_default][:-1]
 
 
 def test_upload_ships_once_and_skips_the_rest(shop):

@@ -28,7 +28,7 @@ class ExchangeTests(OrdersTestCase):
         original = self.exchange()
         self.assertEqual(self.listed("processing"), [4, 2])
 
-        self.staff("POST", f"{original}/cancel", {})
+        self.staff("POST", f"{original}/cancel", {"returned": True})
 
         self.assertEqual(self.listed("processing"), [2])
         self.assertEqual(self.listed("on-hold,completed"), [4, 1])
@@ -37,7 +37,7 @@ class ExchangeTests(OrdersTestCase):
         self.assertEqual(self.write(4, status="completed"), 409)
 
     def test_app_that_ends_its_own_hold_is_reported(self):
-        self.staff("POST", f"{self.exchange()}/cancel", {})
+        self.staff("POST", f"{self.exchange()}/cancel", {"returned": True})
         fraud = self.create_key("fraud", holds=True)
         self.write(4, fraud, status="on-hold")
 

@@ -580,6 +580,8 @@ class ShardOrdersModel:
     ) -> None:
         if order.is_clearing and not is_staff:
             return
+        if order.delivery == "shipped" and "unreturned" in command.get("unless", ()):
+            return
         if order.status == "unpaid" or (is_staff and order.status == "placed"):
             restock = command.get("restock", True) or not is_staff
             if order.has_refunds or (order.payment and order.payment.provider):

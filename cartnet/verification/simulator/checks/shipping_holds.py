@@ -19,6 +19,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders import exchanges
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
 from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.settings.tables import SettingsRow
 from cartnet.verification.simulator.checks.convergence import shard_cursors
 
 if TYPE_CHECKING:
@@ -100,8 +101,13 @@ def outdated_flag_or_event(cluster: SimulatedCluster) -> str | None:
 
 def _has_withdrawal_holds(cluster: SimulatedCluster) -> bool:
     inventory = cluster.plain_cursor(cluster.topology.inventory.names[0])
-    row = inventory.execute("SELECT settings FROM settings").fetchone()
-    return bool(row and json.loads(row[0]).get("withdrawal_holds"))
+    row = inventory.execute("SELECT * FROM settings").fetchone()
+    saved = row and SettingsRow(*row)
+    if not saved or not saved.version:
+        return False
+    # Before format version 15, the table lacks the column.
+    is_turned_on = len(row) > 4 and saved.withdrawal_holds
+    return bool(is_turned_on or json.loads(saved.settings).get("withdrawal_holds"))
 
 
 def _list_outdated_events(cursor: Any, flags: dict[str, str | None]) -> Iterator[str]:

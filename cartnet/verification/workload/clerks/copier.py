@@ -114,6 +114,8 @@ class Copier(Clerk):
 
     async def _cancel(self, order: _Order) -> None:
         args = {"order": order["id"], "restock": self.random.random() < 0.7}
+        if order.get("delivery") == "shipped":
+            args["returned"] = True
         await self.call(NAME, "cancel_order", args, key=self.new_key())
 
     async def _pay(self, order: _Order) -> None:

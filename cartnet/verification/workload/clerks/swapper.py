@@ -61,6 +61,10 @@ class Swapper(Copier):
             args["note"] = "As you wished."
         done = await self.call(NAME, "swap_items", args, key=self.new_key())
         reason = done.error.details.get("reason") if done.error else None
+        if reason in ("not_shippable", "surcharge_differs"):
+            accepted = {**args, "any_shipping": True}
+            await self.call(NAME, "swap_items", accepted, key=self.new_key())
+            return  # A balancer of the previous release would refuse a repeat.
         if reason in ("tax_differs", "shipping_differs") and self.random.random() < 0.7:
             items = [swap[side] for swap in swaps for side in ("item", "to")]
             await gather(map(self._reset_terms, dict.fromkeys(items)))

@@ -29,6 +29,8 @@ import { SwapShipping } from "./swap_shipping.js";
 
 /** @typedef {{ item: string, to: string, price: number, to_price: number }} PriceDifference */
 
+const SHIPPING_REASONS = ["not_shippable", "surcharge_differs"];
+
 /** @param {Api.Order} order @param {import("./edit_dialog.js").Done} done @param {Context} context */
 export function openSwapDialog(order, done, context) {
   const form = new SwapForm(order, context);
@@ -41,7 +43,7 @@ export function openSwapDialog(order, done, context) {
       order.delivery === "packed" &&
       warningNotice("This order is packed", "After the swap, it is listed under “To pack” again."),
     description: "Choose what the customer gets instead. The total does not change.",
-    fields: [form, form.anyPrice, note],
+    fields: [form, form.anyPrice, form.shipping.accept, note],
     content: [
       form.element,
       form.shipping.element,
@@ -50,8 +52,10 @@ export function openSwapDialog(order, done, context) {
       h("p", { class: "hint" }, caution),
     ],
     confirmLabel: "Swap",
-    send: ({ swaps, any_price: anyPrice, note }, options) =>
-      updateOrder(order, "swaps", { swaps, any_price: anyPrice || undefined, note }, options),
+    send: ({ swaps, any_price: anyPrice, any_shipping: anyShipping, note }, options) => {
+      const allowed = { any_price: anyPrice || undefined, any_shipping: anyShipping || undefined };
+      return updateOrder(order, "swaps", { swaps, ...allowed, note }, options);
+    },
     showRefusal: (error) => form.showRefusal(error),
     done: (updated) => {
       toast(`Items of order ${orderName(order)} swapped.`);
@@ -116,6 +120,7 @@ class SwapForm {
   #onEdit(/** @type {Event} */ { target }) {
     const differences = this.#priceDifferences;
     this.anyPrice.showValue(false);
+    this.shipping.accept.showValue(false);
     this.shipping.draw();
     setChildren(this.refusal, differences.length > 0 && this.#priceQuestion(differences));
     // Scrolling must not move a field away while somebody types in it.
@@ -139,6 +144,7 @@ class SwapForm {
       const question = this.#priceQuestion([{ item, to, price, to_price: toPrice }, ...others]);
       this.#show(h("div", { class: "stack-s" }, question, outcome));
     } else {
+      if (SHIPPING_REASONS.includes(error.details.reason)) this.shipping.offerAcceptance();
       const mayRefund = Boolean(this.order.payment) && this.#keepsUnits;
       const text = explainRefusal(error, mayRefund, (id) => this.#nameOf(id));
       this.#show(errorNotice(new ApiError(error.code, text)));

@@ -3,6 +3,8 @@
 
 import { formatInteger } from "../../lib/format.js";
 
+const ACCEPT_SHIPPING = "To swap them, tick “Swap anyway, and keep the order's shipping”.";
+
 export const HAS_REFUNDS =
   "An order that has a refund cannot be swapped. Remove the old item, and add the new one.";
 
@@ -35,6 +37,8 @@ export function explainRefusal({ code, message, details }, mayRefund, nameOf) {
       "The customer's data has been erased, so this order cannot be changed. You can cancel it.",
     tax_differs: `${to} is taxed differently, and a swap cannot change the order's tax. ${instead}`,
     shipping_differs: `Only one of the two items needs shipping, and a swap cannot change the order's shipping. ${instead}`,
+    not_shippable: `The order's shipping method cannot carry these items. ${ACCEPT_SHIPPING}`,
+    surcharge_differs: `Shipping these items usually costs more. ${ACCEPT_SHIPPING}`,
     line_exists: `${to} is in this order already, at another price or tax rate. ${instead}`,
     too_many_units:
       "The order has fewer units of this item now. Close this dialog, and start again.",

@@ -6,15 +6,17 @@ import { formatMoney, isolateText, plural } from "../../lib/format.js";
 import { canCarry, deliveriesTo, fitsClasses, surchargeFor } from "../../lib/shipping_rules.js";
 import { getItems } from "../items/item_api.js";
 import { warningNotice } from "../widgets/error_notice.js";
+import { CheckboxField } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
 import { formatList } from "../widgets/words.js";
 
 /** @typedef {import("./swap_line.js").SwapLine} SwapLine */
 /** @typedef {import("../../lib/shipping_rules.js").Line} Line */
 
-/** Warns if the new items do not suit the order's shipping. It never stops a swap. */
+/** Warns if the new items do not suit the order's shipping, and lets staff accept that. */
 export class SwapShipping {
   element = h("div", { class: "swap-refusal stack-s", role: "status" });
+  accept = new CheckboxField("any_shipping", "Swap anyway, and keep the order's shipping");
   /** @type {Map<string, Api.Item>} The ordered items as they are today, once they have loaded. */
   #ordered = new Map();
 
@@ -46,10 +48,17 @@ export class SwapShipping {
     const added = this.lines.flatMap(({ to, swap }) =>
       to && swap?.quantity ? { item: to, quantity: swap.quantity } : [],
     );
+    const mismatch = added.length > 0 && this.#checkMethod(added);
     setChildren(
       this.element,
-      added.length > 0 && [this.#checkMethod(added), this.#checkDays(), this.#checkPreorder()],
+      mismatch && [mismatch, this.accept.element],
+      added.length > 0 && [this.#checkDays(), this.#checkPreorder()],
     );
+  }
+
+  /** Offer the checkbox after a refusal, because the page's items or methods may be outdated. */
+  offerAcceptance() {
+    if (!this.element.contains(this.accept.element)) this.element.append(this.accept.element);
   }
 
   /** Return the ordered lines, less some units of each. An item that is gone is left out. */

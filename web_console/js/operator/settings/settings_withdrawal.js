@@ -15,10 +15,6 @@ export function withdrawalSection({ draft }) {
       "files cannot ship the order. " +
       "This applies only if the statement has the order's email address or private link.",
   });
-  let saved = {};
-  form.input.addEventListener("input", () => {
-    if (!saved.withdrawal) holds.showValue(form.value || saved.withdrawal_holds);
-  });
   const notice = new TextField("withdrawal_notice", "Withdrawal notice", {
     lines: 6,
     hint: "Plain text that every order confirmation includes in full.",
@@ -45,8 +41,7 @@ export function withdrawalSection({ draft }) {
       "that right in a form that they can keep.",
     fields: [form, holds, notice],
     content: [form.element, holds.element, notice.element, noAddress],
-    update(settings) {
-      saved = settings;
+    update() {
       noAddress.hidden = !draft.withdrawal_notice || draft.ask.includes("email");
     },
   };

@@ -9,7 +9,7 @@ import { parseInteger } from "../../../lib/input.js";
 import { warningNotice } from "../../widgets/error_notice.js";
 import { integerField } from "../../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../../widgets/form_dialog.js";
-import { findOrders, updateOrder } from "../order_api.js";
+import { updateOrder } from "../order_api.js";
 import { orderLink } from "../order_copies.js";
 import { doubtfulMatchNumber, orderName } from "../order_labels.js";
 import { openAnotherPaymentDialog } from "../unmatched_payments.js";
@@ -121,15 +121,7 @@ function movePayment(order, done) {
       (match ? "" : " Tell the customer, whom an earlier email may have promised the refund."),
     fields: [field],
     confirmLabel: "Move payment",
-    send: async ({ to }, options) => {
-      /** @type {Api.Order[]} */
-      const found = (await findOrders({ text: `#${to}` })).orders;
-      const copy = found.find(({ number }) => number === to);
-      if (to === match || (copy?.status === "placed" && copy.payment))
-        return updateOrder(order, "move-payment", { to }, options);
-      const problem = copy ? `Order ${to} is unpaid or cancelled.` : `There is no order ${to}.`;
-      throw new ApiError("conflict", problem, { details: { field: "to" } });
-    },
+    send: ({ to }, options) => updateOrder(order, "move-payment", { to }, options),
     done: onSuccess(order, "needs no refund now", done),
   });
 }

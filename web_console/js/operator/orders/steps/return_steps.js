@@ -132,6 +132,7 @@ function cancel(order, done, options) {
     order.delivery === "shipped"
       ? [`Mark ${name} as returned?`, "Mark as returned", "marked as returned"]
       : [`Cancel ${name}?`, "Cancel order", "cancelled"];
+  const returned = order.delivery === "shipped" || undefined;
   const additionAdvice =
     order.delivery === "shipped"
       ? "That order stays as it is. If its items have come back too, mark it as returned as well."
@@ -150,7 +151,8 @@ function cancel(order, done, options) {
     confirmLabel,
     danger: true,
     cancelLabel: "Go back",
-    send: (body, submission) => updateOrder(order, "cancel", body, submission),
+    send: (body, submission) =>
+      updateOrder(order, "cancel", { ...body, returned }, submission),
     done: onSuccess(order, outcome, withSettlementOffer(order, done, options)),
   });
 }
