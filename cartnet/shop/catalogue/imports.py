@@ -79,7 +79,6 @@ def apply(
     outcome = _dry_run(tables, items, existing, command)
     if isinstance(outcome, CommandRejected) or command.check:
         return outcome
-    outcome = msgspec.structs.replace(outcome, revision=index)
     given = {item.item for item in items}
     removed = []
     if command.replace:
@@ -90,6 +89,8 @@ def apply(
     for item in items:
         catalogue.put(tables, index, item, skip_size_check=True)
     emptied_groups.record_changes(tables, [*existing.values(), *removed])
+    revision = view.revision_after_command(tables) if tables.is_shared else index
+    outcome = msgspec.structs.replace(outcome, revision=revision)
     for part in staged:
         tables.remove(part)
     done = _encode(outcome).decode()

@@ -83,6 +83,14 @@ class SaleTests(TestCase):
         changed = await store.propose(set_price(120))
         assert changed.revision == await store.read(view.revision)
 
+    async def test_import_returns_the_revision_that_reads_show(self) -> None:
+        store = (await self.process()).groups["it"]
+        items = (commands.StagedItem("A", price=120),)
+        await store.propose(commands.StageItems(None, None, "batch", 0, items))
+        for _ in range(2):
+            done = await store.propose(commands.ImportItems(None, None, "batch", 1))
+            assert done.revision == await store.read(view.revision)
+
     async def test_slow_clock_does_not_restart_a_sale(self) -> None:
         slow, fast = await self.process(), await self.process()
         fast.advance_clock(50)
