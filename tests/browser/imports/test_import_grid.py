@@ -198,6 +198,10 @@ def test_header_and_first_product_are_in_view_however_far_down(browsers, shop):
 
     choose_file(page, "far.csv", "\n".join(lines).encode())
     page.get_by_label("Header row", exact=True).select_option(label="Another row …")
+    page.get_by_label("Row number").fill("1.001")
+    press(page.get_by_label("Row number"), "Enter")
+    message = page.get_by_label("Row number").evaluate("e => e.validationMessage")
+    assert message == "Enter a row number from 1 to 1000."
     page.get_by_label("Row number").fill("80")
     press(page.get_by_label("Row number"), "Enter")
     field(page, "A, Ware").select_option(label="Name")

@@ -1,6 +1,7 @@
 // The first rows of a file, with the choices of its sheets, header row, encoding and fields.
 
 import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
+import { parseInteger } from "../../lib/input.js";
 import { correctionItem, openCorrectionDialog } from "./import_corrections.js";
 import { encodingLabel } from "./import_encodings.js";
 import { columnLetters, VARIANT_PRICE } from "./import_layout.js";
@@ -87,12 +88,14 @@ export class ImportGrid {
     this.rowNumber = h("input", {
       class: "input",
       id: "import-row-number",
-      type: "number",
-      min: 1,
-      max: HEADER_ROW_MAX,
-      required: true,
+      inputmode: "numeric",
+      autocomplete: "off",
       onchange: () => {
-        if (this.rowNumber.reportValidity()) this.#setHeaderRow(this.rowNumber.valueAsNumber);
+        const row = parseInteger(this.rowNumber.value);
+        const isValid = row >= 1 && row <= HEADER_ROW_MAX;
+        const advice = `Enter a row number from 1 to ${HEADER_ROW_MAX}.`;
+        this.rowNumber.setCustomValidity(isValid ? "" : advice);
+        if (this.rowNumber.reportValidity()) this.#setHeaderRow(row);
       },
     });
     this.rowNumberField = labelled("Row number", this.rowNumber);
@@ -387,6 +390,7 @@ export class ImportGrid {
     const isListed = headerRow === 0 || this.#rows.has(headerRow);
     this.headerRow.value = isListed ? headerRow : OTHER_ROW;
     this.rowNumber.value = headerRow || "";
+    this.rowNumber.setCustomValidity("");
     this.rowNumberField.hidden = isListed && document.activeElement !== this.rowNumber;
     for (const [position, select] of this.#selects.entries()) {
       const label = [`Column ${columnLetters(position)}`, titles[position]].filter(Boolean);
