@@ -147,7 +147,7 @@ class Importer:
         self._plan = plan
         self._batches = (f"{run_id}-{number}" for number in count(1))
         self._progress = progress
-        self._shop_ids: tuple[str, ...] = ()
+        self._shop_id: str | None = None
         self._uses_records = False
         self._can_schedule = True
 
@@ -191,7 +191,9 @@ class Importer:
             removed=counts.removed,
             imported=not dry_run,
         )
-        if self._uses_records and not dry_run and not await self._record_values():
+        # A file whose dates were left out must apply them when it is imported again.
+        must_record = self._uses_records and self._can_schedule and not dry_run
+        if must_record and not await self._record_values():
             notices = (_NOT_RECORDED, *report.notices)
             report = msgspec.structs.replace(report, notices=notices)
         return ImportResult(report, item_count, summary.is_first, counts.revision)
@@ -213,9 +215,9 @@ class Importer:
             copies = (await self._send(FIND_PICTURE_COPIES(urls=tuple(urls)))).copies
 
     async def _identify_shop(self) -> None:
-        """Fetch the shop's ids, if the file needs its records or has dated sales.
+        """Fetch the shop's id, if the file needs its records or has dated sales.
 
-        They stay unknown until a rolling upgrade has ended. The file is then imported
+        It stays unknown until a rolling upgrade has ended. The file is then imported
         as in the previous release.
         """
         is_snapshot = await self._plan.run(ImportPlan.is_snapshot)
@@ -226,14 +228,14 @@ class Importer:
         ):
             return
         try:
-            self._shop_ids = (await self._send(FIND_LAST_IMPORTS(ids=()))).shop_ids
+            self._shop_id = (await self._send(FIND_LAST_IMPORTS(ids=()))).shop_id
         except ApiError as error:
             # The processes of the previous release do not know the call, or its path.
             is_unknown = error.code in ("bad_request", "not_found")
             if not (is_unknown or "upgrading" in error.details):
                 raise
             self._can_schedule = False
-        self._uses_records = is_snapshot and bool(self._shop_ids)
+        self._uses_records = is_snapshot and self._shop_id is not None
 
     async def _fetch_last_imports(self, ids: Sequence[str]) -> None:
         """Give the plan the shop's records of the items that it compares next."""
@@ -255,7 +257,7 @@ class Importer:
             tax_classes,
             has_sales,
             shipping_classes,
-            self._shop_ids,
+            self._shop_id,
             self._can_schedule,
         )
         while query is not None:

@@ -8,6 +8,7 @@ from itertools import count
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.importer.fields.columns.headers import parse_column_map
@@ -21,10 +22,14 @@ from tests.shop.market import Market
 
 
 class ImportingShop(Market):
-    """A shop that has one item of its own, so that no import replaces the demo."""
+    """A shop that has one item of its own, so that no import replaces the demo.
 
-    def __init__(self):
-        super().__init__()
+    :ivar today: the day on which files are read.
+    """
+
+    def __init__(self, version=versions.NEWEST):
+        super().__init__(version=version)
+        self.today = TODAY
         self._runs = count()
         self.import_text("id,name,price\nown,Own,1.00\n")
 
@@ -32,7 +37,7 @@ class ImportingShop(Market):
         """Import a file, assert that it has no errors, and return the report."""
         chosen = ImportOptions(parse_column_map(columns) if columns else {}, **options)
         file = BytesIO(text.encode() if isinstance(text, str) else text)
-        plan = PlanHost(file, chosen, Currency(None, 2), TODAY, call_directly)
+        plan = PlanHost(file, chosen, Currency(None, 2), self.today, call_directly)
         with closing(plan):
             run_blocking(read_plan(plan, lambda _: None))
             importer = Importer(self, plan, f"run{next(self._runs)}", lambda _: None)

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from datetime import datetime
+from datetime import date, datetime
 
 import pytest
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.writer import CsvExport
+from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import ScheduledSale
@@ -96,10 +98,58 @@ def test_old_file_does_not_restore_a_cancelled_sale():
     assert shop.ask("get_item", item="tent")["price"] == 18_000
 
 
+@pytest.mark.parametrize("dates", [("2030-07-01", ""), ("", "2030-06-30")])
+def test_old_file_keeps_new_prices_after_its_sale_has_started_or_ended(dates):
+    shop = ImportingShop()
+    shop.import_text(woocommerce(*dates))
+    prices = {"price": 18_000, "compare_at_price": 19_000}
+    shop.ask("change_item", shop.operator, item="tent", **prices)
+    shop.today = date(2030, 7, 5)
+
+    for _ in range(2):
+        shop.import_text(woocommerce(*dates))
+        tent = shop.items["tent"]
+        assert (tent.price, tent.compare_at_price) == (18_000, 19_000)
+
+    shop.import_text(woocommerce(*dates, regular="210.00"))
+    tent = shop.items["tent"]
+    assert max(tent.price, tent.compare_at_price or 0) == 21_000
+
+
+def test_sale_price_of_zero_ends_the_sale_without_a_regular_price():
+    shop = ImportingShop()
+    shop.import_text(woocommerce())
+
+    shop.import_text("SKU,sale_price\ntent,0\n")
+
+    assert shop.ask("get_item", item="tent")["price"] == 20_000
+
+
+def test_import_at_the_previous_format_logs_nothing_new():
+    shop = ImportingShop(versions.OLDEST_SERVED)
+    shop.import_text(woocommerce())
+    assert shop.items["tent"].price == 10_000
+    export = CsvExport(2, for_editing=True, shop_id="other")
+    shop.import_text(export.format(DescribedItems((replace(TENT, id="hut"),), None)))
+    shop.import_text(woocommerce(end="2030-06-01"))
+    cleared = {"ids": ["tent"], "regular_price": 900, "scheduled_sale": {}}
+    shop.ask("change_items", shop.operator, items=[cleared])
+
+    assert [each.price for each in shop.items.values()] == [10_000, 900]
+    inventory = shop.groups["it"]
+    assert inventory.query(minimum_version) <= versions.OLDEST_SERVED
+    log = b"".join(inventory.entries)
+    assert b"scheduled_sale" not in log
+    assert b"last_imports" not in log
+
+
 def test_running_sale_becomes_the_price_while_an_older_process_runs():
     class UpgradingShop(ImportingShop):
+        is_upgraded = False
+
         def ask(self, call, session=None, **args):
-            if call == "stage_items" and "scheduled_sale" in args["items"][0]:
+            has_sale = call == "stage_items" and "scheduled_sale" in args["items"][0]
+            if has_sale and not self.is_upgraded:
                 raise still_upgrading("the shop", "an older release still runs")
             return super().ask(call, session, **args)
 
@@ -109,6 +159,9 @@ def test_running_sale_becomes_the_price_while_an_older_process_runs():
 
     assert shop.items["tent"].price == 10_000
     assert "until the shop's upgrade has finished" in texts(report)
+    shop.is_upgraded = True
+    shop.import_text(woocommerce())
+    assert shop.items["tent"].scheduled_sale == SALE
 
 
 @pytest.mark.parametrize("separators", [(), (";", ",")])

@@ -7,6 +7,7 @@ from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.importer.writer import CsvExport
+from cartnet.replication.objects import group
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.catalogue.results import DescribedItems
 from tests.importer.importing_shop import ImportingShop, texts
@@ -166,3 +167,18 @@ def test_only_another_shop_applies_unedited_cells(exporter, stock):
 
     assert shop.items["lamp"].stock == stock
     assert ("Another shop" in texts(report)) == (exporter == "other")
+
+
+def test_shop_recognises_its_exports_after_any_number_of_restores():
+    shop = LampShop(LIST)
+    (member,) = shop.groups["it"].members.values()
+    exports = []
+    for suffix in ("first", "second", "third"):
+        exports.append(shop.export_as(shop.ask("get_shop_id")["id"]))
+        group.record_restore(member._tables, 1)
+        group.rename(member._tables, suffix)
+    shop.sell(3)
+
+    for export in exports:
+        shop.import_text(export)
+        assert shop.items["lamp"].stock == 0

@@ -87,7 +87,7 @@ class FakeShop:
         if call == "get_shop_id":
             return {"ok": {"id": "shop"}}
         if call == "find_last_imports":
-            return {"ok": {"items": [], "sold": [], "shop_ids": ["shop"]}}
+            return {"ok": {"items": [], "sold": [], "shop_id": "shop"}}
         if call == "list_items":
             return {"ok": {"revision": 0, "items": self.listed, "next": None}}
         if self.before:

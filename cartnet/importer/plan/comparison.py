@@ -42,7 +42,7 @@ from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Import
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS, is_demo_item
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+    from collections.abc import Collection, Iterable, Iterator, Mapping
     from sqlite3 import Connection
 
     from cartnet.importer.plan.copied_pictures import CopiedPictures
@@ -114,8 +114,8 @@ class Comparison:
     :param tax_classes: the classes for which the shop has a rate.
     :param protected_ids: a sheet's name for each id that must not be removed.
     :param has_sales: whether the shop has any sale, even one that has not started.
-    :param shop_ids: the shop's present and former id. There are none if the file does
-        not need them, or if the shop cannot yet record imports.
+    :param shop_id: the shop's id. It is None if the file does not need it, or if the
+        shop cannot yet record imports.
     :param now: the Unix time for which the file's sales are compared.
     :param can_schedule: whether the shop can store a sale with dates.
     :ivar left_out: the valid rows that give no item.
@@ -136,17 +136,17 @@ class Comparison:
         tax_classes: Collection[str],
         protected_ids: DiskMap[str] | None,
         has_sales: bool,
-        shop_ids: Sequence[str],
+        shop_id: str | None,
         now: int,
         can_schedule: bool,
     ) -> None:
         self._now = now
         self._can_schedule = can_schedule
         self.old_cells = OldCells(parsed, scratch)
-        self._drops_old_cells = bool(shop_ids)
+        self._drops_old_cells = shop_id is not None
         self.prices = PriceChanges(parsed, decimals)
         self.wrongly_removed: tuple[str, str] | None = None
-        self._checker = ItemChecker(parsed, tax_classes, shop_ids)
+        self._checker = ItemChecker(parsed, tax_classes, shop_id)
         self._similar_ids = SimilarIds(scratch)
         self._protected_ids = protected_ids
         self._has_sales = has_sales

@@ -179,7 +179,7 @@ class ImportPlan:
         tax_classes: Sequence[str] = (),
         has_sales: bool = False,
         shipping_classes: Sequence[str] = (),
-        shop_ids: Sequence[str] = (),
+        shop_id: str | None = None,
         can_schedule: bool = True,
     ) -> tuple[Query, int]:
         """Start comparing afresh. Return the first query and the number of items.
@@ -187,7 +187,7 @@ class ImportPlan:
         :param tax_classes: the classes for which the shop has a rate.
         :param has_sales: whether the shop has any sale.
         :param shipping_classes: the classes that the shop's shipping methods name.
-        :param shop_ids: see :class:`Comparison`, also for ``can_schedule``.
+        :param shop_id: see :class:`Comparison`, also for ``can_schedule``.
         """
         self._parts = iter(())
         if self._slugs:
@@ -209,7 +209,7 @@ class ImportPlan:
             tax_classes=tax_classes,
             protected_ids=reader.skipped_ids if replace and reader.skipped else None,
             has_sales=has_sales,
-            shop_ids=shop_ids,
+            shop_id=shop_id,
             now=self._now,
             can_schedule=can_schedule,
         )

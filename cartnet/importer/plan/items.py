@@ -186,14 +186,14 @@ class ItemChecker:
     """Checks each item of a file. ``old`` is always the shop's item, if it has one.
 
     :param tax_classes: the classes for which the shop has a rate.
-    :param shop_ids: the ids by which the shop's own exports may name it. Without any,
-        every export counts as its own.
+    :param shop_id: the id by which the shop's own exports name it. Without it, every
+        export counts as its own.
     """
 
     def __init__(
-        self, parsed: ParsedFile, tax_classes: Collection[str], shop_ids: Sequence[str]
+        self, parsed: ParsedFile, tax_classes: Collection[str], shop_id: str | None
     ) -> None:
-        self._own_hashes = set(map(hash_shop_id, shop_ids))
+        self._own_hash = shop_id and hash_shop_id(shop_id)
         self.findings = Findings(parsed)
         self._parsed = parsed
         self._tax_classes = {STANDARD_CLASS, *tax_classes}
@@ -342,7 +342,7 @@ class ItemChecker:
         header, add = self._parsed.header_at(row), self.findings.add
         if header.digest_column is not None and not self._parsed.options.all_cells:
             exporter = self._parsed.exporters.get(str(row))
-            if exporter and self._own_hashes and exporter not in self._own_hashes:
+            if exporter and self._own_hash and exporter != self._own_hash:
                 add(_OTHER_SHOP, row)
             elif (edits := self._parsed.edits.get(str(row))) is None:
                 add(_NO_DIGEST, row)

@@ -69,6 +69,11 @@ class OldCells:
         last = self._last.get(item.item) if old else None
         last = last or LastImport(item.item)
         given = _values_of(item)
+        if item.price is not None and (terms := self._parsed.dated_terms.get(str(row))):
+            given = replace(given, reduction=_checksum(terms.encode()))
+            if given.reduction == last.reduction and not self._parsed.options.all_cells:
+                # The same cells give another price once their sale has started.
+                given = replace(given, price=last.price)
         record = LastImport(
             item.item,
             last.price if given.price is None else given.price,
@@ -103,7 +108,10 @@ def _values_of(item: StagedItem) -> LastImport:
     values = [getattr(item, name) for name in _REDUCTION_FIELDS]
     reduction = None
     if any(each is not None for each in values):
-        encoded = msgspec.json.encode([each or None for each in values])
-        reduction = blake2s(encoded, digest_size=8).hexdigest()
+        reduction = _checksum(msgspec.json.encode([each or None for each in values]))
     stock = STOCK_MAX if item.track_stock is False else item.stock
     return LastImport(item.item, item.price, reduction, stock)
+
+
+def _checksum(data: bytes) -> str:
+    return blake2s(data, digest_size=8).hexdigest()

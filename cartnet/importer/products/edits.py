@@ -60,7 +60,8 @@ def make_digest(item: DescribedItem, shop_id: str | None) -> str:
 
 
 def hash_shop_id(shop_id: str) -> str:
-    return _hash(shop_id)
+    """Hash a shop's id without the suffix that each restore replaces."""
+    return _hash(shop_id.partition("_")[0])
 
 
 def find_exporter(digest: str) -> str:

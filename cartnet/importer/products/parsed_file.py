@@ -63,6 +63,7 @@ class ParsedFile:
     :ivar has_repeated_ids: whether rows are invalid because they share an id.
     :ivar edits: the edits in each row that has a valid digest, by position.
     :ivar exporters: the hash of the shop that each of those digests names, if any.
+    :ivar dated_terms: the amounts and dates of each sale that has a start, by position.
     :ivar other_readings: for each sheet, the other ways to read its prices.
     :ivar unit_questions: an example for each sheet whose prices have no known unit, by
         the sheet's index.
@@ -80,6 +81,7 @@ class ParsedFile:
         self.table = table
         self.edits = DiskMap[Edits](scratch, "edits")
         self.exporters = DiskMap[str](scratch, "exporters")
+        self.dated_terms = DiskMap[str](scratch, "dated_terms")
         # An export's tax cells such as 0.15, which may mean 0.15 % or 15 %.
         self.small_rates = DiskMap[str](scratch, "small_rates")
         # The amounts such as 1.299 that were read as 1.30, but may mean 1299.00.

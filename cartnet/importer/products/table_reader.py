@@ -437,7 +437,7 @@ class TableReader:
                     " from; give the row a SKU or another name",
                 )
             self._check_optional_stock(item_row.row)
-            price, former_price, sale = self._prices.convert(item_row)
+            price, former_price, sale, terms = self._prices.convert(item_row)
             fields = read_fields(item_row, self._context)
         except InvalidCell as error:
             if self._drop_optional_cell(item_row.row, error):
@@ -445,6 +445,8 @@ class TableReader:
             position = self._position(item_row.row)
             self._parsed.add_error(position, error.role or None, str(error))
             return None
+        if terms:
+            self._parsed.dated_terms[str(self._position(item_row.row))] = terms
         has_option = item_row.label or fields.get("options")
         if self._has_guessed_groups and item_row.group and not has_option:
             item_row.row.notes.append(_GROUP_WITHOUT_OPTION)

@@ -13,7 +13,7 @@ from msgspec import Meta
 
 from cartnet.base import versions
 from cartnet.base.limits import ITEM_IDS_MAX
-from cartnet.replication.objects.group import GroupRow
+from cartnet.replication.objects.group import original_id
 from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.rpc.arguments import Arguments
@@ -64,12 +64,12 @@ class LastImports(msgspec.Struct, frozen=True):
     :ivar items: The recorded values of those requested items that have any.
     :ivar sold: The ids of the requested items of which units have been sold, and not
         put back into stock.
-    :ivar shop_ids: The shop's id, and the id that it had before its last restore.
+    :ivar shop_id: The id that the shop was created with. No restore changes it.
     """
 
     items: tuple[LastImport, ...]
     sold: tuple[str, ...]
-    shop_ids: tuple[str, ...]
+    shop_id: str | None
 
 
 class RecordLastImports(KeyedCommand, frozen=True, tag="record_last_imports"):
@@ -89,8 +89,6 @@ class RecordLastImports(KeyedCommand, frozen=True, tag="record_last_imports"):
 def find(tables: Tables, ids: Sequence[str]) -> LastImports:
     tables.load(LastImportRow, ids)
     rows = filter(None, (tables.get(LastImportRow, item) for item in ids))
-    group = tables.get(GroupRow, 1)
-    assert group is not None, "the row is created with the table"
     return LastImports(
         tuple(
             LastImport(row.item, row.price, row.reduction, row.stock) for row in rows
@@ -100,7 +98,7 @@ def find(tables: Tables, ids: Sequence[str]) -> LastImports:
             for row in view.get_many(tables, ids)
             if row.initial_stock + row.operator_changes > row.stock
         ),
-        tuple(filter(None, (group.group_id, group.predecessor))),
+        original_id(tables),
     )
 
 

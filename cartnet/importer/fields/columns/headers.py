@@ -154,8 +154,10 @@ class Header:
 
     @cached_property
     def has_sales(self) -> bool:
-        """Whether the file has columns for sales, so that an empty cell ends a sale."""
-        return any(FIELD_OF[role] == "sale_price" for role in self.positions)
+        """Whether the file has columns for sales, so that a row can end a sale."""
+        return self.has_only_sale_prices or any(
+            FIELD_OF[role] == "sale_price" for role in self.positions
+        )
 
     @cached_property
     def digest_column(self) -> int | None:

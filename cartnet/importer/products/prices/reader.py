@@ -104,14 +104,14 @@ class PriceReader:
         row = item.row
         price = self.amounts.read(row, "price")
         former = self.amounts.read(row, "compare_at_price")
-        sale = None
+        sale, terms = None, ""
         if price is not None and self._header.is_platform_export:
             self.currencies.check_row(row)
-            price, former, sale = self._sales.apply_to_export(row, price, former)
+            price, former, sale, terms = self._sales.apply_to_export(row, price, former)
         elif self._header.is_own_export and "compare_at_price" in row.texts:
             former = former or 0
         if not self._header.is_platform_export and "sale_price" in row.texts:
-            price, former, sale = self._sales.apply_to_list(row, price, former)
+            price, former, sale, _ = self._sales.apply_to_list(row, price, former)
         if cell := row.text("scheduled_sale").strip():
             sale = parse_sale(cell, self._context)
         elif self._header.is_own_export and "scheduled_sale" in row.texts:
@@ -124,7 +124,7 @@ class PriceReader:
             self._first = self._first or (label, price)
             if price > self._dearest[1]:
                 self._dearest = label, price
-        return Prices(price, former, sale)
+        return Prices(price, former, sale, terms)
 
     def _ask_unit(self, label: str, amount: int) -> UnitQuestion:
         decimals = self._context.currency.decimals

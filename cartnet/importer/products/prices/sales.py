@@ -24,14 +24,20 @@ if TYPE_CHECKING:
     from cartnet.importer.products.prices.amounts import AmountReader
 
 _SALE_ROLES: Final = ("compare_at_price", "sale_price", "discount", "discount percent")
+_PERIOD_ROLES: Final = ("sale start", "sale end", "on sale")
 
 
 class Prices(NamedTuple):
-    """An item's price, compare-at price and sale. None leaves a field unchanged."""
+    """An item's price, compare-at price and sale. None leaves a field unchanged.
+
+    :ivar dated_terms: if the file gives the sale a start, its amounts and dates as one
+        text. Unlike the other fields, it does not depend on the day of the import.
+    """
 
     price: int | None
     former: int | None
     sale: ScheduledSale | None = None
+    dated_terms: str = ""
 
 
 class Sales:
@@ -58,6 +64,9 @@ class Sales:
         )
         sale = self._sale_price(row, price, extra) if self._has_sales else None
         price += extra
+        terms = ""
+        if sale is not None and row.text("sale start"):
+            terms = repr((price, former, sale, *map(row.text, _PERIOD_ROLES)))
         price, former, scheduled = self._during_sale(row, price, former, sale)
         if not 0 <= price <= PRICE_MAX:
             amount = format_amount(abs(price), self._context.currency.decimals)
@@ -65,7 +74,8 @@ class Sales:
             reason = f"with its surcharge and discount, the price is {sign}{amount}"
             raise InvalidCell("price", reason)
         # In an export, an empty cell means that the item is no longer on sale.
-        return Prices(price, (former or 0) if self._has_sales else None, scheduled)
+        former = (former or 0) if self._has_sales else None
+        return Prices(price, former, scheduled, terms)
 
     def apply_to_list(
         self, row: ProductRow, price: int | None, former: int | None
