@@ -397,6 +397,7 @@ def write(tables: Tables, old: ItemRow | None, new: ItemRow) -> None:
     :param old: The row that :func:`cartnet.shop.catalogue.view.get` returned.
     """
     size.record_change(tables, old, new)
+    new = sale_prices.with_ended_sale(tables, old, new)
     _write(tables, old, price_history.record_edit(tables, old, new), only_stock=False)
 
 

@@ -199,8 +199,9 @@ def resolve(tables: Tables, old: ItemRow | None, change: C) -> C:
     """Return a change with the prices to store, and without ``regular_price``.
 
     A program that writes back an item that it has read during a sale must not make the
-    reduction permanent, so a price that a running sale produces is ignored. Call this
-    only once for a change: a second call could ignore its ``regular_price`` too.
+    reduction permanent, so a price that a running sale produces is ignored. Beside a
+    ``regular_price``, so is the price of the item's own sale that has just ended. Call
+    this only once for a change: a second call could ignore its ``regular_price`` too.
 
     A ``scheduled_sale`` whose start or end has passed is started or emptied.
     """
@@ -209,7 +210,14 @@ def resolve(tables: Tables, old: ItemRow | None, change: C) -> C:
     price, regular, usual = change.price, change.regular_price, change.compare_at_price
     if price is None:
         price = regular
-    elif old is not None and not old.removed and _is_sale_price(tables, old, price):
+    elif (
+        old is not None
+        and not old.removed
+        and (
+            _is_sale_price(tables, old, price)
+            or (regular is not None and _was_own_sale_price(tables, old, price))
+        )
+    ):
         price = regular
         if usual == (old.price if regular is None else regular):
             usual = None
@@ -226,6 +234,21 @@ def _is_sale_price(tables: Tables, row: ItemRow, price: int) -> bool:
     )
 
 
+def with_ended_sale(tables: Tables, old: ItemRow | None, new: ItemRow) -> ItemRow:
+    """Return the row ``new``. If it ends the item's own sale, record that in it."""
+    if old is None or old.own_price >= min(old.price, new.own_price):
+        return new
+    now = command_time(tables)
+    return replace(new, ended_sale_price=old.own_price, sale_ended_at=now)
+
+
+def _was_own_sale_price(tables: Tables, row: ItemRow, price: int) -> bool:
+    """Return whether a price is that of an item's own sale that has just ended."""
+    if price != row.ended_sale_price or row.sale_ended_at is None:
+        return False
+    return command_time(tables) - row.sale_ended_at < _LATE_WRITE_BACK_SECONDS
+
+
 def report_write_back(tables: Tables, old: ItemRow | None, price: int | None) -> None:
     """Notify the owner if an item's new price is that of a sale that has just ended.
 
@@ -238,7 +261,7 @@ def report_write_back(tables: Tables, old: ItemRow | None, price: int | None) ->
     if row is None or abs(now - row.notified_at) < _NOTICE_INTERVAL_SECONDS:
         return
     ended = (
-        sale
+        sale.sale
         for sale in to_schedule(row).sales
         if is_selected(old, sale.selection)
         and (end := sale.end_for(old)) is not None
@@ -246,8 +269,9 @@ def report_write_back(tables: Tables, old: ItemRow | None, price: int | None) ->
         and sale.reduce(old.price) == price
         and (end > sale.starts_at or sale.applies_to(old))
     )
-    if sale := next(ended, None):
+    own = old.name if _was_own_sale_price(tables, old, price) else None
+    if name := next(ended, own):
         tables.put(replace(row, notified_at=now))
-        details = {"sale": sale.sale, "item": old.item, "price": str(old.price)}
+        details = {"sale": name, "item": old.item, "price": str(old.price)}
         log_time = group.time_at(tables, 0)
         owner_notices.queue(tables, log_time, "sale_price_stored", str(now), details)

@@ -102,6 +102,9 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     :ivar sale_starts_at: The start of that sale, or null once it has been started.
     :ivar sale_ends_at: The first second after that sale, or null if it has no end.
     :ivar shipping_class_origin: Like ``tax_class_origin``, for the shipping class.
+    :ivar ended_sale_price: The price in the item's last own sale that has run, by which
+        a late write-back is recognised.
+    :ivar sale_ended_at: The time at which that sale ended or was cancelled.
     """
 
     item: str
@@ -144,6 +147,8 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     sale_starts_at: Annotated[int | None, Since(versions.V15)] = None
     sale_ends_at: Annotated[int | None, Since(versions.V15)] = None
     shipping_class_origin: Annotated[str | None, Since(versions.V15)] = None
+    ended_sale_price: Annotated[int | None, Since(versions.V15)] = None
+    sale_ended_at: Annotated[int | None, Since(versions.V15)] = None
 
     @property
     def id(self) -> str:

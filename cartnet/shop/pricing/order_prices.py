@@ -91,7 +91,8 @@ def at_order_prices(
     for at, price in enumerate(prices[: len(priced)]):
         if price is not None:
             item, quantity = priced[at]
-            priced[at] = replace(item, price=price, compare_at_price=None), quantity
+            item = replace(item, price=price, compare_at_price=None, sale_price=None)
+            priced[at] = item, quantity
     return priced
 
 

@@ -8,6 +8,10 @@ from cartnet.shop.catalogue import commands, rules, size
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import ScheduledSale
 from cartnet.shop.catalogue.sale_periods import SalePeriods
+from cartnet.shop.catalogue.sale_prices import is_reduced
+from cartnet.shop.machines import owner_notices
+from cartnet.shop.pricing.order_prices import at_order_prices
+from cartnet.shop.pricing.results import Choice, StaffChoice
 from cartnet.shop.sales import item_sales
 from cartnet.shop.sales.commands import AdvanceItemSales
 from tests.shop.dated_sales.shop import DAY, HatShop
@@ -81,6 +85,43 @@ def test_write_back_keeps_the_sale_and_its_end(shop: HatShop) -> None:
     assert shop.prices() == REDUCED
     wait(shop, 200)
     assert shop.prices() == REGULAR
+
+
+@pytest.mark.parametrize("is_cancelled", [False, True])
+def test_late_write_back_of_a_whole_item_is_ignored(
+    shop: HatShop, is_cancelled
+) -> None:
+    shop.edit(scheduled_sale=sale(shop, None, 200))
+    if is_cancelled:
+        shop.edit(scheduled_sale=ScheduledSale())
+    wait(shop, 300)
+    shop.put("hat", 333, regular_price=1000, compare_at_price=1000)
+    assert shop.prices() == REGULAR
+
+
+@pytest.mark.parametrize(
+    ("seconds", "price", "count"), [(300, 333, 1), (300, 334, 0), (2 * DAY, 333, 0)]
+)
+def test_sale_price_that_is_stored_soon_after_the_end_is_reported(
+    shop: HatShop, seconds, price, count
+) -> None:
+    shop.edit(scheduled_sale=sale(shop, None, 200))
+    wait(shop, 200)
+    wait(shop, seconds)
+    shop.edit(price=price)
+    notices = shop.read(lambda tables: owner_notices.oldest(tables, 9))
+    assert shop.prices() == (price, None, None)
+    assert [each.kind for each in notices].count("sale_price_stored") == count
+
+
+def test_price_that_staff_set_in_an_order_is_no_reduction(shop: HatShop) -> None:
+    shop.edit(scheduled_sale=sale(shop))
+    lines, choice = (
+        [(shop.row(), 1)],
+        Choice(staff=StaffChoice((900,), None, False, None, False)),
+    )
+    ((item, _),) = shop.read(lambda t: at_order_prices(t, shop.time, lines, choice))
+    assert (item.price, is_reduced(item)) == (900, False)
 
 
 def test_lowest_price_applies_and_sales_do_not_add_up(shop: HatShop) -> None:
